@@ -14,7 +14,7 @@ const ground = [
   'requests',
   'turn',
   'journal',
-  'waits',
+  'timeouts',
   'rpc-client',
   'client-records',
   'overloads',

@@ -2,7 +2,7 @@
 
 /** The status names the last so many clients, for ten minutes. */
 const CLIENTS_MAX = 16
-const KEPT_MS = 600_000
+const RETENTION_MS = 600_000
 /** Each token is a series of the metrics, and tokens can be created without end. Further tokens share one name, which no token can have. */
 const TOKENS_MAX = 32
 const OTHER_TOKENS = '(other)'
@@ -20,7 +20,7 @@ export class RecentClients<Info extends { readonly address: string }> {
 
   find(address: string): Info | undefined {
     const record = this.#records.get(address)
-    return record !== undefined && this.#now() - record.at < KEPT_MS ? record.info : undefined
+    return record !== undefined && this.#now() - record.at < RETENTION_MS ? record.info : undefined
   }
 
   note(info: Info): void {
@@ -33,7 +33,7 @@ export class RecentClients<Info extends { readonly address: string }> {
   list(): (Info & { readonly lastMsAgo: number })[] {
     const now = this.#now()
     return [...this.#records.values()]
-      .filter(({ at }) => now - at < KEPT_MS)
+      .filter(({ at }) => now - at < RETENTION_MS)
       .map(({ info, at }) => ({ ...info, lastMsAgo: Math.round(now - at) }))
   }
 }

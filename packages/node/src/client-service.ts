@@ -3,8 +3,8 @@ import { STATUS_TEXT_BYTES, statusText } from './report/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelCheck } from './access/level-check.ts'
 import type { Service } from './doors/service.ts'
-import { leftWith } from './shard/left-with.ts'
-import { VersionRaises } from './shard/version-raises.ts'
+import { slotsMovedWith } from './shard/slots-moved-with.ts'
+import { VersionBumps } from './shard/version-bumps.ts'
 import type { NodeDeps } from './life/node-deps.ts'
 import type { NodeStatus } from './status.ts'
 
@@ -15,7 +15,7 @@ interface Reports {
 
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {
   let hints = 0
-  const raises = new VersionRaises()
+  const raises = new VersionBumps()
   const levelCheck = new LevelCheck(deps)
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
@@ -23,10 +23,10 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
     shard: (group) => deps.replicas.get(group)?.shard ?? null,
     isMapped: (group) => deps.map.group(group) !== null,
     leaderHint: (group) => leaderAddress(deps, group, (hints += 1)),
-    whereSlotWent: (slot, former) => whereSlotWent(deps, slot, former),
-    leftWith: (slot, group) => {
+    newOwnerOf: (slot, former) => newOwnerOf(deps, slot, former),
+    slotsMovedWith: (slot, group) => {
       const state = deps.replicas.get(group)?.shard?.state
-      return state === undefined ? [slot] : leftWith(slot, state, deps.map.map?.slots)
+      return state === undefined ? [slot] : slotsMovedWith(slot, state, deps.map.map?.slots)
     },
     statusJson: (withTokens) => {
       const shown = withTokens ? status() : withoutTokenNames(status())
@@ -62,7 +62,7 @@ function withoutTokenNames(status: NodeStatus): NodeStatus {
 /** Returns the address at which clients reach the group's leader, as far as the replica here knows it, or a host if there is none here. */
 function leaderAddress(deps: NodeDeps, group: GroupId, turn: number): string | null {
   const replica = deps.replicas.get(group)?.replica
-  if (replica === undefined) return addressOf(deps, hostElsewhere(deps, group, turn))
+  if (replica === undefined) return addressOf(deps, remoteReplicaNode(deps, group, turn))
   // A condemned replica hears nothing any more, and the last leader that it knew may be itself.
   if (replica.condition === 'condemned') return null
   return addressOf(deps, deps.replicas.leaderOf(group))
@@ -75,7 +75,7 @@ const addressOf = ({ map }: NodeDeps, node: DirId | null): string | null =>
  * Returns one of the nodes that host the group, or will once its open change is settled; null if this node is one of them. They take turns:
  * one that has an older map may name this node, and a client would go back and forth between the two.
  */
-function hostElsewhere(deps: NodeDeps, id: GroupId, turn: number): DirId | null {
+function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | null {
   const { replicas = [], change = null } = deps.map.group(id) ?? {}
   const staying = replicas.filter(({ incarnation }) => change?.target.includes(incarnation) ?? true)
   return staying.some(({ node }) => node === deps.self)
@@ -84,7 +84,7 @@ function hostElsewhere(deps: NodeDeps, id: GroupId, turn: number): DirId | null 
 }
 
 /** An open move has newer news of its slots than the map. Where one arrives nothing is told: it is served there in a moment. */
-function whereSlotWent({ map, slotMoves }: NodeDeps, slot: number, former: GroupId): GroupId | null {
+function newOwnerOf({ map, slotMoves }: NodeDeps, slot: number, former: GroupId): GroupId | null {
   for (const { from, to, slots, back } of slotMoves.moves) {
     if ((from !== former && to !== former) || !slots.includes(slot)) continue
     if (from === former) return to

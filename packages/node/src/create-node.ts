@@ -15,27 +15,27 @@ import {
 import { asError, type Listener, type Network, type Runtime } from '@quorate/runtime'
 import type { SlotOwner } from '@quorate/state-machine'
 import { openStorage } from '@quorate/storage'
-import { CertificateWatch } from './life/certificate-watch.ts'
+import { CertificateMonitor } from './life/certificate-monitor.ts'
 import { readBootstrapRecord } from './life/bootstrap-file.ts'
-import { OwnLabels } from './life/own-labels.ts'
-import { Access } from './access/access.ts'
-import { Audit } from './access/audit.ts'
+import { LabelPublisher } from './life/label-publisher.ts'
+import { AccessControl } from './access/access.ts'
+import { AuditLog } from './access/audit.ts'
 import { TokenUses } from './access/token-uses.ts'
 import { ClientAcceptor } from './doors/native/client-acceptor.ts'
 import { clientService } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedTimers, guardWith } from './life/guarded-runtime.ts'
 import type { BootstrapRecord } from './members/controller.ts'
 import { noPlan } from '@quorate/cluster'
-import { HotWatch } from './report/hot/hot-watch.ts'
+import { HotKeySampler } from './report/hot/hot-key-sampler.ts'
 import type { NodeEvent } from './event.ts'
 import type { NodeOptions, QuorateNode } from './node.ts'
 import type { MemorySizes } from './group/memory-sizes.ts'
 import { NodeDeps } from './life/node-deps.ts'
-import { OwnAddresses } from './life/own-address.ts'
-import { memoryShortage, ownMemorySizes } from './life/own-memory.ts'
+import { NodeAddresses } from './life/node-address.ts'
+import { memoryShortage, resolveMemorySizes } from './life/memory-limit.ts'
 import { BrokerClient } from './pubsub/broker-client.ts'
 import { nodeStatus } from './report/node-status.ts'
-import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
+import { type ResolvedNodeOptions, resolveNodeOptions } from './life/resolve-options.ts'
 import { transferAllLeadership, transferLeadership } from './fitness/leadership-transfer.ts'
 import { completeSettings } from './settings.ts'
 import { collectNodeMetrics } from './report/metrics.ts'
@@ -54,7 +54,7 @@ export function createNode(options: NodeOptions): QuorateNode {
 
 class Node implements QuorateNode {
   readonly halted: Promise<Error>
-  readonly #options: CompleteOptions
+  readonly #options: ResolvedNodeOptions
   readonly #guard: Guard
   /** The runtime that was given, with every call from it guarded. */
   readonly #runtime: Runtime
@@ -67,10 +67,10 @@ class Node implements QuorateNode {
   #resolveHalted: (error: Error) => void = () => {}
   #deps: NodeDeps | null = null
   #clients: ClientAcceptor | null = null
-  #hot: HotWatch | null = null
-  #certificates: CertificateWatch | null = null
-  readonly #addresses: OwnAddresses
-  readonly #access: Access
+  #hot: HotKeySampler | null = null
+  #certificates: CertificateMonitor | null = null
+  readonly #addresses: NodeAddresses
+  readonly #access: AccessControl
   readonly #tokenUses: TokenUses
   readonly #ticker: Ticker
   #phase: 'new' | 'running' | 'stopped' | 'halted' = 'new'
@@ -85,13 +85,13 @@ class Node implements QuorateNode {
   #closing: Promise<void> = Promise.resolve()
 
   constructor(given: NodeOptions) {
-    const options = completeOptions(given)
+    const options = resolveNodeOptions(given)
     this.#options = options
     const { settings, replaceAfter = settings?.replaceAfterMs ?? 0 } = options
     this.#settings = completeSettings({ ...settings, replaceAfterMs: replaceAfter })
-    this.#addresses = new OwnAddresses(options)
+    this.#addresses = new NodeAddresses(options)
     const { tokens, allowAdmin = false } = options
-    this.#access = new Access(
+    this.#access = new AccessControl(
       { isRequired: tokens !== undefined, adminToken: tokens?.admin ?? null, allowAdmin },
       () => this.#deps?.plan.record ?? noPlan,
       () => this.#deps?.plan.isFromDisk !== true,
@@ -102,7 +102,7 @@ class Node implements QuorateNode {
     if (fault !== null) throw new RangeError(fault)
     this.#size = { shards, bytesMax: maxBytes }
     const { runtime, peerNetwork } = options
-    this.#memorySizes = ownMemorySizes(runtime.memory, options.memory)
+    this.#memorySizes = resolveMemorySizes(runtime.memory, options.memory)
     this.#guard = guardWith(this.#halt)
     const network = guardedNetwork(runtime.network, this.#guard)
     const { clock, random, disk, effort, memory, machineBoot } = runtime
@@ -159,16 +159,16 @@ class Node implements QuorateNode {
   async leave(timeoutMs: number): Promise<void> {
     await this.#starting?.catch(() => {})
     const deps = this.#deps
-    if (deps === null || !this.#goesOn()) return
+    if (deps === null || !this.#isActive()) return
     this.#isLeaving = true
-    deps.eligibility.leave()
+    deps.eligibility.markStopping()
     await transferAllLeadership(deps.replicas.all(), this.#runtime)
-    await this.#stayForCopies(deps, timeoutMs)
+    await this.#waitForReplacements(deps, timeoutMs)
   }
 
   /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Rolling replacement"). */
-  async #stayForCopies({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
-    const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
+  async #waitForReplacements({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
+    const awaited = (): readonly number[] => (this.#isActive() ? copies.awaited() : [])
     const deadline = now() + timeoutMs
     let hasLogged = false
     for (let groups = awaited(); groups.length > 0 && now() < deadline; groups = awaited()) {
@@ -180,7 +180,7 @@ class Node implements QuorateNode {
     }
   }
 
-  #goesOn(): boolean {
+  #isActive(): boolean {
     return this.#phase === 'running' && this.#stopping === undefined
   }
 
@@ -193,7 +193,7 @@ class Node implements QuorateNode {
     // A node that is half open cannot be closed. The caller of `start` hears how the start went.
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
-      this.#deps.eligibility.leave()
+      this.#deps.eligibility.markStopping()
       await transferAllLeadership(this.#deps.replicas.all(), this.#runtime)
     }
     if (this.#phase !== 'running') return this.#closing
@@ -229,7 +229,7 @@ class Node implements QuorateNode {
     if (token === undefined) return !this.#access.requiresToken
     const caller = this.#access.callerOf({ remote: '', token })
     if ('code' in caller) return false
-    this.#tokenUses.note(caller.name)
+    this.#tokenUses.record(caller.name)
     if (right === undefined || caller.name === null) return true
     return caller.rights.has(right) && caller.prefixes === null
   }
@@ -334,8 +334,8 @@ class Node implements QuorateNode {
     })
     this.#closers.push(() => storage.close())
     this.#assertRunning()
-    const founding = readBootstrapRecord(storage)
-    this.#addresses.check(storage.identity.clusterId === null && founding === null, this.#event)
+    const bootstrap = readBootstrapRecord(storage)
+    this.#addresses.check(storage.identity.clusterId === null && bootstrap === null, this.#event)
     const deps = new NodeDeps({
       options: this.#options,
       settings: this.#settings,
@@ -345,7 +345,7 @@ class Node implements QuorateNode {
       peerNetwork: this.#peerNetwork,
       storage,
       turn: this.#turn,
-      bootstrapRecord: founding,
+      bootstrapRecord: bootstrap,
       size: this.#size,
       isRunning: () => this.#phase === 'running',
       event: this.#event,
@@ -375,10 +375,10 @@ class Node implements QuorateNode {
     this.#ticker.start()
     deps.scrubber.start()
     const { certificates } = this.#options
-    const watch = new CertificateWatch(certificates, this.clientAddress, runtime.timers, this.#event)
+    const watch = new CertificateMonitor(certificates, this.clientAddress, runtime.timers, this.#event)
     this.#certificates = watch
     this.#closers.push(async () => watch.close())
-    const labels = new OwnLabels(deps, this.#options.labels ?? {})
+    const labels = new LabelPublisher(deps, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
   }
 
@@ -389,7 +389,7 @@ class Node implements QuorateNode {
 
   async #listen(deps: NodeDeps): Promise<void> {
     const { clients: own, peers } = this.#addresses
-    const hot = new HotWatch(deps)
+    const hot = new HotKeySampler(deps)
     this.#hot = hot
     const clients = new ClientAcceptor({
       turn: this.#turn,
@@ -406,7 +406,7 @@ class Node implements QuorateNode {
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
       access: this.#access,
-      audit: new Audit(deps.now, this.#event),
+      audit: new AuditLog(deps.now, this.#event),
     })
     this.#clients = clients
     peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, deps.pairs.acceptor.accept)))

@@ -3,7 +3,7 @@ import type { GroupId } from '@quorate/protocol'
 import type { LogEntry, LogPosition, LogRecord, WriteAheadLog } from '@quorate/storage'
 import type { Turn } from './turn.ts'
 
-interface SyncWait {
+interface SyncWaiter {
   readonly ticket: number
   readonly resolve: () => void
   readonly reject: (error: Error) => void
@@ -12,7 +12,7 @@ interface SyncWait {
 export class Journal {
   readonly #log: WriteAheadLog
   readonly #turn: Turn
-  #waits: SyncWait[] = []
+  #waiters: SyncWaiter[] = []
   /** Ticket of the newest record. */
   #ticket = 0
   #synced = 0
@@ -34,23 +34,23 @@ export class Journal {
   whenSynced(ticket: number = this.#ticket): Promise<void> {
     if (ticket <= this.#synced) return Promise.resolve()
     if (this.#ended !== null) return Promise.reject(this.#ended)
-    return new Promise((resolve, reject) => this.#waits.push({ ticket, resolve, reject }))
+    return new Promise((resolve, reject) => this.#waiters.push({ ticket, resolve, reject }))
   }
 
   /** Called by the storage when the log is synced up to the ticket. */
   synced(ticket: number): void {
     this.#synced = ticket
-    const done = this.#waits.filter((wait) => wait.ticket <= ticket)
-    this.#waits = this.#waits.filter((wait) => wait.ticket > ticket)
+    const done = this.#waiters.filter((wait) => wait.ticket <= ticket)
+    this.#waiters = this.#waiters.filter((wait) => wait.ticket > ticket)
     for (const { resolve } of done) resolve()
   }
 
   /** Rejects all waits, as the node ends and hears of no more syncs. If they went on for ever, the node could not close. */
   end(reason: Error): void {
     this.#ended = reason
-    const waits = this.#waits
-    this.#waits = []
-    for (const { reject } of waits) reject(reason)
+    const waiters = this.#waiters
+    this.#waiters = []
+    for (const { reject } of waiters) reject(reason)
   }
 
   /** End of the newest synced batch. */

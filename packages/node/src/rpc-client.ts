@@ -1,6 +1,6 @@
 // Sends questions to other nodes and matches their answers. The network may lose, delay or repeat both.
 import type { DirId, PeerFrame } from '@quorate/protocol'
-import type { Waits } from './waits.ts'
+import type { CancellableTimeouts } from './timeouts.ts'
 
 const IDS_PER_BOOT = 2 ** 32
 
@@ -21,12 +21,12 @@ interface PendingRpc<Answer> {
 
 export class RpcClient<Answer> {
   readonly #sender: FrameSender
-  readonly #waits: Waits
-  readonly #open = new Map<number, PendingRpc<Answer>>()
+  readonly #waits: CancellableTimeouts
+  readonly #inFlight = new Map<number, PendingRpc<Answer>>()
   #lastId: number
 
   /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no question of this one. */
-  constructor(sender: FrameSender, waits: Waits, boot: number) {
+  constructor(sender: FrameSender, waits: CancellableTimeouts, boot: number) {
     this.#sender = sender
     this.#waits = waits
     this.#lastId = boot * IDS_PER_BOOT
@@ -41,17 +41,17 @@ export class RpcClient<Answer> {
     this.#lastId += 1
     const requestId = this.#lastId
     const reply = new Promise<Reply<Answer>>((resolve) => {
-      this.#open.set(requestId, { nodes, resolve })
+      this.#inFlight.set(requestId, { nodes, resolve })
     })
     for (const node of nodes) this.#sender.send(node, frameOf(requestId))
-    const first = await this.#waits.within(timeoutMs, reply)
-    this.#open.delete(requestId)
+    const first = await this.#waits.withTimeout(timeoutMs, reply)
+    this.#inFlight.delete(requestId)
     return first
   }
 
   /** Handles an answer. It changes nothing if its question has ended, or if its sender was not asked. */
-  answered(from: DirId, requestId: number, answer: Answer): void {
-    const pending = this.#open.get(requestId)
+  handleResponse(from: DirId, requestId: number, answer: Answer): void {
+    const pending = this.#inFlight.get(requestId)
     if (pending?.nodes.includes(from) === true) pending.resolve({ from, answer })
   }
 }

@@ -10,17 +10,17 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Access, type AccessOptions } from '../src/access/access.ts'
-import { Audit } from '../src/access/audit.ts'
+import { AccessControl, type AccessOptions } from '../src/access/access.ts'
+import { AuditLog } from '../src/access/audit.ts'
 import { type Caller, mayPropose, mayRead, mayReadPrefix, mayWrite } from '../src/access/caller.ts'
-import { OwnSessions } from '../src/doors/native/own-sessions.ts'
+import { SessionOwnership } from '../src/doors/native/session-ownership.ts'
 import type { NodeEvent } from '../src/index.ts'
 import { mayList, mayPublish, mayReceive } from '../src/pubsub/channel-rights.ts'
 
 const here = '127.0.0.1:5000'
 const elsewhere = '10.0.0.9:5000'
 
-function accessWith(options: Partial<AccessOptions>, tokens: readonly string[] | null = []): Access {
+function accessWith(options: Partial<AccessOptions>, tokens: readonly string[] | null = []): AccessControl {
   const plan = (): PlanRecord =>
     tokens === null
       ? planRecord(0, planText(emptyPlan))
@@ -36,10 +36,10 @@ function accessWith(options: Partial<AccessOptions>, tokens: readonly string[] |
             })),
           }),
         )
-  return new Access({ isRequired: true, adminToken: null, allowAdmin: false, ...options }, plan)
+  return new AccessControl({ isRequired: true, adminToken: null, allowAdmin: false, ...options }, plan)
 }
 
-const rightsOf = (access: Access, remote: string, token?: string): string => {
+const rightsOf = (access: AccessControl, remote: string, token?: string): string => {
   const found = access.callerOf({ remote, token })
   return 'code' in found ? found.code : [...found.rights].join()
 }
@@ -81,7 +81,7 @@ it('a caller may write a section if he may write each of its keys, and read keys
       (keys, prefixes) => {
         const caller: Caller = {
           name: 'one',
-          sealKey: null,
+          signingKey: null,
           rights: new Set(['read', 'write']),
           prefixes: prefixes.length === 0 ? null : prefixes.map((prefix) => Buffer.from(prefix)),
         }
@@ -111,7 +111,7 @@ it('a caller may write a section if he may write each of its keys, and read keys
 it('a transaction needs the right to each of its keys', () => {
   const caller: Caller = {
     name: 'one',
-    sealKey: null,
+    signingKey: null,
     rights: new Set(['write']),
     prefixes: [Buffer.from('{t}a')],
   }
@@ -132,7 +132,7 @@ it('a transaction needs the right to each of its keys', () => {
 describe('the companions of a key', () => {
   const callerWith = (prefix: string): Caller => ({
     name: 'one',
-    sealKey: null,
+    signingKey: null,
     rights: new Set(['read', 'write']),
     prefixes: [Buffer.from(prefix)],
   })
@@ -177,7 +177,7 @@ describe('the companions of a key', () => {
 it('a caller who is refused again and again does not fill the log, and what is left out is counted', () => {
   let now = 0
   const events: NodeEvent[] = []
-  const audit = new Audit(
+  const audit = new AuditLog(
     () => now,
     (event) => events.push(event),
   )
@@ -199,7 +199,7 @@ describe('a session', () => {
       prefixes: [],
     }))
     const plan = planRecord(1, planText({ ...emptyPlan, tokens, sessionSecret }))
-    const access = new Access({ isRequired: false, adminToken: null, allowAdmin: false }, () => plan)
+    const access = new AccessControl({ isRequired: false, adminToken: null, allowAdmin: false }, () => plan)
     const found = access.callerOf({ remote: here, token: secret })
     if ('code' in found) throw new Error(found.message)
     return found
@@ -207,13 +207,13 @@ describe('a session', () => {
   const [one, two, nobody] = [callerWith('one'), callerWith('two'), callerWith(undefined)]
   const session = { group: 1, version: 7 }
   const granted = (caller: Caller): readonly SessionGrant[] => {
-    const node = new OwnSessions()
+    const node = new SessionOwnership()
     node.opened(session, caller)
     expect(node.mayUse(session, caller)).toBe(true)
     return [...node.takeGrants()].flat()
   }
   const mayUse = (caller: Caller, grants: readonly SessionGrant[], used = session): boolean => {
-    const other = new OwnSessions()
+    const other = new SessionOwnership()
     other.claim(grants)
     // Once it was believed it is not looked at again, and the answer is the same.
     const [first, again] = [other.mayUse(used, caller), other.mayUse(used, caller)]
@@ -239,10 +239,10 @@ describe('a session', () => {
   })
 
   it('is granted as soon as its node hears of the token', () => {
-    const node = new OwnSessions()
+    const node = new SessionOwnership()
     node.opened(session, nobody)
     expect([...node.takeGrants()]).toEqual([])
-    for (const _ of [1, 2]) node.known(one)
+    for (const _ of [1, 2]) node.authenticated(one)
     const grants = [...node.takeGrants()].flat()
     expect(grants).toHaveLength(1)
     expect(mayUse(one, grants)).toBe(true)
@@ -254,7 +254,7 @@ describe('a session', () => {
   })
 
   it('is granted in frames that clients take, and the oldest of very many are forgotten', () => {
-    const node = new OwnSessions()
+    const node = new SessionOwnership()
     const sessions = Array.from({ length: 10_001 }, (_, at) => ({ group: 1, version: at + 1 }))
     for (const each of sessions) node.opened(each, one)
     const frames = [...node.takeGrants()]

@@ -63,7 +63,7 @@ function rig(count: number, bytes: number, fetches: boolean): Rig {
     generation: () => 1,
     latest: () => rigged.latest,
     isAwaited: () => false,
-    isReported: () => false,
+    wantsChanges: () => false,
     applied: () => {},
     caughtUp: () => {},
     failed: (error) => {
@@ -110,10 +110,10 @@ test('entries that have to wait for rows are read from the log once, as all othe
 test('whoever needs the state at once has it applied once for the news of a turn, not a backlog', () => {
   const { loop, state } = rig(150, 100, false)
   loop.advance(3)
-  loop.now()
+  loop.flush()
   expect(state.appliedIndex).toBe(3)
   loop.advance(150)
-  for (let reads = 0; reads < 100; reads += 1) loop.now()
+  for (let reads = 0; reads < 100; reads += 1) loop.flush()
   expect(state.appliedIndex).toBe(3 + fixed.applyEntriesPerTurn)
 })
 
@@ -122,9 +122,9 @@ test('the newest entry is applied without a look into the log, if it is the one 
   const [, , newest] = course.log
   course.latest = newest ?? null
   course.loop.advance(2)
-  course.loop.now()
+  course.loop.flush()
   expect([course.state.appliedIndex, course.read()]).toEqual([2, 2])
   course.loop.advance(3)
-  course.loop.now()
+  course.loop.flush()
   expect([course.state.appliedIndex, course.read()]).toEqual([3, 2])
 })

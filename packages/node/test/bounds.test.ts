@@ -19,13 +19,13 @@ describe('connections', () => {
       send: () => {},
       close: () => void closed.push(remote),
     })
-    const full = (one: Connection): void => void closed.push(`${one.remote} heard why`)
+    const onFull = (one: Connection): void => void closed.push(`${one.remote} heard why`)
     const handlers = { frame: () => {}, closed: () => {} }
     const accept = limitedAccept((one) => (accepted.push(one.remote), handlers), {
       timers: noTimers,
       connectionsMax: 2,
-      helloMs: 1,
-      full,
+      helloTimeoutMs: 1,
+      onFull,
     })
     const first = accept(connection('a'))
     accept(connection('b'))
@@ -48,10 +48,10 @@ describe('unanswered requests', () => {
     const other = new RequestBudget({ requests: 2, bytes: 100 }, whole)
     expect([one.take(40), one.take(40), one.take(1)]).toEqual([true, true, false])
     expect([other.take(10), other.take(10)]).toEqual([true, false])
-    one.giveBack(40)
+    one.release(40)
     expect([other.take(91), other.take(10), one.take(10)]).toEqual([false, true, false])
-    for (const bytes of [10, 10]) other.giveBack(bytes)
-    one.giveBack(40)
+    for (const bytes of [10, 10]) other.release(bytes)
+    one.release(40)
     expect([one.idle, other.idle, whole.idle]).toEqual([true, true, true])
     // A large request alone is served, as a limit must refuse nobody for ever.
     expect(one.take(5_000)).toBe(true)

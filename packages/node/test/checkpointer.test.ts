@@ -20,7 +20,7 @@ interface Fake {
   readonly wanted: { group: number; index: number }[]
   readonly compacted: unknown[]
   /** No replica needs the log up to this index. */
-  readonly sender: { logMayGoUpTo: number }
+  readonly sender: { compactionIndexMax: number }
 }
 
 function fake(): Fake {
@@ -37,7 +37,7 @@ function fake(): Fake {
   }
   const wanted: Fake['wanted'] = []
   const compacted: unknown[] = []
-  const sender = { logMayGoUpTo: Infinity }
+  const sender = { compactionIndexMax: Infinity }
   const state = {
     get appliedIndex() {
       return replica.appliedIndex
@@ -164,14 +164,14 @@ describe('the log', () => {
       { kind: 'compacted', index: 4, term: 2, checkpoint: 1, configurationIndex: 3 },
     ])
     // Nothing that a replica needs is deleted.
-    sender.logMayGoUpTo = 6
+    sender.compactionIndexMax = 6
     wanted.splice(0, 1, { group: 1, index: 8 })
     checkpointer.compact()
     checkpointer.compact()
     expect(compacted.slice(2)).toMatchObject([{ index: 6 }, { index: 6, term: 2 }])
     // Nothing behind the checkpoint is deleted. Everything up to it is, also if the log asks for more: it may grow faster than
     // checkpoints are made.
-    sender.logMayGoUpTo = Infinity
+    sender.compactionIndexMax = Infinity
     wanted.splice(0, 1, { group: 1, index: 12 })
     checkpointer.compact()
     checkpointer.compact()

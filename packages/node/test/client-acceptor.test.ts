@@ -7,7 +7,7 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { anyAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/access/access.ts'
 import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
 import type { ServedShard } from '../src/doors/service.ts'
@@ -36,8 +36,8 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
       shard: () => shard,
       isMapped: () => true,
       leaderHint: () => null,
-      whereSlotWent: () => null,
-      leftWith: (slot) => [slot],
+      newOwnerOf: () => null,
+      slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
       levelRefusal: () => null,
       operate: async () => '{}',
@@ -48,7 +48,7 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
     admin: null,
     hot: { counts: null },
     overloads,
-    access: { callerOf: () => anyAdmin },
+    access: { callerOf: () => anonymousAdmin },
     audit: { logRefusal: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(() => time.nowMs),
   })

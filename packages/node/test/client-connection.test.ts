@@ -1,5 +1,5 @@
 // One connection of one client answers each request as if it were the only one.
-import { anyAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/access/access.ts'
 import {
   type Answer,
   type ClientReply,
@@ -86,7 +86,7 @@ function connected(value?: Uint8Array): {
   const counts = new RequestCounts()
   const overloads = new OverloadCounts()
   let now = NOW
-  let caller = anyAdmin
+  let caller = anonymousAdmin
   const nearCallers: (NearCaller | null)[] = []
   const sent: Uint8Array[] = []
   const open: (() => void)[] = []
@@ -157,8 +157,8 @@ function connected(value?: Uint8Array): {
       shard: (group) => shards.get(group) ?? null,
       isMapped: () => false,
       leaderHint: (group) => (group === LED_ELSEWHERE ? 'n2:7400' : null),
-      whereSlotWent: () => null,
-      leftWith: (slot) => [slot],
+      newOwnerOf: () => null,
+      slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
       levelRefusal: () => null,
       operate: async () => '{}',
@@ -312,16 +312,16 @@ it('counts how long a request took from its arrival to its reply, by kind, unles
 it('gives a sign of life to a client that waits for an answer and has heard nothing for a while', () => {
   const { connection, sendRequest, heard, settle } = connected()
   const atFirst = heard()
-  connection.reassure(NOW)
+  connection.sendKeepalive(NOW)
   expect(heard()).toBe(atFirst)
   sendRequest([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
-  connection.reassure(NOW - 1)
+  connection.sendKeepalive(NOW - 1)
   expect(heard()).toBe(atFirst)
-  connection.reassure(NOW)
+  connection.sendKeepalive(NOW)
   expect(heard()).toBe(atFirst + 1)
   // It is no answer: that comes, once.
   expect(settle([]).get(1)).toHaveLength(1)
-  connection.reassure(NOW)
+  connection.sendKeepalive(NOW)
   expect(heard()).toBe(0)
 })
 
@@ -337,11 +337,11 @@ it.each<[string, Partial<Caller>, number]>([
   ['loses the right to read', { rights: new Set(['write']) }, 1],
   ['may read fewer keys', { prefixes: [Buffer.from('public:')] }, 1],
   ['loses only other rights', { rights: new Set(['read']) }, 0],
-])('ends the holders of a token if it may read other keys: one that %s', (_, change, endings) => {
+])('ends the holders of a token if it may read other keys: one that %s', (_, change, resetCount) => {
   const { sendRequest, nearCallers, become } = connected()
   sendRequest([[remembering]])
-  become({ ...anyAdmin, ...change })
-  expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { endings } }])
+  become({ ...anonymousAdmin, ...change })
+  expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { resetCount } }])
 })
 
 it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown recall', () => {

@@ -1,7 +1,7 @@
 // A client gets copies of shards only with the right to read all keys, and they end with its connection.
 import type { CopyAnswer, ShardCopyRequest, Right } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { anyAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { CopyRequests } from '../src/doors/native/copy-requests.ts'
 import type { RaisedVersions, ServedShard, ShardCopy } from '../src/doors/service.ts'
@@ -14,7 +14,7 @@ const raise: ShardCopyRequest = { type: 'raise', group: 1, ahead: 0 }
 
 const holder = (rights: readonly Right[], prefixes: readonly string[] | null = null): Caller => ({
   name: 'a token',
-  sealKey: new Uint8Array(32),
+  signingKey: new Uint8Array(32),
   rights: new Set(rights),
   prefixes: prefixes?.map((prefix) => Buffer.from(prefix)) ?? null,
 })
@@ -54,8 +54,8 @@ function desk(
     },
     denied: ({ name }, right) => void noted.push(`${name} wanted ${right}`),
     audit: ({ name }, { type, group }) => void noted.push(`${name}: ${type} ${group}`),
-    showMap: () => void shown.push('the newest map'),
-    onlyHere: () => 'go there',
+    sendMap: () => void shown.push('the newest map'),
+    localOnlyMessage: () => 'go there',
     overloads: new OverloadCounts(),
   })
   return { requests, closed, noted, shown }
@@ -65,7 +65,7 @@ const codeOf = (answer: CopyAnswer): string => (answer.type === 'refused' ? answ
 
 it('a copy takes a token that may read all keys, a restore one that may administer and write all keys', async () => {
   const cases: readonly [Caller, string, string][] = [
-    [anyAdmin, 'begun', 'raised'],
+    [anonymousAdmin, 'begun', 'raised'],
     [holder(['read']), 'begun', 'NOT_ALLOWED'],
     [holder(['read'], ['user:']), 'NOT_ALLOWED', 'NOT_ALLOWED'],
     [holder(['admin']), 'NOT_ALLOWED', 'NOT_ALLOWED'],
@@ -86,7 +86,7 @@ it('a copy takes a token that may read all keys, a restore one that may administ
 it('a copy that begins for a client that has gone meanwhile is given back', async () => {
   let open = (): void => undefined
   const { requests, closed } = desk(new Promise((resolve) => (open = resolve)))
-  const answer = requests.answer(begin, anyAdmin)
+  const answer = requests.answer(begin, anonymousAdmin)
   requests.close()
   expect(closed).toEqual([])
   open()
@@ -105,8 +105,8 @@ it('a token that may no longer read all keys gets no more of its copy', async ()
 
 it('whoever lets versions rise hears first of shards that have taken slots meanwhile', async () => {
   const { requests, shown } = desk()
-  expect(codeOf(await requests.answer(raise, anyAdmin))).toBe('raised')
+  expect(codeOf(await requests.answer(raise, anonymousAdmin))).toBe('raised')
   expect(shown).toEqual(['the newest map'])
   const busy = desk(Promise.resolve(), 'not_ready')
-  expect([codeOf(await busy.requests.answer(raise, anyAdmin)), busy.shown]).toEqual(['OVERLOADED', []])
+  expect([codeOf(await busy.requests.answer(raise, anonymousAdmin)), busy.shown]).toEqual(['OVERLOADED', []])
 })

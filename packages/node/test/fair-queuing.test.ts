@@ -9,11 +9,11 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
-import { anyAdmin, type Denial } from '../src/access/access.ts'
+import { anonymousAdmin, type Denial } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
-import { PROMPT_REFUSALS_MAX } from '../src/doors/native/request-throttle.ts'
+import { IMMEDIATE_REFUSALS_MAX } from '../src/doors/native/request-throttle.ts'
 import type { ServedShard, Service } from '../src/doors/service.ts'
 import type { NodeEvent } from '../src/event.ts'
 import type { ReadRequest } from '../src/requests.ts'
@@ -74,7 +74,7 @@ function openNode() {
     admin: null,
     hot: { counts: null },
     overloads: new OverloadCounts(),
-    access: { callerOf: ({ token }) => callers.get(token) ?? { ...anyAdmin, name: token ?? null } },
+    access: { callerOf: ({ token }) => callers.get(token) ?? { ...anonymousAdmin, name: token ?? null } },
     audit: { logRefusal: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(now),
   })
@@ -129,7 +129,7 @@ it('a frame full of requests for another leader is refused over several turns, e
     (_, requestId) => ({ type: 'read', requestId, section }) as const,
   )
   greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
-  expect(requests.length - fairQueuing.metrics.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
+  expect(requests.length - fairQueuing.metrics.waiting).toBeLessThan(IMMEDIATE_REFUSALS_MAX + CAPACITY)
   await time.run(1)
   expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
 })
@@ -188,14 +188,14 @@ it('requests that a shard does not answer stop counting, and those that have wai
     waiting: 0,
     tokens: [{ token: 'batch', heldMs, waited: 78, refused: refused.length }],
   })
-  expect(fairQueuing.held).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
+  expect(fairQueuing.throttled).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
   expect(events).toEqual([{ code: 'client_held_back', by: 'batch', from: 'batch:1', protocol: 'quorate' }])
 })
 
 it('a request that has waited needs the rights that its token has when it begins', async () => {
   const { time, callers, acceptor, greedy, begun } = openNode()
   for (const id of [1, 2, 3]) greedy.read(id)
-  callers.set('batch', { ...anyAdmin, name: 'batch', rights: new Set(['write']) })
+  callers.set('batch', { ...anonymousAdmin, name: 'batch', rights: new Set(['write']) })
   acceptor.checkAccess()
   await time.run(1_000)
   expect(begun()).toEqual([1, 2])

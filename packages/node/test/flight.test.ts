@@ -4,7 +4,7 @@ import { DiskError } from '@quorate/runtime'
 import type { StateStore } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FlightDeck, FlightRing } from '../src/flight/flight-ring.ts'
+import { SharedTapes, FlightRing } from '../src/flight/flight-ring.ts'
 import { InputTape } from '../src/flight/input-tape.ts'
 import { encodeRecording, type Recording } from '../src/flight/recording.ts'
 import { BadRecordingError, decodeRecording, replayRecording } from '../src/index.ts'
@@ -165,7 +165,7 @@ describe('a broken core', () => {
 
   const flown = (inputsPerTape: number, ticks: number): { ring: FlightRing; raft: Raft } => {
     const raft = newRaft()
-    const ring = new FlightRing(new FlightDeck(inputsPerTape * numbersPerInput), raft)
+    const ring = new FlightRing(new SharedTapes(inputsPerTape * numbersPerInput), raft)
     const step = (input: Input): void => {
       ring.record(input)
       const { persist } = raft.step(input)
@@ -180,7 +180,7 @@ describe('a broken core', () => {
 
   it('of many replicas that are busy one after the other keeps what it would of one, and each replays', () => {
     const tape = 50
-    const deck = new FlightDeck(tape * numbersPerInput)
+    const deck = new SharedTapes(tape * numbersPerInput)
     const rafts = Array.from({ length: 40 }, () => newRaft())
     const rings = rafts.map((raft) => new FlightRing(deck, raft))
     const step = (at: number, input: Input): void => {
@@ -212,7 +212,7 @@ describe('a broken core', () => {
     ['few entries, all of them long configurations', 10, 10],
   ])('keeps no more of appends of %s than of small inputs', (_, count, configurations) => {
     const raft = newRaft()
-    const ring = new FlightRing(new FlightDeck(3_000), raft)
+    const ring = new FlightRing(new SharedTapes(3_000), raft)
     const entries = Array.from({ length: count }, (__, at) => {
       const meta = { index: at + 1, term: 1, bytes: 10 }
       return at < configurations ? { ...meta, configuration: everybody } : meta

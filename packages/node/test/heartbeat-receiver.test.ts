@@ -81,7 +81,7 @@ describe('a heartbeat', () => {
     expect(follower.hear(6)).toBe(null)
     expect(follower.steps).toHaveLength(steps)
     follower.now += 1
-    follower.receiver.noticeSilence()
+    follower.receiver.checkTimeouts()
     expect(follower.receiver.isQuiesced(GROUP)).toBe(false)
   })
 

@@ -15,7 +15,7 @@ import { TestCluster } from './support/cluster.ts'
 import { clientHello, HostileCaller, peerHello } from './support/hostile-caller.ts'
 import { written } from './support/test-client.ts'
 import { plainBeat } from './support/plain-beat.ts'
-import { HELLO_MS } from '../src/doors/native/client-acceptor.ts'
+import { HELLO_TIMEOUT_MS } from '../src/doors/native/client-acceptor.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
@@ -340,7 +340,7 @@ describe('a connection that says nothing', () => {
     const peer = new HostileCaller(cluster, 'peer', 'n1', [])
     const polite = new HostileCaller(cluster, 'client', 'n1', [clientHello()])
     const peerSilentMs = fixed.callerSilentTicks * fixed.callerTickMs
-    expect([HELLO_MS, peerSilentMs]).toEqual([5_000, 5_000])
+    expect([HELLO_TIMEOUT_MS, peerSilentMs]).toEqual([5_000, 5_000])
     await cluster.run(4_900)
     expect([client.heard, peer.heard]).toEqual([[], []])
     await cluster.run(200)

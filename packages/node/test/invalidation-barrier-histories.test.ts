@@ -70,7 +70,7 @@ class History {
     else if (roll < 97) await world.pass(dice.pick([1, 50, 300, 601]))
     else if (roll < 98) this.#reconnect(cache)
     else if (roll < 99) this.#elect()
-    else world.barrier.handOver(() => world.time.timers.after(1, () => this.#elect()))
+    else world.barrier.prepareTransfer(() => world.time.timers.after(1, () => this.#elect()))
   }
 
   #elect(): void {

@@ -31,7 +31,7 @@ async function following(): Promise<BarrierWorld> {
 /** Asks to freeze the slot of the key. `proposed` has the requester of the freeze once the gate lets it into the log. */
 function vacate({ barrier }: BarrierWorld, key: string): { outcome: Outcome; proposed: Requester[] } {
   const [outcome, proposed] = [new Outcome(), [] as Requester[]]
-  barrier.vacate([slotOf(bytesOf(key))], outcome, (requester) => proposed.push(requester))
+  barrier.drainSlots([slotOf(bytesOf(key))], outcome, (requester) => proposed.push(requester))
   return { outcome, proposed }
 }
 
@@ -293,7 +293,7 @@ describe('the mark', () => {
   test('a leader that hands over during its own wait leaves the mark to its successor', async () => {
     const world = (await following()).lead()
     let transfers = 0
-    world.barrier.handOver(() => (transfers += 1))
+    world.barrier.prepareTransfer(() => (transfers += 1))
     world.commit()
     expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
@@ -301,7 +301,7 @@ describe('the mark', () => {
   test('a hand-over grants nothing, and clears the mark when all holders have confirmed', () => {
     const { world, near } = remembering('k')
     let transfers = 0
-    world.barrier.handOver(() => (transfers += 1))
+    world.barrier.prepareTransfer(() => (transfers += 1))
     world.commit()
     expect([isGranted(world.read('k', world.near())), transfers]).toEqual([false, 0])
     near.confirm()
@@ -313,7 +313,7 @@ describe('the mark', () => {
   test('a hand-over with a silent holder goes ahead once, and leaves the mark', async () => {
     const { world } = remembering('k')
     let transfers = 0
-    world.barrier.handOver(() => (transfers += 1))
+    world.barrier.prepareTransfer(() => (transfers += 1))
     await world.pass(201)
     expect(transfers).toBe(1)
     await world.pass(WAIT_MS)

@@ -4,7 +4,7 @@ import { noPlan } from '@quorate/cluster'
 import type { PeerFrame } from '@quorate/protocol'
 import { LeaderBalancer } from '../src/members/leader-balancer.ts'
 import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
-import type { Hosted } from '../src/hosting/host-replica.ts'
+import type { HostedReplica } from '../src/hosting/host-replica.ts'
 import { TestCluster } from './support/cluster.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -29,7 +29,7 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
       get: () => undefined,
       all: () => {
         passes += 1
-        return [{ replica } as unknown as Hosted]
+        return [{ replica } as unknown as HostedReplica]
       },
     },
     idleness,

@@ -13,11 +13,11 @@ function isFull(
   voters: readonly number[],
   outgoing: readonly number[] = [],
 ): boolean {
-  const someAreFull = Object.values(said).includes('full')
+  const anyDiskIsFull = Object.values(said).includes('full')
   const peerHealth = {
     isEligible: () => true,
     eligibilityOf: (node: string) => said[Number(node)] ?? null,
-    someAreFull,
+    anyDiskIsFull,
   }
   const storage = {
     log: { durations: { counts: [], sumMs: 0 } },

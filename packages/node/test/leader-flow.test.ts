@@ -5,7 +5,7 @@ import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { Replica } from '../src/group/replica.ts'
 import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
-import type { Hosted } from '../src/hosting/host-replica.ts'
+import type { HostedReplica } from '../src/hosting/host-replica.ts'
 import { type BalancerDeps, LeaderBalancer } from '../src/members/leader-balancer.ts'
 
 const POLL_MS = 500
@@ -72,7 +72,7 @@ class World {
     const { rule, shards } = this.#options
     const hosted = Array.from(
       { length: shards },
-      (_, shard) => ({ replica: this.#replica(shard, node) }) as Hosted,
+      (_, shard) => ({ replica: this.#replica(shard, node) }) as HostedReplica,
     )
     return {
       self: name(node),

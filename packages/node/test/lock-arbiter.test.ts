@@ -3,7 +3,7 @@ import { type Answer, encodeLockValue, type LockOutcome, type Result } from '@qu
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { type ArbiterTable, LockArbiter } from '../src/locks/lock-arbiter.ts'
-import { LockConnection, type LockReply, TURN_MS } from '../src/locks/waiter.ts'
+import { LockConnection, type LockReply, OFFER_TIMEOUT_MS } from '../src/locks/waiter.ts'
 import type { ReadRequest } from '../src/requests.ts'
 import { OverloadCounts } from '../src/overloads.ts'
 import { Refusals } from '../src/doors/native/refusals.ts'
@@ -22,7 +22,7 @@ class Scene {
   readonly reads: ReadRequest[] = []
   readonly proposals: Parameters<ArbiterTable['propose']>[] = []
   readonly keeper: LockArbiter
-  readonly #connection = new LockConnection({ take: () => true, giveBack: () => {} })
+  readonly #connection = new LockConnection({ take: () => true, release: () => {} })
   #lock = { version: 1, claim: claimOf(0) }
   #requests = 0
 
@@ -34,7 +34,7 @@ class Scene {
       now: () => this.time.nowMs,
       read: (read) => void this.reads.push(read),
       propose: (...proposal) => void this.proposals.push(proposal),
-      limitAgainst: () => null,
+      exceededLimit: () => null,
       advanceSoon: (keeper) => timers.endOfTurn(() => keeper.advance()),
       forget: () => {},
     }
@@ -139,7 +139,7 @@ test('a grant that its waiter has confirmed is no offer any more, also if the pr
   await scene.answerRead()
   expect(answers).toEqual([{ type: 'held', token: 2 }])
   answerProposal()
-  await scene.time.run(2 * TURN_MS)
+  await scene.time.run(2 * OFFER_TIMEOUT_MS)
   expect(scene.proposals).toEqual([])
 })
 

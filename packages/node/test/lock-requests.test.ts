@@ -13,7 +13,7 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 const writer = (prefix: string): Caller => ({
   name: 'app',
   rights: new Set(['write']),
-  sealKey: null,
+  signingKey: null,
   prefixes: [text(prefix)],
 })
 const about = { group: 1, key: text('jobs/a') }

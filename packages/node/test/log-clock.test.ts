@@ -3,22 +3,22 @@ import { describe, expect, it } from 'vitest'
 import { limits } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import { LeaderClock, type LeaderClockDeps } from '../src/group/leader-clock.ts'
-import { AgreedClock } from '../src/heartbeat/agreed-clock.ts'
+import { QuorumClock } from '../src/heartbeat/quorum-clock.ts'
 import { PeerHealth } from '../src/heartbeat/peer-health.ts'
-import { agreedTime, type AgreedTime, LogClock } from '../src/heartbeat/log-clock.ts'
+import { agreedTime, type QuorumTime, LogClock } from '../src/heartbeat/log-clock.ts'
 
 /** The time that all clocks show. */
-const all = (wallMs: number): AgreedTime => ({ reached: wallMs, atMost: wallMs })
+const all = (wallMs: number): QuorumTime => ({ reached: wallMs, atMost: wallMs })
 
 it('the clock of a leader carries on what its nodes agreed on, and they are looked at at most every 10 ms', () => {
   let nowMs = 0
   let ahead = 5_000
   let polls = 0
-  const agreed = (): AgreedTime => {
+  const agreed = (): QuorumTime => {
     polls += 1
     return all(nowMs + ahead)
   }
-  const shared = new AgreedClock(agreed)
+  const shared = new QuorumClock(agreed)
   const host = {
     now: () => nowMs,
     map: { map: null, nodeOf: () => 'n' },
@@ -42,7 +42,7 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
 it('a node knows by how much its own clock is off, unless nobody can tell which one is', () => {
   const ahead = (own: number, ...others: readonly number[]): number | null => {
     const heard = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => own })
-    heard.follow(new Set(others.map((_, at) => `n${at}`)))
+    heard.setMembers(new Set(others.map((_, at) => `n${at}`)))
     for (const [at, wallMs] of others.entries()) if (wallMs > 0) heard.recordClock(`n${at}`, wallMs, 99)
     return heard.clockAheadMs()
   }
@@ -56,7 +56,7 @@ it('a node knows by how much its own clock is off, unless nobody can tell which 
 
 it('groups on the same nodes share their clock, and a leader follows its members to other nodes at once', () => {
   const peerHealth = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => 1_000 })
-  peerHealth.follow(new Set(['a', 'b', 'c']))
+  peerHealth.setMembers(new Set(['a', 'b', 'c']))
   for (const [peer, wallMs] of Object.entries({ a: 1_000, b: 9_000, c: 9_000 }))
     peerHealth.recordClock(peer, wallMs, 99)
   expect(peerHealth.clockOf(['own', 'a'])).toBe(peerHealth.clockOf(['own', 'a']))
@@ -228,7 +228,7 @@ describe('the agreed wall clock', () => {
       // This clock has been an hour ahead for a moment, as that of `late` was a moment ago.
       wallMs: () => nowMs + HOUR,
     })
-    heard.follow(new Set(['late', 'right']))
+    heard.setMembers(new Set(['late', 'right']))
     heard.recordClock('right', nowMs, nowMs - 3)
     heard.recordClock('late', 8_300 + HOUR, 8_290)
     const members = ['own', 'late', 'right']

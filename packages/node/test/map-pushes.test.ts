@@ -4,7 +4,7 @@ import { limits, type MapGroup, type ShardMap } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { MapFrames } from '../src/doors/native/map-frames.ts'
-import { MAP_PUSH_MS, MapAtClient, MapPushes } from '../src/doors/native/map-pushes.ts'
+import { MAP_PUSH_MS, ClientMapState, MapPushes } from '../src/doors/native/map-pushes.ts'
 import { TestCluster } from './support/cluster.ts'
 import { isOpen } from './support/members.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
@@ -71,7 +71,7 @@ const group = (hosts: readonly number[], target: readonly number[] | null): MapG
 /** A node `n1` with one client, whose map changes as the test says. */
 class MapPushServer {
   readonly time = new VirtualTime()
-  readonly client = new MapAtClient()
+  readonly client = new ClientMapState()
   readonly got: string[] = []
   readonly pushes: MapPushes
   map: ShardMap

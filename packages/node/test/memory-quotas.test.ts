@@ -2,9 +2,9 @@
 import { VirtualTime } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { expect, it } from 'vitest'
-import { Memory } from '../src/group/memory.ts'
+import { MemoryBudget } from '../src/group/memory-budget.ts'
 import { memorySizes } from '../src/group/memory-sizes.ts'
-import type { Hosted } from '../src/hosting/host-replica.ts'
+import type { HostedReplica } from '../src/hosting/host-replica.ts'
 import { MemoryQuotas } from '../src/hosting/memory-quotas.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
 
@@ -14,8 +14,8 @@ it('idle shards let go of entries when another one comes, a little in each turn,
   const time = new VirtualTime()
   const { timers } = new VirtualProcess(time)
   const storage = { lowOnSpace: false, sizes: { waitingBytesMax: 256 * MIB } } as Storage
-  const memory = new Memory(storage, memorySizes(Infinity, 120 * MIB))
-  const hosted = new Map<number, Hosted>()
+  const memory = new MemoryBudget(storage, memorySizes(Infinity, 120 * MIB))
+  const hosted = new Map<number, HostedReplica>()
   const quotas = new MemoryQuotas({ memory, timers }, hosted)
   let calls = 0
   const host = (group: number, bytes: number): { bytes: number } => {
@@ -28,7 +28,7 @@ it('idle shards let go of entries when another one comes, a little in each turn,
         return isMore
       },
     }
-    hosted.set(group, { shard: { state } } as unknown as Hosted)
+    hosted.set(group, { shard: { state } } as unknown as HostedReplica)
     quotas.changed()
     return state
   }

@@ -3,9 +3,9 @@ import type { ProcessMemory } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Memory } from '../src/group/memory.ts'
+import { MemoryBudget } from '../src/group/memory-budget.ts'
 import { baseBytes, memorySizes, neededBytes } from '../src/group/memory-sizes.ts'
-import { memoryShortage, ownMemorySizes } from '../src/life/own-memory.ts'
+import { memoryShortage, resolveMemorySizes } from '../src/life/memory-limit.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -27,8 +27,8 @@ describe('the memory of a node', () => {
       container(null),
       undefined,
     ]) {
-      const sizes = ownMemorySizes(known)
-      const memory = new Memory(storage, sizes)
+      const sizes = resolveMemorySizes(known)
+      const memory = new MemoryBudget(storage, sizes)
       memory.divideAmong(8)
       expect(memory.shardEntryBytes()).toBe(64 * MIB)
       expect(sizes.changedBytesMax).toBe(256 * MIB)
@@ -42,7 +42,7 @@ describe('the memory of a node', () => {
         fc.option(fc.integer({ min: MIB, max: 64 * GIB }), { nil: undefined }),
         (available, requested) => {
           fc.pre(baseBytes(true) + neededBytes(requested) <= available)
-          const { entryBytesMax, changedBytesMax } = ownMemorySizes(container(available), requested)
+          const { entryBytesMax, changedBytesMax } = resolveMemorySizes(container(available), requested)
           expect(320 * MIB + 1.35 * entryBytesMax + 5 * changedBytesMax).toBeLessThanOrEqual(available + 1)
           expect(entryBytesMax).toBeGreaterThan(0)
           expect(requested ?? entryBytesMax).toBe(entryBytesMax)
@@ -52,7 +52,7 @@ describe('the memory of a node', () => {
   })
 
   it('is shared evenly by the shards that are here now', () => {
-    const memory = new Memory(storage, memorySizes(16 * GIB, GIB))
+    const memory = new MemoryBudget(storage, memorySizes(16 * GIB, GIB))
     expect(memory.divideAmong(4)).toBe(true)
     expect(memory.shardEntryBytes()).toBe(GIB / 4)
     expect(memory.divideAmong(4)).toBe(false)
@@ -63,12 +63,12 @@ describe('the memory of a node', () => {
   })
 
   it('lets in no writes while changed entries take all of their part', () => {
-    const memory = new Memory(storage, ownMemorySizes(container(768 * MIB)))
-    memory.note(1, 40 * MIB)
+    const memory = new MemoryBudget(storage, resolveMemorySizes(container(768 * MIB)))
+    memory.setDirtyBytes(1, 40 * MIB)
     expect(memory.admission).toBe('open')
-    memory.note(2, 10 * MIB)
+    memory.setDirtyBytes(2, 10 * MIB)
     expect(memory.admission).toBe('overloaded')
-    memory.note(1, 0)
+    memory.setDirtyBytes(1, 0)
     expect(memory.admission).toBe('open')
   })
 })
@@ -78,24 +78,24 @@ it('slots that come leave room for the changes of clients, also in a small conta
     [64 * GIB, 60 * MIB],
     [768 * MIB, 20 * MIB],
   ] as const) {
-    const memory = new Memory(storage, ownMemorySizes(container(bytes)))
-    memory.note(1, mayStage)
+    const memory = new MemoryBudget(storage, resolveMemorySizes(container(bytes)))
+    memory.setDirtyBytes(1, mayStage)
     expect(memory.mayStage).toBe(true)
-    memory.note(1, mayStage + 6 * MIB)
+    memory.setDirtyBytes(1, mayStage + 6 * MIB)
     expect([memory.mayStage, memory.admission]).toEqual([false, 'open'])
   }
 })
 
 describe('a container that is too small', () => {
   it('is refused for the entries that were asked for, and named', () => {
-    expect(() => ownMemorySizes(container(GIB), GIB)).toThrow(
+    expect(() => resolveMemorySizes(container(GIB), GIB)).toThrow(
       'keeping 1024 MiB of entries in memory needs 1823 MiB in total, but the container has 1024 MiB',
     )
-    expect(() => ownMemorySizes(container(null), 16 * GIB)).toThrow('but this machine has 16384 MiB')
-    expect(ownMemorySizes(container(2 * GIB), GIB).entryBytesMax).toBe(GIB)
-    expect(ownMemorySizes(undefined, GIB).entryBytesMax).toBe(GIB)
+    expect(() => resolveMemorySizes(container(null), 16 * GIB)).toThrow('but this machine has 16384 MiB')
+    expect(resolveMemorySizes(container(2 * GIB), GIB).entryBytesMax).toBe(GIB)
+    expect(resolveMemorySizes(undefined, GIB).entryBytesMax).toBe(GIB)
     for (const wrong of [0, -1, 1.5, Number.NaN])
-      expect(() => ownMemorySizes(undefined, wrong)).toThrow(RangeError)
+      expect(() => resolveMemorySizes(undefined, wrong)).toThrow(RangeError)
   })
 
   it('is warned of where nothing was asked for', () => {

@@ -1,6 +1,6 @@
 // What the leader of a move's target does next, where the order matters.
 import { expect, it } from 'vitest'
-import { type MoveView, nextTask, Progress } from '../src/moving/next-task.ts'
+import { type MoveView, nextTask, SlotMoveProgress } from '../src/moving/next-task.ts'
 
 const MOVE = 20
 const seal = { count: 0, low: 0, high: 0 }
@@ -15,6 +15,6 @@ const accepted = (slots: readonly number[]): MoveView => ({
 })
 
 it('the source keeps all rows of a slot until the meta group knows who has it', () => {
-  expect(nextTask(accepted([7]), new Progress())).toEqual({ do: 'wait' })
-  expect(nextTask(accepted([]), new Progress())).toEqual({ do: 'purge', slots: [7] })
+  expect(nextTask(accepted([7]), new SlotMoveProgress())).toEqual({ do: 'wait' })
+  expect(nextTask(accepted([]), new SlotMoveProgress())).toEqual({ do: 'purge', slots: [7] })
 })

@@ -1,7 +1,7 @@
 // Which node leads when a disk hangs, a direction of the network is gone, or a process slept. Each node judges itself.
 import { describe, expect, it } from 'vitest'
-import { judgeDisk } from '../src/fitness/eligibility-monitor.ts'
-import { judgeProgress } from '../src/fitness/progress-watch.ts'
+import { classifyDiskStall } from '../src/fitness/eligibility-monitor.ts'
+import { classifyCommitStall } from '../src/fitness/commit-watchdog.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
@@ -26,7 +26,7 @@ describe('the judgement', () => {
     [3_000, 'stepDown'],
     [60_000, 'stepDown'],
   ] as const)('of a disk that is busy for %d ms is %s', (busyMs, verdict) => {
-    expect(judgeDisk(busyMs)).toBe(verdict)
+    expect(classifyDiskStall(busyMs)).toBe(verdict)
   })
 
   it.each([
@@ -40,7 +40,7 @@ describe('the judgement', () => {
   ] as const)(
     'of a leader that is stuck for %d ms (asked for a transfer: %s) is %s',
     (stuckMs, reported, verdict) => {
-      expect(judgeProgress(stuckMs, reported)).toBe(verdict)
+      expect(classifyCommitStall(stuckMs, reported)).toBe(verdict)
     },
   )
 })

@@ -21,9 +21,9 @@ async function keptTwice(
     },
     halt: (error) => void failures.push(error),
   })
-  runIds.keep(RUN_IDS)
+  runIds.persist(RUN_IDS)
   await new Promise((resolve) => setImmediate(resolve))
-  runIds.keep(RUN_IDS)
+  runIds.persist(RUN_IDS)
   return { writes, failures }
 }
 

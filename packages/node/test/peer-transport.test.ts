@@ -15,7 +15,7 @@ import { createMemoryNetwork } from '@quorate/transport'
 import { describe, expect, it } from 'vitest'
 import { PeerHealth } from '../src/heartbeat/peer-health.ts'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
-import { PairHeartbeats } from '../src/heartbeat/pair-heartbeats.ts'
+import { HeartbeatSender } from '../src/heartbeat/heartbeat-sender.ts'
 import { PeerTransport, type PeerTransportDeps } from '../src/links/peer-transport.ts'
 import { ReadRounds } from '../src/heartbeat/read-rounds.ts'
 import { Turn } from '../src/turn.ts'
@@ -28,7 +28,7 @@ class Side {
   neededLevel: number = LEVEL_MIN
   readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
   readonly process: VirtualProcess
-  readonly heartbeats: PairHeartbeats
+  readonly heartbeats: HeartbeatSender
   readonly pairs: PeerTransport
   readonly heard: PeerHealth
   readonly rounds = new ReadRounds(() => {})
@@ -39,7 +39,7 @@ class Side {
     const { timers } = this.process
     const now = (): number => this.process.clock.monotonicMs()
     const nothing = (): void => {}
-    this.heartbeats = new PairHeartbeats({ now, catchUp: nothing, startTicking: nothing })
+    this.heartbeats = new HeartbeatSender({ now, catchUp: nothing, startTicking: nothing })
     const receiver = new HeartbeatReceiver({
       replicaOf: () => undefined,
       now,
@@ -83,7 +83,7 @@ class Side {
     return {
       receiver,
       heartbeats: this.heartbeats,
-      beforeBeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
+      prepareHeartbeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
       confirmed: () => {},
       voterConfigs: [],
       get isIdle() {
@@ -237,7 +237,7 @@ describe('a pair of nodes', () => {
       { peer: B, group: 1, term: 1, leader: 1, receiver: 2, commitIndex: 0, capped: false },
     ])
     for (let reads = 0; reads < 6_000; reads += 1) {
-      a.pairs.beat(true)
+      a.pairs.sendHeartbeats(true)
       await time.run(0.5, () => false)
     }
     expect(a.confirmedAge(B)).toBeLessThan(500)
@@ -250,7 +250,7 @@ describe('a pair of nodes', () => {
     const read = (): number => {
       const round = rounds.next
       rounds.wait(round, 1)
-      pairs.beatIfDue()
+      pairs.sendHeartbeatsIfDue()
       return round
     }
     const first = read()

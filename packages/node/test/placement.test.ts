@@ -3,7 +3,7 @@ import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
 import { type ClusterPlan, type DirId, emptyPlan, limits, planText, type ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf, PlacementWorld } from '../../cluster/test/placement-world.ts'
-import { REPORT_INTERVAL_TICKS } from '../src/members/findings.ts'
+import { REPORT_INTERVAL_TICKS } from '../src/members/failure-report-table.ts'
 import { Placement } from '../src/members/placement.ts'
 
 const REPLACE_AFTER_MS = 5_000
@@ -32,7 +32,7 @@ class Leader {
         isActive,
         isEligible: isActive,
         eligibilityOf: (node) => (isActive(node) ? 'fit' : null),
-        knows: (node) => !this.older.has(node),
+        supportsLevel: (node) => !this.older.has(node),
       },
     })
   }

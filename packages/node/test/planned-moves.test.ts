@@ -27,7 +27,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 0, retireMs: 120_000 },
-    nodes: { isActive: always, isEligible: mayJoin, eligibilityOf: () => 'fit', knows: always },
+    nodes: { isActive: always, isEligible: mayJoin, eligibilityOf: () => 'fit', supportsLevel: always },
   })
   const begin = (): number => {
     const command = placement.next(stateOf(world))
@@ -36,7 +36,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
     placement.applied(stateOf(world))
     return command.group
   }
-  placement.hurry()
+  placement.replanSoon()
   const open = [begin(), begin()]
   expect(placement.next(stateOf(world))).toBe(null)
   polls = 0
@@ -58,9 +58,14 @@ it('the rest of a plan is not carried out once a node falls silent, as it may ha
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 30_000, retireMs: 120_000 },
-    nodes: { isActive: isReachable, isEligible: mayJoin, eligibilityOf: () => 'fit', knows: () => true },
+    nodes: {
+      isActive: isReachable,
+      isEligible: mayJoin,
+      eligibilityOf: () => 'fit',
+      supportsLevel: () => true,
+    },
   })
-  placement.hurry()
+  placement.replanSoon()
   const next = (): MetaCommand | null => placement.next(stateOf(world))
   const first = next()
   if (first?.type !== 'assign') throw new Error(`no move, but ${JSON.stringify(first)}`)
@@ -71,6 +76,6 @@ it('the rest of a plan is not carried out once a node falls silent, as it may ha
   placement.settled(first.group)
   expect(next()).toBe(null)
   world.silent.clear()
-  placement.hurry()
+  placement.replanSoon()
   expect(next()).toMatchObject({ type: 'assign' })
 })

@@ -60,8 +60,8 @@ describe('proposals', () => {
 
   it('a section that wants to be alone shares its log entry with none before it and none behind it', () => {
     const proposals = new Proposals()
-    for (const isAlone of [false, true, true, false, false])
-      proposals.enqueue({ bytes: new Uint8Array(1), requester: requester(), isAlone })
+    for (const needsOwnEntry of [false, true, true, false, false])
+      proposals.enqueue({ bytes: new Uint8Array(1), requester: requester(), needsOwnEntry })
     const batches = Array.from({ length: 4 }, () => proposals.takeBatch().length)
     expect(batches).toEqual([1, 1, 1, 2])
   })

@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
-import { anyAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/access/access.ts'
 import { Broker, type BrokerDeps } from '../src/pubsub/broker.ts'
 import { BrokerClient } from '../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
@@ -60,7 +60,7 @@ function world(level = 6): World {
     return due.length > 0
   }
   const open = (heard = (): void => {}): BrokerClient =>
-    new BrokerClient(broker, { callerOf: () => anyAdmin }, undefined, {
+    new BrokerClient(broker, { callerOf: () => anonymousAdmin }, undefined, {
       deliver: () => (heard(), true),
       expelled: () => {},
     })
@@ -187,7 +187,7 @@ test.each([
 test('a stream keeps 1 MiB in flight, repeats it unchanged, and gives a silent peer up', () => {
   const stream = new BusStream(1)
   const sequences = (): number[] => stream.take().map(({ sequence }) => sequence)
-  for (let count = 0; count < 4; count += 1) stream.put({ type: 'message', message: messageOf(600_000) })
+  for (let count = 0; count < 4; count += 1) stream.enqueue({ type: 'message', message: messageOf(600_000) })
   expect([sequences(), sequences()]).toEqual([[1, 2], []])
   stream.confirmed(1)
   expect(sequences()).toEqual([3])
@@ -203,14 +203,14 @@ test.each([
 ] as const)(
   'a token for app: may subscribe to a %s that can bring it something',
   (kind, allowed, refused) => {
-    const caller = { ...anyAdmin, prefixes: [Buffer.from('app:')] }
+    const caller = { ...anonymousAdmin, prefixes: [Buffer.from('app:')] }
     const all = [...allowed, ...refused]
     expect(all.filter((name) => maySubscribe(caller, kind, Buffer.from(name)))).toEqual(allowed)
   },
 )
 
 test('a token hears only the notifications of its own keys', () => {
-  const caller = { ...anyAdmin, prefixes: [Buffer.from('app:')] }
+  const caller = { ...anonymousAdmin, prefixes: [Buffer.from('app:')] }
   const channel = Buffer.from('__keyevent@0__:set')
   const hears = (key: string): boolean =>
     mayReceive(caller, { ...messageOf(1), channel, key: Buffer.from(key) })
@@ -218,10 +218,10 @@ test('a token hears only the notifications of its own keys', () => {
 })
 
 test('a token whose prefix begins like the channels of notifications learns no other keys from their names', () => {
-  const caller = { ...anyAdmin, prefixes: [Buffer.from('_')] }
+  const caller = { ...anonymousAdmin, prefixes: [Buffer.from('_')] }
   const all = ['_own', '__keyspace@0__:_own', '__keyspace@0__:secret', '__keyspace@1__:secret']
   expect(all.filter((name) => mayList(caller, Buffer.from(name)))).toEqual(all.slice(0, 2))
-  expect(all.filter((name) => mayList(anyAdmin, Buffer.from(name)))).toEqual(all)
+  expect(all.filter((name) => mayList(anonymousAdmin, Buffer.from(name)))).toEqual(all)
 })
 
 test.each<[Partial<EntryChange>, string]>([

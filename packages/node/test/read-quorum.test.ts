@@ -3,7 +3,7 @@ import { decodePeerFrame, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { fewestPeers, type VoterConfig } from '../src/heartbeat/fewest-peers.ts'
+import { minimalQuorum, type VoterConfig } from '../src/heartbeat/minimal-quorum.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { type TestClient, valueIn, written } from './support/test-client.ts'
@@ -22,7 +22,7 @@ it('chooses a quorum for each configuration that has one, prefers the best, and 
     holds(voters, nodes) && holds(outgoing, nodes)
   fc.assert(
     fc.property(peers, voterConfigs, (ranked, all) => {
-      const chosen = [...fewestPeers(ranked, all, 'a')]
+      const chosen = [...minimalQuorum(ranked, all, 'a')]
       const served = all.filter((voterConfig) => isServed(voterConfig, ['a', ...ranked]))
       expect(served.every((voterConfig) => isServed(voterConfig, ['a', ...chosen]))).toBe(true)
       for (const one of chosen) {
@@ -33,7 +33,7 @@ it('chooses a quorum for each configuration that has one, prefers the best, and 
     { numRuns: 500 },
   )
   const three: VoterConfig = { voters: ['a', 'b', 'c'], outgoing: [] }
-  expect([...fewestPeers(['c', 'b'], [three], 'a')]).toEqual(['c'])
+  expect([...minimalQuorum(['c', 'b'], [three], 'a')]).toEqual(['c'])
 })
 
 interface Started {

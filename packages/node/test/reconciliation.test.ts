@@ -13,7 +13,7 @@ import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { answerReconciliation } from '../src/moving/answer-reconciliation.ts'
-import { decidedSlots, Progress } from '../src/moving/next-task.ts'
+import { decidedSlots, SlotMoveProgress } from '../src/moving/next-task.ts'
 import { SlotMover } from '../src/moving/slot-mover.ts'
 import { MovingWorld } from './support/moving-world.ts'
 import { RecoveredWorld } from './support/recovered-world.ts'
@@ -67,9 +67,9 @@ test('a recovered shard says nothing of a move that its log has accepted: that e
   const doubt = limits.moveMax + 7
   const move = { id: 11, from: 1, to: 2, slots: [3], back: false, maxPauseMs: 1 }
   const accepted = { state: 'owned', move: 0, epoch: 11, lastMove: 11 } as const
-  expect(decidedSlots({ move, ownerOf: () => accepted }, new Progress())?.accepted).toEqual([3])
+  expect(decidedSlots({ move, ownerOf: () => accepted }, new SlotMoveProgress())?.accepted).toEqual([3])
   const doubtful = { state: 'gone', move: doubt, epoch: 11, lastMove: doubt } as const
-  expect(decidedSlots({ move, ownerOf: () => doubtful }, new Progress())).toBeNull()
+  expect(decidedSlots({ move, ownerOf: () => doubtful }, new SlotMoveProgress())).toBeNull()
 })
 
 test('a recovered target does not end a move whose source still has rows', async () => {

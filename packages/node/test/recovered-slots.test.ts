@@ -78,11 +78,11 @@ class World extends TestCluster {
 
   /** Returns the slots that nodes have named as lost. */
   named(): Set<number> {
-    const texts = this.machines.flatMap((machine) =>
+    const strings = this.machines.flatMap((machine) =>
       machine.saw('slots_lost').map(({ which }) => String(which)),
     )
     const slots = new Set<number>()
-    for (const range of texts.flatMap((text) => text.split(', '))) {
+    for (const range of strings.flatMap((text) => text.split(', '))) {
       const [first = 0, last = first] = range.split('-').map(Number)
       for (let slot = first; slot <= last; slot += 1) slots.add(slot)
     }

@@ -70,7 +70,7 @@ function shardOf(world: World): Shard {
     },
     leaderTime: () => world.leaderTime,
     catchUp: () => world.missed(),
-    apply: { now: () => world.applying() },
+    apply: { flush: () => world.applying() },
     raft: {
       get commitIndex() {
         return world.commitIndex

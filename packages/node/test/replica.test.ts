@@ -66,7 +66,7 @@ function start(
     event: () => {},
     leadershipChanged: () => {},
     memory: {
-      note: () => {},
+      setDirtyBytes: () => {},
       mayStage: true,
       isFull: false,
       admission: 'open',
@@ -157,7 +157,7 @@ it('is looked at again once it has applied what it had to wait for: something ma
   }
   const { replica, ticking } = start(() => nothing, { state, log: [entry] })
   replica.apply.advance(1)
-  replica.apply.now()
+  replica.apply.flush()
   const before = ticking()
   expect(state.appliedIndex).toBe(0)
   await new Promise((resolve) => setImmediate(resolve))
@@ -199,7 +199,7 @@ it('what moves slots does not wait for the log entry before it, as clients wait 
   replica.proposals.enqueue({ bytes: new Uint8Array(1), requester })
   replica.proposeQueued()
   expect(proposed()).toBe(0)
-  replica.proposals.enqueue({ bytes: new Uint8Array(1), requester, isAlone: true })
+  replica.proposals.enqueue({ bytes: new Uint8Array(1), requester, needsOwnEntry: true })
   replica.proposals.enqueue({ bytes: new Uint8Array(1), requester })
   replica.proposeQueued()
   // The section in front of it goes too, and the one behind it waits again.

@@ -3,7 +3,7 @@ import type { DirId, PeerFrame } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { RpcClient } from '../src/rpc-client.ts'
-import { Waits } from '../src/waits.ts'
+import { CancellableTimeouts } from '../src/timeouts.ts'
 
 const TIMEOUT_MS = 100
 const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: '' })
@@ -11,7 +11,7 @@ const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId,
 /** In the boot 0 the first question has the id 1. */
 function start(boot = 0) {
   const time = new VirtualTime()
-  const waits = new Waits(time.timers)
+  const waits = new CancellableTimeouts(time.timers)
   const sent: [DirId, PeerFrame][] = []
   const rpc = new RpcClient<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, boot)
   return { time, waits, sent, rpc }
@@ -24,10 +24,10 @@ it('takes the first answer of a node that was asked this question', async () => 
     ['a', frameOf(1)],
     ['b', frameOf(1)],
   ])
-  rpc.answered('c', 1, 'not asked')
-  rpc.answered('a', 2, 'to another question')
-  rpc.answered('b', 1, 'first')
-  rpc.answered('a', 1, 'second')
+  rpc.handleResponse('c', 1, 'not asked')
+  rpc.handleResponse('a', 2, 'to another question')
+  rpc.handleResponse('b', 1, 'first')
+  rpc.handleResponse('a', 1, 'second')
   expect(await reply).toEqual({ from: 'b', answer: 'first' })
 })
 
@@ -36,14 +36,14 @@ it('ends a question in time, and does not take its late answer for that of the n
   expect(await time.until(rpc.request(['a'], TIMEOUT_MS, frameOf))).toBe(null)
   expect(time.nowMs).toBe(TIMEOUT_MS)
   const next = rpc.request(['a'], TIMEOUT_MS, frameOf)
-  rpc.answered('a', 1, 'late')
+  rpc.handleResponse('a', 1, 'late')
   expect(await time.until(next)).toBe(null)
 })
 
 it('does not take an answer to the process before for that of its own first question', async () => {
   const { rpc, time } = start(1)
   const reply = rpc.request(['a'], TIMEOUT_MS, frameOf)
-  rpc.answered('a', 1, 'to the process before')
+  rpc.handleResponse('a', 1, 'to the process before')
   expect(await time.until(reply)).toBe(null)
 })
 

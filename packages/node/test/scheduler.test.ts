@@ -233,5 +233,5 @@ it.each([
     bench.pass(50)
   }
   expect(greedy.flow.heldMs).toBeGreaterThan(2_900)
-  expect(bench.fairQueuing.held.map(({ token }) => token)).toEqual(hasCompany ? ['batch'] : [])
+  expect(bench.fairQueuing.throttled.map(({ token }) => token)).toEqual(hasCompany ? ['batch'] : [])
 })

@@ -34,7 +34,7 @@ function waitingRead() {
     raft: { currentTerm: 1 },
     state: stateOf(),
     leaderTime: () => 0,
-    apply: { now: () => {} },
+    apply: { flush: () => {} },
     step: () => {},
   }
   const host = {

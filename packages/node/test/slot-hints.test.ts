@@ -1,5 +1,5 @@
 // A node tells clients where slots went that it refuses, if they know such hints, and ahead of the refusals.
-import { anyAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/access/access.ts'
 import {
   type Answer,
   type ClientRequest,
@@ -78,8 +78,8 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
       shard: (group) => (group === 1 ? shard : null),
       isMapped: () => false,
       leaderHint: (group) => (group === 2 ? 'n2:7400' : null),
-      whereSlotWent: (slot) => (slot === slotOf(bytes('lost')) ? null : 2),
-      leftWith: (slot) => (movedWith.includes(slot) ? movedWith : [slot]),
+      newOwnerOf: (slot) => (slot === slotOf(bytes('lost')) ? null : 2),
+      slotsMovedWith: (slot) => (movedWith.includes(slot) ? movedWith : [slot]),
       statusJson: () => '{}',
       levelRefusal: () => null,
       operate: async () => '{}',
@@ -94,7 +94,7 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },
-    access: { callerOf: () => anyAdmin },
+    access: { callerOf: () => anonymousAdmin },
     audit: { logRefusal: () => undefined, operation: () => undefined },
   })
   const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }

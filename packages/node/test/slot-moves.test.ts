@@ -72,7 +72,7 @@ const slotsAt = (world: MovingWorld, group: number): number[] =>
 
 const rest = async (world: MovingWorld, withinMs: number): Promise<void> => {
   const inTime = await world.time.run(withinMs, () => world.isSettled)
-  expect({ inTime, flaws: world.flaws() }).toEqual({ inTime: true, flaws: [] })
+  expect({ withTimeout: inTime, flaws: world.flaws() }).toEqual({ withTimeout: true, flaws: [] })
 }
 
 describe('slots that move between shards', () => {

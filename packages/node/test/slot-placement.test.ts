@@ -73,7 +73,7 @@ class Cluster {
   }
 
   get waits(): string | null {
-    return this.leader.waits(this.state, this.#views)
+    return this.leader.waitReason(this.state, this.#views)
   }
 
   slotsOf(shard: number): number[] {

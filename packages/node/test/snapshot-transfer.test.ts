@@ -8,7 +8,7 @@ import { SNAPSHOT_BYTES_PER_MS, SnapshotThrottle } from '../src/checkpoint/snaps
 import { fixed } from '../src/settings.ts'
 import { SnapshotWorld } from './support/snapshot-world.ts'
 import { SNAPSHOT_WINDOW_BYTES } from '../src/checkpoint/snapshot-sender.ts'
-import { SNAPSHOT_HOLD_MS, SNAPSHOT_HOLD_BYTES } from '../src/checkpoint/log-hold.ts'
+import { SNAPSHOT_RETENTION_MS, SNAPSHOT_RETENTION_BYTES } from '../src/checkpoint/log-retention.ts'
 
 /** The snapshot has 40 chunks of 100 kB, and one that says that it is the last. */
 const ROWS = 400
@@ -259,21 +259,21 @@ describe('a snapshot', () => {
 
 describe('the log behind a snapshot', () => {
   it('is held while it is on its way, for ten minutes and for 1 GiB: then the snapshot is given up', async () => {
-    for (const grow of [0, SNAPSHOT_HOLD_BYTES]) {
+    for (const grow of [0, SNAPSHOT_RETENTION_BYTES]) {
       const world = new SnapshotWorld(ROWS)
       // The receiver never gets to the end.
-      world.follower.store.checkpointMs = 10 * SNAPSHOT_HOLD_MS
+      world.follower.store.checkpointMs = 10 * SNAPSHOT_RETENTION_MS
       world.leader.logBytes = 5_000_000
       world.want()
-      expect(world.sender.logMayGoUpTo).toBe(0)
-      await world.time.run(SNAPSHOT_HOLD_MS - 1_000)
-      expect([world.sender.logMayGoUpTo, world.reports]).toEqual([50, []])
+      expect(world.sender.compactionIndexMax).toBe(0)
+      await world.time.run(SNAPSHOT_RETENTION_MS - 1_000)
+      expect([world.sender.compactionIndexMax, world.reports]).toEqual([50, []])
       world.leader.logBytes += grow - 1
       await world.time.run(600)
       expect(world.reports).toEqual([])
       world.leader.logBytes += 1
       await world.time.run(grow === 0 ? 2_000 : 600)
-      expect([world.sender.logMayGoUpTo, world.reports]).toEqual([Infinity, ['snapshotFailed']])
+      expect([world.sender.compactionIndexMax, world.reports]).toEqual([Infinity, ['snapshotFailed']])
       expect(world.leader.events).toContain('snapshot_given_up')
     }
   })
@@ -282,16 +282,16 @@ describe('the log behind a snapshot', () => {
 describe('the log behind a snapshot where there is room', () => {
   it('is held beyond 1 GiB: what begins anew under steady writes would take as long again, for ever', async () => {
     const world = new SnapshotWorld(ROWS)
-    world.follower.store.checkpointMs = 10 * SNAPSHOT_HOLD_MS
-    world.roomBytes = 2 * SNAPSHOT_HOLD_BYTES
+    world.follower.store.checkpointMs = 10 * SNAPSHOT_RETENTION_MS
+    world.roomBytes = 2 * SNAPSHOT_RETENTION_BYTES
     world.want()
     await world.time.run(1_000)
     world.leader.logBytes += world.roomBytes
     await world.time.run(1_000)
-    expect([world.sender.logMayGoUpTo, world.reports]).toEqual([50, []])
+    expect([world.sender.compactionIndexMax, world.reports]).toEqual([50, []])
     world.leader.logBytes += 1
     await world.time.run(1_000)
-    expect([world.sender.logMayGoUpTo, world.reports]).toEqual([Infinity, ['snapshotFailed']])
+    expect([world.sender.compactionIndexMax, world.reports]).toEqual([Infinity, ['snapshotFailed']])
   })
 })
 
@@ -307,11 +307,11 @@ describe('the log behind an installed snapshot', () => {
 
   it('C15: is held up to where its receiver has not yet come, and no longer: a new snapshot would be as late', async () => {
     const world = await following()
-    expect(world.sender.logMayGoUpTo).toBe(50)
+    expect(world.sender.compactionIndexMax).toBe(50)
     for (let index = 51; index < 90; index += 1) {
       await world.time.run(fixed.snapshotSilentMs - 1)
       world.leader.matchIndex = index
-      expect(world.sender.logMayGoUpTo).toBe(index)
+      expect(world.sender.compactionIndexMax).toBe(index)
     }
   })
 
@@ -319,23 +319,23 @@ describe('the log behind an installed snapshot', () => {
     const ends: ((world: SnapshotWorld) => unknown)[] = [
       (world) => (world.leader.matchIndex = null),
       (world) => world.time.run(fixed.snapshotSilentMs + 1),
-      (world) => (world.leader.logBytes += SNAPSHOT_HOLD_BYTES),
+      (world) => (world.leader.logBytes += SNAPSHOT_RETENTION_BYTES),
       (world) => world.sender.stop(),
     ]
     for (const end of ends) {
       const world = await following()
-      expect(world.sender.logMayGoUpTo).toBe(50)
+      expect(world.sender.compactionIndexMax).toBe(50)
       await end(world)
-      expect(world.sender.logMayGoUpTo).toBe(Infinity)
+      expect(world.sender.compactionIndexMax).toBe(Infinity)
     }
     // A receiver that acknowledges now and then has ten minutes, which include the snapshot's own time.
     const world = await following()
-    for (let passed = 0; passed < SNAPSHOT_HOLD_MS; passed += 5_000) {
-      expect(world.sender.logMayGoUpTo).toBeLessThan(Infinity)
+    for (let passed = 0; passed < SNAPSHOT_RETENTION_MS; passed += 5_000) {
+      expect(world.sender.compactionIndexMax).toBeLessThan(Infinity)
       await world.time.run(5_000)
       world.leader.matchIndex = (world.leader.matchIndex ?? 0) + 1
     }
-    expect(world.sender.logMayGoUpTo).toBe(Infinity)
+    expect(world.sender.compactionIndexMax).toBe(Infinity)
   })
 })
 
@@ -343,7 +343,7 @@ describe('the snapshots of a node', () => {
   it('are so many at a time; who ends or gives up makes room, each once', () => {
     const traffic = new SnapshotThrottle()
     const started: number[] = []
-    const leave = Array.from({ length: 8 }, (_, at) => traffic.enter(() => started.push(at)))
+    const leave = Array.from({ length: 8 }, (_, at) => traffic.acquire(() => started.push(at)))
     expect(started).toEqual([0, 1, 2, 3])
     // A snapshot that gives up while it waits never starts.
     leave[4]?.()
@@ -352,7 +352,7 @@ describe('the snapshots of a node', () => {
     expect(started).toEqual([0, 1, 2, 3, 5])
     for (const end of leave) end()
     expect(started).toEqual([0, 1, 2, 3, 5, 6, 7])
-    for (let at = 8; at < 12; at += 1) traffic.enter(() => started.push(at))
+    for (let at = 8; at < 12; at += 1) traffic.acquire(() => started.push(at))
     expect(started).toHaveLength(11)
   })
 

@@ -28,7 +28,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const reader = (prefix: string): Caller => ({
   name: 'app',
   rights: new Set(['read']),
-  sealKey: null,
+  signingKey: null,
   prefixes: [bytesOf(prefix)],
 })
 

@@ -17,7 +17,7 @@ interface Reader {
   readonly queue: PushQueue
   readonly chunks: Buffer[]
   /** How often the queue has asked to close the connection. */
-  closings: number
+  grantSuspensions: number
 }
 
 function open(writer: PushWriter, pace: 'reads' | 'stuck'): Reader {
@@ -33,13 +33,13 @@ function open(writer: PushWriter, pace: 'reads' | 'stuck'): Reader {
       socket as Socket,
       writer,
       () => {
-        reader.closings += 1
+        reader.grantSuspensions += 1
         socket.destroy()
       },
       () => undefined,
     ),
     chunks,
-    closings: 0,
+    grantSuspensions: 0,
   }
   return reader
 }
@@ -55,7 +55,7 @@ test('when the unread messages of a port pass their bound, the subscribers furth
     expect(writer.bytes).toBeLessThanOrEqual(100_000)
     await turn()
   }
-  expect(readers.map(({ closings }) => closings)).toEqual([0, 0, 1])
+  expect(readers.map(({ grantSuspensions: closings }) => closings)).toEqual([0, 0, 1])
   expect(far.queue.add(messageOf(1), null, 2)).toBe(false)
   near.queue.end()
   await expect.poll(() => writer.bytes).toBe(0)

@@ -58,7 +58,7 @@ export const noCounts = (): RestoreCounts => ({
   refused: {},
 })
 
-/** As in packages/node/src/shard/version-raises.ts. */
+/** As in packages/node/src/shard/version-bumps.ts. */
 const VERSIONS_PER_MS = 1_000
 /** Writes that are under way at a time. */
 const WRITES_MAX = 256

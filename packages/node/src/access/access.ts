@@ -4,7 +4,7 @@ import type { PlanRecord } from '@quorate/cluster'
 import { type ErrorCode, rights, tokenHash } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { Caller } from './caller.ts'
-import { isFromThisMachine } from './this-machine.ts'
+import { isLocalConnection } from './local-connection.ts'
 
 export interface AccessOptions {
   /** Nobody is let in without a token. */
@@ -24,11 +24,16 @@ export interface Denial {
 type ConnectionCredentials = Pick<Connection, 'remote' | 'listensAt' | 'token'>
 
 /** Somebody without a token, where none is needed. */
-const anybody: Caller = { name: null, sealKey: null, rights: new Set(['read', 'write']), prefixes: null }
-export const anyAdmin: Caller = { ...anybody, rights: new Set(rights) }
-const nodeAdmin: Caller = { name: 'of this node', sealKey: null, rights: new Set(['admin']), prefixes: null }
+const anonymous: Caller = { name: null, signingKey: null, rights: new Set(['read', 'write']), prefixes: null }
+export const anonymousAdmin: Caller = { ...anonymous, rights: new Set(rights) }
+const nodeAdmin: Caller = {
+  name: 'of this node',
+  signingKey: null,
+  rights: new Set(['admin']),
+  prefixes: null,
+}
 
-export class Access {
+export class AccessControl {
   readonly #options: AccessOptions
   readonly #plan: () => PlanRecord
   readonly #isCurrent: () => boolean
@@ -52,9 +57,9 @@ export class Access {
   /** Returns who asks, or why he is not let in. The answer changes with the plan: a token may be revoked at any time. */
   callerOf({ token, ...from }: ConnectionCredentials): Caller | Denial {
     const { isRequired, allowAdmin } = this.#options
-    const known = token === undefined ? undefined : this.#holderOf(token)
+    const known = token === undefined ? undefined : this.#callerByToken(token)
     if (known !== undefined) return known
-    if (!isRequired) return allowAdmin || isFromThisMachine(from) ? anyAdmin : anybody
+    if (!isRequired) return allowAdmin || isLocalConnection(from) ? anonymousAdmin : anonymous
     if (token === undefined)
       return { code: 'NOT_ALLOWED', message: 'this cluster does not accept connections without a token' }
     // A node that has just started hears the plan a moment later.
@@ -67,7 +72,7 @@ export class Access {
     return { code: 'NOT_ALLOWED', message: 'the token is unknown, or was revoked' }
   }
 
-  #holderOf(token: string): Caller | undefined {
+  #callerByToken(token: string): Caller | undefined {
     const record = this.#plan()
     if (record !== this.#known) {
       this.#known = record
@@ -76,7 +81,7 @@ export class Access {
         hash,
         {
           name,
-          sealKey: createHmac('sha256', plan.sessionSecret).update(hash).digest(),
+          signingKey: createHmac('sha256', plan.sessionSecret).update(hash).digest(),
           rights: new Set(given),
           prefixes: prefixes.length === 0 ? null : prefixes.map((prefix) => Buffer.from(prefix)),
         },

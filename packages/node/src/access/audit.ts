@@ -12,38 +12,38 @@ export interface AuditEvent extends NodeEvent {
   readonly from: string
 }
 
-export class Audit {
+export class AuditLog {
   readonly #now: () => number
   readonly #event: (event: NodeEvent) => void
   #allowance = BURST
-  #countedAt: number
-  #left = 0
+  #refilledAt: number
+  #suppressed = 0
 
   /** `now`: monotonic ms. */
   constructor(now: () => number, event: (event: NodeEvent) => void) {
     this.#now = now
     this.#event = event
-    this.#countedAt = now()
+    this.#refilledAt = now()
   }
 
   /** Tells of a refusal. */
   logRefusal(event: AuditEvent): void {
     const now = this.#now()
-    this.#allowance = Math.min(BURST, this.#allowance + ((now - this.#countedAt) / 1_000) * PER_SECOND)
-    this.#countedAt = now
+    this.#allowance = Math.min(BURST, this.#allowance + ((now - this.#refilledAt) / 1_000) * PER_SECOND)
+    this.#refilledAt = now
     if (this.#allowance < 1) {
-      this.#left += 1
+      this.#suppressed += 1
       return
     }
     this.#allowance -= 1
-    const left = this.#left === 0 ? {} : { leftOut: this.#left }
-    this.#left = 0
-    this.#event({ ...event, ...left })
+    const suppressed = this.#suppressed === 0 ? {} : { leftOut: this.#suppressed }
+    this.#suppressed = 0
+    this.#event({ ...event, ...suppressed })
   }
 
   /** Tells of an operation that changes the cluster, before it is carried out. `json` comes from a client. */
   operation(json: string, by: string | null, from: string): void {
-    const operation = parsed(json)
+    const operation = parseOperation(json)
     if (operation === null || operation['do'] === 'view') return
     // Whoever is refused all the time must not push these lines out.
     this.#event({ code: 'operation', by, from, operation })
@@ -53,7 +53,7 @@ export class Audit {
 /** Hashes of tokens are no secrets, and yet of no use to whoever reads a log. */
 const withoutHashes = (name: string, value: unknown): unknown => (name === 'hash' ? undefined : value)
 
-function parsed(json: string): Record<string, unknown> | null {
+function parseOperation(json: string): Record<string, unknown> | null {
   try {
     const value: unknown = JSON.parse(json, withoutHashes)
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null

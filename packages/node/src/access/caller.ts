@@ -13,7 +13,7 @@ export interface Caller {
   readonly name: string | null
   readonly rights: ReadonlySet<Right>
   /** Seals the grants of his sessions; null for somebody without a token. */
-  readonly sealKey: Uint8Array | null
+  readonly signingKey: Uint8Array | null
   /** Beginnings of the keys that he may read and write; null: all keys. */
   readonly prefixes: readonly Uint8Array[] | null
 }
@@ -37,7 +37,7 @@ export function mayWrite({ rights, prefixes }: Caller, key: Uint8Array): boolean
 }
 
 /** Returns true if both callers may read the same keys. */
-export function readsAlike(one: Caller, other: Caller): boolean {
+export function haveSameReadAccess(one: Caller, other: Caller): boolean {
   const text = ({ rights, prefixes }: Caller): string =>
     JSON.stringify([rights.has('read'), prefixes?.map((prefix) => [...prefix])])
   return text(one) === text(other)

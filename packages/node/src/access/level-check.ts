@@ -10,7 +10,7 @@ export interface LevelCheckDeps extends Pick<NodeContext, 'now'> {
 }
 
 /** An older node that is in the way is looked for again after so long. */
-const AGAIN_MS = 1_000
+const RETRY_MS = 1_000
 
 export class LevelCheck {
   readonly #deps: LevelCheckDeps
@@ -42,6 +42,6 @@ export class LevelCheck {
     this.#raising.delete(level)
     // An older version that leads the meta group does not know the level.
     const isOlder = !answer.ok && (answer.code === 'MIXED_VERSIONS' || answer.code === 'BAD_REQUEST')
-    if (isOlder) this.#refusedUntil.set(level, now() + AGAIN_MS)
+    if (isOlder) this.#refusedUntil.set(level, now() + RETRY_MS)
   }
 }

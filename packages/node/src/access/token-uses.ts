@@ -17,12 +17,12 @@ export class TokenUses {
     this.#startedAt = now()
   }
 
-  note(name: string | null, usedAt: number = this.#now()): void {
+  record(name: string | null, usedAt: number = this.#now()): void {
     if (name !== null && usedAt > (this.#usedAt.get(name) ?? -Infinity)) this.#usedAt.set(name, usedAt)
   }
 
   /** Forgets tokens that were revoked. */
-  keep(names: ReadonlySet<string>): void {
+  retain(names: ReadonlySet<string>): void {
     for (const name of this.#usedAt.keys()) if (!names.has(name)) this.#usedAt.delete(name)
   }
 

@@ -7,12 +7,12 @@ import type { NodeContext } from '../context.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import type { Journal } from '../journal.ts'
 import type { Replica } from '../group/replica.ts'
-import type { Reclaimer } from './reclaimer.ts'
+import type { SpaceReclaimer } from './space-reclaimer.ts'
 
 interface CheckpointedReplica {
   readonly replica: Replica
-  /** The log behind `logMayGoUpTo` is needed by snapshots under way, or by followers that have just installed one. */
-  readonly sender: { readonly logMayGoUpTo: number }
+  /** The log behind `compactionIndexMax` is needed by snapshots under way, or by followers that have just installed one. */
+  readonly sender: { readonly compactionIndexMax: number }
 }
 
 export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
@@ -23,17 +23,17 @@ export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' |
     get(group: number): CheckpointedReplica | undefined
     all(): Iterable<CheckpointedReplica>
   }
-  readonly reclaimer: Pick<Reclaimer, 'maybeReclaim' | 'close'>
+  readonly reclaimer: Pick<SpaceReclaimer, 'maybeReclaim' | 'close'>
 }
 
-interface Wanted {
+interface CheckpointRequest {
   readonly group: number
   readonly resolve: (checkpoint: number) => void
   readonly reject: (error: Error) => void
 }
 
 /** Pause before the next checkpoint if something waits for one. */
-const AGAIN_MS = 2
+const RESCHEDULE_MS = 2
 
 /** At most one checkpoint, install or removal is under way at a time (`exclusively`). */
 export class Checkpointer {
@@ -44,10 +44,10 @@ export class Checkpointer {
   #busy = false
   #lastAt: number
   #lastBytes = 0
-  #wanted: Wanted[] = []
+  #wanted: CheckpointRequest[] = []
   readonly #onRelease = new Set<() => void>()
   #timer: Timer | null = null
-  #againTimer: Timer | null = null
+  #rescheduleTimer: Timer | null = null
   #stopped = false
 
   constructor(deps: CheckpointerDeps) {
@@ -95,7 +95,7 @@ export class Checkpointer {
     })
     const ended = (): void => {
       this.#busy = false
-      this.#goOn()
+      this.#scheduleNext()
     }
     this.#chain = result.then(ended, ended)
     return result
@@ -120,7 +120,7 @@ export class Checkpointer {
       const { replica, sender } = hosted
       if (replica.condition !== 'live' || replica.installing) continue
       // This may be less than the log asks for: more may be written during a checkpoint than the log is to keep.
-      const index = Math.min(wanted.index, durable.head.appliedIndex, sender.logMayGoUpTo)
+      const index = Math.min(wanted.index, durable.head.appliedIndex, sender.compactionIndexMax)
       const term = index < replica.firstIndex ? null : replica.raft.termAt(index)
       if (term === null) continue
       const placed = replica.raft.configurationAt(index)
@@ -144,7 +144,7 @@ export class Checkpointer {
     this.#stopped = true
     this.#deps.reclaimer.close()
     this.#timer?.cancel()
-    this.#againTimer?.cancel()
+    this.#rescheduleTimer?.cancel()
     for (const wanted of this.#wanted.splice(0)) wanted.reject(new Error('the node is shutting down'))
     await this.#chain
   }
@@ -153,15 +153,15 @@ export class Checkpointer {
    * Begins the next checkpoint if something waits for it, in a later turn: one that has nothing to write ends at once, and would begin
    * again for ever.
    */
-  #goOn(): void {
+  #scheduleNext(): void {
     if (
       this.#stopped ||
-      this.#againTimer !== null ||
+      this.#rescheduleTimer !== null ||
       (this.#wanted.length === 0 && this.#onRelease.size === 0)
     )
       return
-    this.#againTimer = this.#deps.timers.after(AGAIN_MS, () => {
-      this.#againTimer = null
+    this.#rescheduleTimer = this.#deps.timers.after(RESCHEDULE_MS, () => {
+      this.#rescheduleTimer = null
       this.#start()
     })
   }

@@ -46,7 +46,7 @@ const PAGE_MS_MIN = 10
  */
 const PAGE_MS_MAX = 1_000
 /** Pause before the next look whether a full disk has space again. */
-const FULL_MS = 10_000
+const DISK_FULL_RETRY_MS = 10_000
 
 interface Walk {
   readonly replica: ScrubbedReplica
@@ -65,7 +65,7 @@ export class Scrubber {
   #stopped = false
   #timer: Timer | null = null
   /** Ends the wait under way; there is at most one. */
-  #abandonWait: () => void = () => {}
+  #cancelWait: () => void = () => {}
   #running: Promise<void> | null = null
   #rows = 0
 
@@ -86,7 +86,7 @@ export class Scrubber {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#timer?.cancel()
-    this.#abandonWait()
+    this.#cancelWait()
     await this.#running
   }
 
@@ -114,12 +114,12 @@ export class Scrubber {
 
   /** Reads one replica, from its beginning again if the disk was full meanwhile. Returns true if it was read to its end and is sound. */
   async #walk(replica: ScrubbedReplica): Promise<boolean> {
-    let isSound: boolean | 'full'
+    let isIntact: boolean | 'full'
     do {
-      while (!this.#stopped && this.#deps.storage.lowOnSpace) await this.#pause(FULL_MS)
-      isSound = await this.#walkOnce(replica)
-    } while (isSound === 'full')
-    return isSound
+      while (!this.#stopped && this.#deps.storage.lowOnSpace) await this.#pause(DISK_FULL_RETRY_MS)
+      isIntact = await this.#walkOnce(replica)
+    } while (isIntact === 'full')
+    return isIntact
   }
 
   async #walkOnce(replica: ScrubbedReplica): Promise<boolean | 'full'> {
@@ -203,7 +203,7 @@ export class Scrubber {
   #unlessStopped<T>(work: Promise<T>): Promise<T | null> {
     // No `Promise.race` with one promise of the stop: the list of those that wait for it would grow with every page while the node runs.
     return new Promise((resolve, reject) => {
-      this.#abandonWait = () => resolve(null)
+      this.#cancelWait = () => resolve(null)
       work.then(resolve, reject)
     })
   }

@@ -60,13 +60,13 @@ export class ShardCopies {
   }
 
   /**
-   * Freezes what the replica here has applied by now, or more. `wanted` has a bit for each slot. Whoever calls this has made sure that the
+   * Freezes what the replica here has applied by now, or more. `slotBitmap` has a bit for each slot. Whoever calls this has made sure that the
    * replica is not behind. @throws CopyRefusedError
    */
-  async open(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
+  async open(group: GroupId, slotBitmap: Uint8Array): Promise<ShardCopy> {
     this.#admit()
     this.#opening += 1
-    const copy = await this.#freeze(group, wanted).finally(() => {
+    const copy = await this.#freeze(group, slotBitmap).finally(() => {
       this.#opening -= 1
     })
     // Only a few rows come ahead of the entries: who has which slots, and what is in them.
@@ -79,12 +79,12 @@ export class ShardCopies {
     this.#isClosed = true
     this.#timer?.cancel()
     this.#checkpoints.close()
-    await Promise.all([...this.#open].map((copy) => copy.end(stopped())))
+    await Promise.all([...this.#open].map((copy) => copy.end(shuttingDownError())))
   }
 
   #admit(): void {
-    if (this.#isClosed) throw stopped()
-    if (this.#deps.storage.lowOnSpace) throw full()
+    if (this.#isClosed) throw shuttingDownError()
+    if (this.#deps.storage.lowOnSpace) throw diskFullError()
     if (this.#open.size + this.#opening >= COPIES_MAX)
       throw new CopyRefusedError(
         'admin_limit',
@@ -92,23 +92,24 @@ export class ShardCopies {
       )
   }
 
-  async #freeze(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
+  async #freeze(group: GroupId, slotBitmap: Uint8Array): Promise<ShardCopy> {
     const { storage, checkpointer, replicas, now, event } = this.#deps
     const replica = replicas.get(group)?.replica
-    if (replica === undefined) throw gone(group)
+    if (replica === undefined) throw replicaGoneError(group)
     const { appliedIndex } = replica.state
     await this.#checkpoints.make(group).catch((error: unknown) => {
       throw new CopyRefusedError('NOT_LEADER', asError(error).message)
     })
     return checkpointer.exclusively(async () => {
-      if (this.#isClosed) throw stopped()
+      if (this.#isClosed) throw shuttingDownError()
       const head = checkpointer.durableHead(group)
       // A replica that was stopped or replaced meanwhile has no new checkpoint.
-      if (head === null || head.appliedIndex < appliedIndex || replica.condition !== 'live') throw gone(group)
+      if (head === null || head.appliedIndex < appliedIndex || replica.condition !== 'live')
+        throw replicaGoneError(group)
       const ended = (copy: ShardCopy): void => void this.#open.delete(copy)
       const failed = (error: unknown): CopyRefusedError => this.#failed(group, head.generation, error)
       const view = storage.store.openSnapshot(group, head.generation)
-      const copy = new ShardCopy(head.appliedIndex, head.machine, wanted, {
+      const copy = new ShardCopy(head.appliedIndex, head.machine, slotBitmap, {
         view,
         ended,
         failed,
@@ -137,7 +138,7 @@ export class ShardCopies {
     this.#timer ??= this.#deps.timers.after(IDLE_CHECK_MS, () => {
       this.#timer = null
       for (const copy of this.#open) {
-        if (this.#deps.storage.lowOnSpace) void copy.end(full())
+        if (this.#deps.storage.lowOnSpace) void copy.end(diskFullError())
         else if (copy.idleMs > IDLE_MS)
           void copy.end(
             new CopyRefusedError(
@@ -171,9 +172,9 @@ export class ShardCopy {
   /** Why there is nothing more to read; null while there is. */
   #end: CopyRefusedError | null = null
 
-  constructor(index: number, machine: Uint8Array, wanted: Uint8Array, deps: CopyDeps) {
+  constructor(index: number, machine: Uint8Array, slotBitmap: Uint8Array, deps: CopyDeps) {
     this.index = index
-    this.#frozen = new FrozenEntries(machine, wanted)
+    this.#frozen = new FrozenEntries(machine, slotBitmap)
     this.#deps = deps
     this.#usedAt = deps.now()
   }
@@ -248,16 +249,16 @@ export class ShardCopy {
     if (this.#end !== null) return
     this.#ready.push(...this.#frozen.take(rows))
     const last = rows.at(-1)
-    const place = last === undefined ? null : this.#frozen.jumpFrom(last)
-    if (place !== null) view.seek(place)
+    const position = last === undefined ? null : this.#frozen.jumpFrom(last)
+    if (position !== null) view.seek(position)
   }
 }
 
-const stopped = (): CopyRefusedError => new CopyRefusedError('CLOSED', 'the node is shutting down')
-const full = (): CopyRefusedError =>
+const shuttingDownError = (): CopyRefusedError => new CopyRefusedError('CLOSED', 'the node is shutting down')
+const diskFullError = (): CopyRefusedError =>
   new CopyRefusedError(
     'DISK_FULL',
     'cannot copy a shard while the disk is low on space: an open copy keeps old files from being deleted',
   )
-const gone = (group: GroupId): CopyRefusedError =>
+const replicaGoneError = (group: GroupId): CopyRefusedError =>
   new CopyRefusedError('NOT_LEADER', `this node no longer has a running replica of shard ${group}`)

@@ -43,7 +43,7 @@ interface ReceiverDeps {
 type Restore = (identity: SnapshotIdentity, generation: number) => Promise<ReplicatedState>
 
 /** Number of ended snapshots that are remembered, so that a late chunk of one is recognised. */
-const OVER_MAX = 16
+const FINISHED_MAX = 16
 
 /** A group receives at most one snapshot at a time. A newer one replaces an unfinished one, whose rows are deleted. */
 export class SnapshotReceiver {
@@ -53,7 +53,7 @@ export class SnapshotReceiver {
   readonly #restoreState: Restore
   #incoming: IncomingSnapshot | null = null
   /** How the last snapshots ended, by id, oldest first. */
-  readonly #over = new Map<string, 'installed' | 'refused'>()
+  readonly #finished = new Map<string, 'installed' | 'refused'>()
 
   constructor(host: ReplicaHost, replica: Replica, deps: ReceiverDeps, restoreState: Restore) {
     this.#host = host
@@ -64,8 +64,8 @@ export class SnapshotReceiver {
 
   receive(chunk: SnapshotChunk): void {
     const { id } = chunk.snapshot
-    const over = this.#over.get(id)
-    if (over !== undefined) return this.#answer(chunk, over)
+    const finished = this.#finished.get(id)
+    if (finished !== undefined) return this.#answer(chunk, finished)
     const { condition, raft } = this.#replica
     if (condition !== 'live' || chunk.term < raft.currentTerm) return this.#answer(chunk, 'refused')
     const incoming = this.#incoming?.id === id ? this.#incoming : this.#begin(chunk)
@@ -74,7 +74,7 @@ export class SnapshotReceiver {
     // The chunk is stored already, or waits for its turn. The answer shows a waiting sender that this side is at work.
     if (distance < 0 || incoming.waiting.has(chunk.chunk)) return this.#answer(chunk, 'more', incoming.next)
     if (distance < limits.snapshotChunksAhead) incoming.waiting.set(chunk.chunk, chunk)
-    this.#work(incoming)
+    this.#storeNextChunk(incoming)
   }
 
   /** Begins a new snapshot with its first chunk. Returns null if the chunk changes nothing. */
@@ -82,8 +82,8 @@ export class SnapshotReceiver {
     const { id, index } = chunk.snapshot
     const before = this.#incoming
     const isLate = before !== null && chunk.term <= before.term && index < before.index
-    if (isLate || this.#replica.isLeader || this.#has(index)) {
-      this.#answer(chunk, this.#has(index) ? 'installed' : 'refused')
+    if (isLate || this.#replica.isLeader || this.#hasCommitted(index)) {
+      this.#answer(chunk, this.#hasCommitted(index) ? 'installed' : 'refused')
       return null
     }
     if (chunk.chunk !== 0 || before?.busy === true) {
@@ -112,11 +112,11 @@ export class SnapshotReceiver {
    * leader that has lost the answer would send it for ever, as it may have nothing newer to send before this replica acknowledges. The
    * answer only tells the leader from where to go on; the log proves what this replica holds.
    */
-  #has(index: number): boolean {
+  #hasCommitted(index: number): boolean {
     return index <= this.#replica.raft.commitIndex
   }
 
-  #work(incoming: IncomingSnapshot): void {
+  #storeNextChunk(incoming: IncomingSnapshot): void {
     const chunk = incoming.waiting.get(incoming.next)
     if (chunk === undefined || incoming.busy) return
     incoming.busy = true
@@ -127,7 +127,7 @@ export class SnapshotReceiver {
         if (outcome === 'more') incoming.next += 1
         else this.#finish(incoming, outcome)
         this.#answer(chunk, outcome, incoming.next)
-        if (outcome === 'more') this.#work(incoming)
+        if (outcome === 'more') this.#storeNextChunk(incoming)
       },
       // A store that failed a write takes no more, and nobody knows what it holds: the node halts.
       (error: unknown) => this.#host.halt(asError(error)),
@@ -136,8 +136,9 @@ export class SnapshotReceiver {
 
   #finish(incoming: IncomingSnapshot, outcome: 'installed' | 'refused'): void {
     this.#incoming = null
-    this.#over.set(incoming.id, outcome)
-    for (const oldest of this.#over.keys()) if (this.#over.size > OVER_MAX) this.#over.delete(oldest)
+    this.#finished.set(incoming.id, outcome)
+    for (const oldest of this.#finished.keys())
+      if (this.#finished.size > FINISHED_MAX) this.#finished.delete(oldest)
     if (incoming.generation !== 0 && !incoming.installed) this.#drop(incoming.generation)
   }
 
@@ -156,7 +157,7 @@ export class SnapshotReceiver {
     incoming.installed = await this.#host.checkpoints.exclusively(() =>
       this.#install(chunk.snapshot, incoming.generation, chunk.from),
     )
-    return incoming.installed || this.#has(chunk.snapshot.index) ? 'installed' : 'refused'
+    return incoming.installed || this.#hasCommitted(chunk.snapshot.index) ? 'installed' : 'refused'
   }
 
   /**
@@ -168,7 +169,7 @@ export class SnapshotReceiver {
     await replica.apply.pause()
     replica.installing = true
     try {
-      if (replica.condition !== 'live' || replica.isLeader || this.#has(identity.index)) return false
+      if (replica.condition !== 'live' || replica.isLeader || this.#hasCommitted(identity.index)) return false
       // A candidate steps down first. Its own vote may be durable only from now on and make it leader, and it would append to a log that is
       // about to be deleted.
       if (replica.raft.role !== 'follower') replica.step({ type: 'stepDown' })

@@ -12,7 +12,7 @@ import type { Timer } from '@quorate/runtime'
 import { fixed } from '../settings.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Checkpointer } from './checkpointer.ts'
-import { type HoldStart, LogHold } from './log-hold.ts'
+import { type RetentionStart, LogRetention } from './log-retention.ts'
 import type { Replica } from '../group/replica.ts'
 
 /** 1 MiB: unanswered chunks of one snapshot. The first one is sent whatever its size. */
@@ -31,19 +31,19 @@ interface Chunk {
 interface OutgoingSnapshot {
   readonly peer: number
   /** Gives this snapshot's place among those of the node to the next. */
-  leave: () => void
+  releasePermit: () => void
   /** When it got that place; null before. */
-  started: HoldStart | null
+  started: RetentionStart | null
   identity: SnapshotIdentity | null
   view: StateSnapshot | null
   /** Chunks that were sent and are not known to be stored, in order. They are sent again until they are, also over another connection. */
   window: Chunk[]
   windowBytes: number
-  /** Number of chunks made so far. Chunks below `doubtedBelow` may all have been lost on the way. */
-  made: number
-  doubtedBelow: number
+  /** Number of chunks made so far. Chunks below `resendBelow` may all have been lost on the way. */
+  nextChunkNumber: number
+  resendBelow: number
   complete: boolean
-  making: boolean
+  isReading: boolean
   rows: number
   lastAckAt: number
   /** When the receiver last stored something, or was about to begin. */
@@ -62,7 +62,7 @@ export class SnapshotSender {
   readonly #host: ReplicaHost
   readonly #replica: Replica
   readonly #outgoing = new Map<number, OutgoingSnapshot>()
-  readonly #hold: LogHold
+  readonly #retention: LogRetention
   readonly #newId: () => string
   readonly #checkpointer: SenderDeps['checkpointer']
 
@@ -76,7 +76,7 @@ export class SnapshotSender {
     this.#replica = replica
     this.#newId = newId
     this.#checkpointer = checkpointer
-    this.#hold = new LogHold(host, replica, storage)
+    this.#retention = new LogRetention(host, replica, storage)
     replica.snapshotWanted = (peer) => this.#start(peer)
   }
 
@@ -84,16 +84,16 @@ export class SnapshotSender {
    * The log may be deleted up to this index; Infinity if no snapshot needs it. The log since a snapshot stays until its receiver has
    * installed it and caught up, within limits.
    */
-  get logMayGoUpTo(): number {
-    let upTo = this.#hold.matchIndexMin
+  get compactionIndexMax(): number {
+    let upTo = this.#retention.matchIndexMin
     for (const outgoing of this.#outgoing.values())
-      if (outgoing.started !== null && !this.#isTooLong(outgoing))
+      if (outgoing.started !== null && !this.#exceedsRetention(outgoing))
         upTo = Math.min(upTo, outgoing.identity?.index ?? 0)
     return upTo
   }
 
   /** Returns true if the peer is storing a snapshot from here, or if one is being made for it. */
-  isStored(peer: number): boolean {
+  isMakingProgress(peer: number): boolean {
     const outgoing = this.#outgoing.get(peer)
     if (outgoing === undefined) return false
     // After the last rows the receiver needs longer, as it builds a state from all of them.
@@ -109,36 +109,37 @@ export class SnapshotSender {
     const { window } = outgoing
     const [first] = window
     // The receiver has lost the beginning: it was restarted, or began with another snapshot in between.
-    if (answer.nextChunk === 0 && (first?.number ?? outgoing.made) > 0) return this.#end(outgoing, false)
+    if (answer.nextChunk === 0 && (first?.number ?? outgoing.nextChunkNumber) > 0)
+      return this.#end(outgoing, false)
     let stored = 0
     while ((window[stored]?.number ?? answer.nextChunk) < answer.nextChunk) stored += 1
     for (const { bytes } of window.splice(0, stored)) outgoing.windowBytes -= bytes
     if (stored > 0) outgoing.storedAt = outgoing.lastAckAt
     const [next] = window
-    if (stored > 0 && next !== undefined && next.number < outgoing.doubtedBelow) this.#send(outgoing, next)
-    this.#make(outgoing)
+    if (stored > 0 && next !== undefined && next.number < outgoing.resendBelow) this.#send(outgoing, next)
+    this.#readNextChunk(outgoing)
   }
 
   /** Ends all snapshots, as the leadership or the replica ends. */
   stop(): void {
     for (const outgoing of this.#outgoing.values()) this.#end(outgoing, false)
-    this.#hold.clear()
+    this.#retention.clear()
   }
 
   #start(peer: number): void {
     if (this.#outgoing.has(peer)) return
     const outgoing: OutgoingSnapshot = {
       peer,
-      leave: () => {},
+      releasePermit: () => {},
       started: null,
       identity: null,
       view: null,
       window: [],
       windowBytes: 0,
-      made: 0,
-      doubtedBelow: 0,
+      nextChunkNumber: 0,
+      resendBelow: 0,
       complete: false,
-      making: false,
+      isReading: false,
       rows: 0,
       lastAckAt: 0,
       storedAt: 0,
@@ -146,9 +147,9 @@ export class SnapshotSender {
       ended: false,
     }
     this.#outgoing.set(peer, outgoing)
-    outgoing.leave = this.#host.snapshotThrottle.enter(() => {
-      outgoing.started = this.#hold.begin()
-      this.#hold.forget(peer)
+    outgoing.releasePermit = this.#host.snapshotThrottle.acquire(() => {
+      outgoing.started = this.#retention.begin()
+      this.#retention.forget(peer)
       this.#open(outgoing).then(
         () => this.#opened(outgoing),
         (error: unknown) => this.#failed(outgoing, error),
@@ -189,23 +190,24 @@ export class SnapshotSender {
     outgoing.lastAckAt = this.#host.now()
     outgoing.storedAt = outgoing.lastAckAt
     this.#arm(outgoing)
-    this.#make(outgoing)
+    this.#readNextChunk(outgoing)
   }
 
   /** Makes the next chunk if the window has room. There is one read of the store at a time, at the pace that the node allows. */
-  #make(outgoing: OutgoingSnapshot): void {
+  #readNextChunk(outgoing: OutgoingSnapshot): void {
     const { view, identity, window } = outgoing
-    if (outgoing.ended || outgoing.making || outgoing.complete || view === null || identity === null) return
+    if (outgoing.ended || outgoing.isReading || outgoing.complete || view === null || identity === null)
+      return
     if (outgoing.windowBytes >= SNAPSHOT_WINDOW_BYTES || window.length >= limits.snapshotChunksAhead) return
-    outgoing.making = true
+    outgoing.isReading = true
     view.next(this.#host.settings.snapshotChunkBytes).then(
       (page) => {
         if (outgoing.ended) return
         const rows = page.map((row) => ({ ...row, checksum: rowChecksum(row) }))
         const chunk = this.#chunk(outgoing, identity, rows)
         const delayMs = this.#host.snapshotThrottle.throttle(chunk.bytes, this.#host.now())
-        if (delayMs === 0) this.#made(outgoing, chunk)
-        else this.#host.timers.after(delayMs, () => this.#made(outgoing, chunk))
+        if (delayMs === 0) this.#enqueueChunk(outgoing, chunk)
+        else this.#host.timers.after(delayMs, () => this.#enqueueChunk(outgoing, chunk))
       },
       (error: unknown) => this.#failed(outgoing, error),
     )
@@ -214,8 +216,8 @@ export class SnapshotSender {
   #chunk(outgoing: OutgoingSnapshot, identity: SnapshotIdentity, rows: readonly SnapshotRow[]): Chunk {
     outgoing.rows += rows.length
     outgoing.complete = rows.length === 0
-    const number = outgoing.made
-    outgoing.made += 1
+    const number = outgoing.nextChunkNumber
+    outgoing.nextChunkNumber += 1
     const frame: SnapshotFrame = {
       type: 'snapshotChunk',
       group: this.#replica.group,
@@ -230,13 +232,13 @@ export class SnapshotSender {
     return { number, frame, bytes: rows.reduce((bytes, row) => bytes + snapshotRowBytesMax(row), 0) }
   }
 
-  #made(outgoing: OutgoingSnapshot, chunk: Chunk): void {
+  #enqueueChunk(outgoing: OutgoingSnapshot, chunk: Chunk): void {
     if (outgoing.ended) return
-    outgoing.making = false
+    outgoing.isReading = false
     outgoing.window.push(chunk)
     outgoing.windowBytes += chunk.bytes
     this.#send(outgoing, chunk)
-    this.#make(outgoing)
+    this.#readNextChunk(outgoing)
   }
 
   #send(outgoing: OutgoingSnapshot, { frame }: Chunk): void {
@@ -251,22 +253,22 @@ export class SnapshotSender {
   #arm(outgoing: OutgoingSnapshot): void {
     outgoing.timer = this.#host.timers.after(RESEND_MS, () => {
       const silentMs = this.#host.now() - outgoing.lastAckAt
-      if (this.#isTooLong(outgoing) || silentMs > fixed.snapshotSilentMs) {
+      if (this.#exceedsRetention(outgoing) || silentMs > fixed.snapshotSilentMs) {
         const { group } = this.#replica
         this.#host.event({ code: 'snapshot_given_up', group, peer: outgoing.peer, silentMs })
         return this.#end(outgoing, false)
       }
       const [first] = outgoing.window
       if (first !== undefined && silentMs >= RESEND_MS) {
-        outgoing.doubtedBelow = outgoing.made
+        outgoing.resendBelow = outgoing.nextChunkNumber
         this.#send(outgoing, first)
       }
       if (!outgoing.ended) this.#arm(outgoing)
     })
   }
 
-  #isTooLong({ started }: OutgoingSnapshot): boolean {
-    return started !== null && this.#hold.isTooLong(started)
+  #exceedsRetention({ started }: OutgoingSnapshot): boolean {
+    return started !== null && this.#retention.exceedsLimit(started)
   }
 
   #end(outgoing: OutgoingSnapshot, installed: boolean): void {
@@ -280,9 +282,9 @@ export class SnapshotSender {
       .catch((error: unknown) => this.#host.event({ code: 'snapshot_failed', reason: String(error) }))
     const { peer, started, identity } = outgoing
     if (installed && started !== null && identity !== null) {
-      this.#hold.installed(peer, started, identity.index)
+      this.#retention.installed(peer, started, identity.index)
       this.#replica.step({ type: 'snapshotSent', peer, index: identity.index })
     } else this.#replica.step({ type: 'snapshotFailed', peer })
-    outgoing.leave()
+    outgoing.releasePermit()
   }
 }

@@ -1,7 +1,7 @@
 // Limits what a node sends of snapshots, over all groups and peers: how many at a time, and how many bytes per ms.
 
 /** Snapshots that a node sends at the same time; others wait. Bounds the memory that their windows take. */
-const SNAPSHOTS_AT_ONCE = 4
+const CONCURRENT_SNAPSHOTS_MAX = 4
 /** 64 MiB/s: what a node sends of all snapshots together, so that appends have room. */
 export const SNAPSHOT_BYTES_PER_MS = 67_109
 
@@ -9,7 +9,7 @@ export class SnapshotThrottle {
   #running = 0
   readonly #waiting = new Set<() => void>()
   /** Bytes that were let go before their time had come, as of `#countedAt`. */
-  #owed = 0
+  #debtBytes = 0
   #countedAt = 0
   readonly #bytesPerSecond: () => number
 
@@ -21,16 +21,16 @@ export class SnapshotThrottle {
   /**
    * Calls `start` when there is room, now or later. The function returned gives the place back; called before `start`, it gives up waiting.
    */
-  enter(start: () => void): () => void {
+  acquire(start: () => void): () => void {
     const entry = (): void => start()
-    let left = false
-    if (this.#running < SNAPSHOTS_AT_ONCE) {
+    let isReleased = false
+    if (this.#running < CONCURRENT_SNAPSHOTS_MAX) {
       this.#running += 1
       entry()
     } else this.#waiting.add(entry)
     return () => {
-      if (left) return
-      left = true
+      if (isReleased) return
+      isReleased = true
       if (this.#waiting.delete(entry)) return
       const [next] = this.#waiting
       if (next === undefined) this.#running -= 1
@@ -45,10 +45,10 @@ export class SnapshotThrottle {
   throttle(bytes: number, now: number): number {
     const allowed = this.#bytesPerSecond() / 1_000
     const rate = allowed === 0 ? SNAPSHOT_BYTES_PER_MS : Math.min(allowed, SNAPSHOT_BYTES_PER_MS)
-    this.#owed = Math.max(0, this.#owed - (now - this.#countedAt) * rate)
+    this.#debtBytes = Math.max(0, this.#debtBytes - (now - this.#countedAt) * rate)
     this.#countedAt = now
-    const waitMs = this.#owed / rate
-    this.#owed += bytes
+    const waitMs = this.#debtBytes / rate
+    this.#debtBytes += bytes
     return waitMs
   }
 }

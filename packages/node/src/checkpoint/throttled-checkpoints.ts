@@ -14,7 +14,7 @@ const COOLDOWN_FACTOR = 4
 export class ThrottledCheckpoints {
   readonly #deps: ThrottledCheckpointsDeps
   /** Resolves when the next one may begin. */
-  #turn: Promise<void> = Promise.resolve()
+  #ready: Promise<void> = Promise.resolve()
   #timer: Timer | null = null
 
   constructor(deps: ThrottledCheckpointsDeps) {
@@ -24,13 +24,13 @@ export class ThrottledCheckpoints {
   /** Makes a checkpoint that includes everything the group has applied when this is called. */
   make(group: GroupId): Promise<number> {
     const { checkpointer, now } = this.#deps
-    let beganAt = 0
-    const made = this.#turn.then(() => {
-      beganAt = now()
+    let startedAt = 0
+    const made = this.#ready.then(() => {
+      startedAt = now()
       return checkpointer.now(group)
     })
-    const cooldown = (): Promise<void> => this.#cooldown(COOLDOWN_FACTOR * (now() - beganAt))
-    this.#turn = made.then(cooldown, cooldown)
+    const cooldown = (): Promise<void> => this.#cooldown(COOLDOWN_FACTOR * (now() - startedAt))
+    this.#ready = made.then(cooldown, cooldown)
     return made
   }
 

@@ -8,32 +8,32 @@ export interface AcceptLimits {
   /** Most connections open at a time; one more is closed. */
   readonly connectionsMax: number
   /** A connection without a first frame after so long is closed. */
-  readonly helloMs: number
+  readonly helloTimeoutMs: number
   /** Tells the connection that is one too many the reason, before it is closed. */
-  readonly full: (connection: Connection) => void
+  readonly onFull: (connection: Connection) => void
 }
 
 export function limitedAccept(
   accept: Accept,
-  { timers, connectionsMax, helloMs, full }: AcceptLimits,
+  { timers, connectionsMax, helloTimeoutMs, onFull }: AcceptLimits,
 ): Accept {
   let open = 0
   return (connection) => {
     if (open >= connectionsMax) {
-      full(connection)
+      onFull(connection)
       connection.close()
       return { frame: () => {}, closed: () => {} }
     }
     open += 1
     const handlers = accept(connection)
-    const silence = timers.after(helloMs, () => connection.close())
+    const helloTimer = timers.after(helloTimeoutMs, () => connection.close())
     return {
       frame: (bytes) => {
-        silence.cancel()
+        helloTimer.cancel()
         handlers.frame(bytes)
       },
       closed: (reason) => {
-        silence.cancel()
+        helloTimer.cancel()
         open -= 1
         handlers.closed(reason)
       },

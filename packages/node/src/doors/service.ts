@@ -22,9 +22,9 @@ export interface Service {
    */
   leaderHint(group: number): string | null
   /** Returns the group that has a slot, or will have it in a moment, if `former` does not serve it; null if this node does not know. */
-  whereSlotWent(slot: number, former: number): number | null
+  newOwnerOf(slot: number, former: number): number | null
   /** Returns the slots that have left the group together with this one, as far as its replica here knows: at least this one. */
-  leftWith(slot: number, group: number): readonly number[]
+  slotsMovedWith(slot: number, group: number): readonly number[]
   /** Returns the status document, short enough for one frame; `withTokens` for those who may change tokens. */
   statusJson(withTokens: boolean): string
   /** Returns why nothing can be taken now that needs this level of the plan; null if it can. */

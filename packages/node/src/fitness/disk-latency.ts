@@ -12,28 +12,28 @@ interface Sample {
 export class DiskLatency {
   readonly #durations: () => Durations
   /** The beginnings of the window before and of the one that runs. */
-  #before: Sample
-  #begun: Sample
+  #previousWindow: Sample
+  #currentWindow: Sample
 
   /** `nowMs`: monotonic. */
   constructor(durations: () => Durations, nowMs: number) {
     this.#durations = durations
-    this.#begun = this.#sample(nowMs)
-    this.#before = this.#begun
+    this.#currentWindow = this.#sample(nowMs)
+    this.#previousWindow = this.#currentWindow
   }
 
   /** Called at each tick. */
   tick(nowMs: number): void {
-    if (nowMs - this.#begun.atMs < WINDOW_MS) return
-    this.#before = this.#begun
-    this.#begun = this.#sample(nowMs)
+    if (nowMs - this.#currentWindow.atMs < WINDOW_MS) return
+    this.#previousWindow = this.#currentWindow
+    this.#currentWindow = this.#sample(nowMs)
   }
 
   /** Returns the mean duration of a write with its sync in the last half minute to minute, ms; null if there was none. */
   meanWriteMs(nowMs: number): number | null {
     const now = this.#sample(nowMs)
-    const writes = now.writes - this.#before.writes
-    return writes === 0 ? null : Number(((now.sumMs - this.#before.sumMs) / writes).toFixed(2))
+    const writes = now.writes - this.#previousWindow.writes
+    return writes === 0 ? null : Number(((now.sumMs - this.#previousWindow.sumMs) / writes).toFixed(2))
   }
 
   #sample(atMs: number): Sample {

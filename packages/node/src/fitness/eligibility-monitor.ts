@@ -7,8 +7,8 @@ import type { NodeContext } from '../context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import { fixed } from '../settings.ts'
 import { DiskLatency } from './disk-latency.ts'
-import { ProgressWatch } from './progress-watch.ts'
-import type { NodeReplica, Places } from '../group/host.ts'
+import { CommitWatchdog } from './commit-watchdog.ts'
+import type { NodeReplica, ReplicaLocations } from '../group/host.ts'
 import { Resignations } from './resignations.ts'
 import type { SnapshotSender } from '../checkpoint/snapshot-sender.ts'
 
@@ -17,19 +17,19 @@ const TRANSFER_RETRY_MS = 1_000
 
 export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
-  readonly map: Pick<Places, 'nodeOf'>
-  readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'someAreFull'>
+  readonly map: Pick<ReplicaLocations, 'nodeOf'>
+  readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'anyDiskIsFull'>
   readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
 }
 
 export class EligibilityMonitor {
   readonly #deps: EligibilityMonitorDeps
-  readonly #progress = new ProgressWatch()
+  readonly #progress = new CommitWatchdog()
   readonly #resignations: Resignations
   readonly #latency: DiskLatency
   #disk: DiskVerdict = 'well'
   #nextTransferAt = 0
-  #isLeaving = false
+  #isStopping = false
 
   constructor(deps: EligibilityMonitorDeps) {
     this.#deps = deps
@@ -47,15 +47,15 @@ export class EligibilityMonitor {
   }
 
   /** Called when the node is to stop. Nobody may count on it any more, though it does its part until then. */
-  leave(): void {
-    this.#isLeaving = true
+  markStopping(): void {
+    this.#isStopping = true
   }
 
   /** The state of this node, as peers are told. */
   get reported(): LeaderEligibility {
     const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
-    if (this.#isLeaving) return 'stopping'
+    if (this.#isStopping) return 'stopping'
     return lowOnSpace ? 'full' : 'fit'
   }
 
@@ -67,7 +67,7 @@ export class EligibilityMonitor {
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
     const { map, peerHealth } = this.#deps
     // Every write asks, and usually no disk is full.
-    if (!peerHealth.someAreFull) return false
+    if (!peerHealth.anyDiskIsFull) return false
     const reportedBy = (voter: number): LeaderEligibility | null => {
       if (voter === incarnation) return 'fit'
       const node = map.nodeOf(group, voter)
@@ -84,12 +84,12 @@ export class EligibilityMonitor {
    * Judges the disk; called at each tick. Groups must not wait for a write or sync that does not end if other nodes could lead them.
    * Returns true if the verdict changed: then each replica that leads, or waited to campaign, has to be looked at in this tick.
    */
-  watchDisk(): boolean {
+  checkDisk(): boolean {
     const { now, storage, event } = this.#deps
     this.#latency.tick(now())
     // Only writes and syncs of the log count, no checkpoints.
     const since = storage.log.stats.busySince
-    const verdict = judgeDisk(since === null ? 0 : now() - since)
+    const verdict = classifyDiskStall(since === null ? 0 : now() - since)
     if (verdict === this.#disk) return false
     this.#disk = verdict
     event({ code: 'disk_watch', verdict })
@@ -112,11 +112,14 @@ export class EligibilityMonitor {
   }
 
   /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
-  checkReplica(replica: NodeReplica, sender: Pick<SnapshotSender, 'isStored'> | undefined): 'tick' | 'skip' {
+  checkReplica(
+    replica: NodeReplica,
+    sender: Pick<SnapshotSender, 'isMakingProgress'> | undefined,
+  ): 'tick' | 'skip' {
     if (!replica.isLeader && (this.#disk !== 'well' || replica.isBehind)) return 'skip'
     if (this.#disk === 'stepDown') return this.#stepDown(replica, 'disk')
-    const takesSnapshot = (voter: number): boolean => sender?.isStored(voter) ?? false
-    switch (this.#progress.check(replica.group, replica.raft, this.#deps.now(), takesSnapshot)) {
+    const isReceivingSnapshot = (voter: number): boolean => sender?.isMakingProgress(voter) ?? false
+    switch (this.#progress.check(replica.group, replica.raft, this.#deps.now(), isReceivingSnapshot)) {
       case 'wait':
         return 'tick'
       case 'stepDown':
@@ -142,7 +145,7 @@ export class EligibilityMonitor {
 export type DiskVerdict = 'well' | 'handOver' | 'stepDown'
 
 /** Judges the disk by how long the write or sync in flight has taken; 0 if there is none. */
-export function judgeDisk(busyMs: number): DiskVerdict {
+export function classifyDiskStall(busyMs: number): DiskVerdict {
   if (busyMs >= fixed.diskStepDownMs) return 'stepDown'
   return busyMs >= fixed.diskHandOverMs ? 'handOver' : 'well'
 }

@@ -1,6 +1,6 @@
 // Hands leaderships to the best other replicas before an orderly stop, so that clients wait for a round trip and not for an election.
 import type { Runtime } from '@quorate/runtime'
-import type { NodeReplica, Places } from '../group/host.ts'
+import type { NodeReplica, ReplicaLocations } from '../group/host.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
@@ -52,7 +52,7 @@ export function transferLeadership(replica: NodeReplica, mayLead: (voter: number
 }
 
 export interface TransferDeps {
-  readonly map: Pick<Places, 'nodeOf'>
+  readonly map: Pick<ReplicaLocations, 'nodeOf'>
   readonly peerHealth: Pick<PeerHealth, 'isEligible'>
 }
 

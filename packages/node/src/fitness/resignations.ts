@@ -9,7 +9,7 @@ import { type TransferDeps, transferToEligible } from './leadership-transfer.ts'
 import type { NodeReplica } from '../group/host.ts'
 
 /** Longest time for that: five election timeouts, during which nobody else can be elected. */
-const RESIGN_MS = 5 * limits.electionTimeoutMsMax
+const RESIGN_TIMEOUT_MS = 5 * limits.electionTimeoutMsMax
 
 type ResignationDeps = TransferDeps & Pick<NodeContext, 'now'>
 
@@ -22,8 +22,8 @@ export class Resignations {
   }
 
   begin(replica: NodeReplica): void {
-    this.#endsAt.set(replica, this.#deps.now() + RESIGN_MS)
-    this.#transferOrStepDown(replica, holdsWhatOthersLack(replica))
+    this.#endsAt.set(replica, this.#deps.now() + RESIGN_TIMEOUT_MS)
+    this.#transferOrStepDown(replica, hasUnreplicatedEntries(replica))
   }
 
   /** Called at each tick. Steps these replicas, too, as those that do not apply get no other ticks. */
@@ -34,20 +34,20 @@ export class Resignations {
     }
   }
 
-  #transferOrStepDown(replica: NodeReplica, mayGoOn: boolean): void {
+  #transferOrStepDown(replica: NodeReplica, mayTransfer: boolean): void {
     // A successor is chosen anew each time, as the last one may be gone.
-    const goesOn =
+    const isTransferring =
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&
-      mayGoOn &&
+      mayTransfer &&
       transferToEligible(this.#deps, replica)
-    if (goesOn) return
+    if (isTransferring) return
     this.#endsAt.delete(replica)
     replica.step({ type: 'stepDown' })
   }
 }
 
-const holdsWhatOthersLack = ({ raft, incarnation }: NodeReplica): boolean =>
+const hasUnreplicatedEntries = ({ raft, incarnation }: NodeReplica): boolean =>
   raft.configuration.voters.every(
     (voter) => voter === incarnation || (raft.matchIndexOf(voter) ?? 0) < raft.lastIndex,
   )

@@ -11,31 +11,31 @@ export class FlightFiles {
   readonly #disk: Disk
   readonly #dataDirectory: string
   readonly #directory: string
-  readonly #isLow: () => boolean
+  readonly #isLowOnSpace: () => boolean
 
-  /** `isLow` returns true if writes are refused because space is short. */
-  constructor(disk: Disk, dataDirectory: string, isLow: () => boolean) {
+  /** `isLowOnSpace` returns true if writes are refused because space is short. */
+  constructor(disk: Disk, dataDirectory: string, isLowOnSpace: () => boolean) {
     this.#disk = disk
     this.#dataDirectory = dataDirectory
     this.#directory = `${dataDirectory}/${FLIGHT_DIRECTORY}`
-    this.#isLow = isLow
+    this.#isLowOnSpace = isLowOnSpace
   }
 
   /** Writes a recording; names must sort by age. Resolves with the path. Rejects if space is short, and then leaves nothing behind. */
   async write(name: string, bytes: Uint8Array): Promise<string> {
     const path = `${this.#directory}/${name}`
-    if (this.#isLow() || this.#disk.freeBytes(this.#dataDirectory) < FREE_FACTOR * bytes.length)
+    if (this.#isLowOnSpace() || this.#disk.freeBytes(this.#dataDirectory) < FREE_FACTOR * bytes.length)
       throw new Error(`not enough free disk space for a recording of ${bytes.length} bytes`)
     this.#disk.makeDirectory(this.#directory)
     const file = this.#disk.create(path)
-    let isWhole = false
+    let isComplete = false
     try {
       file.write([bytes], 0)
       await file.datasync()
-      isWhole = true
+      isComplete = true
     } finally {
       file.close()
-      if (!isWhole) this.#disk.unlink(path)
+      if (!isComplete) this.#disk.unlink(path)
     }
     await this.#disk.syncDirectory(this.#directory)
     const names = this.#disk.list(this.#directory)

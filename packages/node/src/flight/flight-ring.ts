@@ -1,6 +1,6 @@
 // Keeps the last inputs of each replica's core, and the state that the first of them found: what a replay needs, in bounded memory.
 import type { Input, Raft, RaftImage } from '@quorate/raft'
-import type { Flight, FlightTape } from '../group/host.ts'
+import type { RecordedInputs, InputRecorder } from '../group/host.ts'
 import { InputTape } from './input-tape.ts'
 
 /**
@@ -10,7 +10,7 @@ import { InputTape } from './input-tape.ts'
 const NUMBERS_PER_TAPE = 524_288
 
 /** The two tapes that all rings of a node share. A replica that is stepped often takes more of their room than a quiet one. */
-export class FlightDeck {
+export class SharedTapes {
   /** The newest two tapes, written in turns. */
   readonly #tapes: readonly [InputTape, InputTape]
   /** Rings with inputs on the tape of the same place. Each has an image of its core before the first of them. */
@@ -32,17 +32,17 @@ export class FlightDeck {
   write(ring: FlightRing, input: Input): number {
     if (!this.#tapes[this.#newest % 2 === 0 ? 0 : 1].write(ring.owner, input)) {
       this.#newest += 1
-      const place = this.#newest % 2 === 0 ? 0 : 1
-      this.#tapes[place].clear()
+      const index = this.#newest % 2 === 0 ? 0 : 1
+      this.#tapes[index].clear()
       // Includes rings that are not stepped any more. Otherwise each of many replicas would keep the image of its last busy time for ever.
-      for (const other of this.#rings[place].splice(0)) other.forgetBefore(this.#newest - 1)
-      this.#tapes[place].write(ring.owner, input)
+      for (const other of this.#rings[index].splice(0)) other.forgetBefore(this.#newest - 1)
+      this.#tapes[index].write(ring.owner, input)
     }
     return this.#newest
   }
 
   /** Notes that the ring has inputs on the newest tape. */
-  begun(ring: FlightRing): void {
+  register(ring: FlightRing): void {
     this.#rings[this.#newest % 2 === 0 ? 0 : 1].push(ring)
   }
 
@@ -55,31 +55,31 @@ export class FlightDeck {
   }
 }
 
-interface Begun {
+interface TapeStart {
   readonly tape: number
   readonly image: RaftImage
 }
 
-export class FlightRing implements FlightTape {
+export class FlightRing implements InputRecorder {
   readonly owner: number
-  readonly #deck: FlightDeck
+  readonly #sharedTapes: SharedTapes
   readonly #raft: Raft
   /** If both are there, their tapes follow each other. */
-  #older: Begun | null = null
-  #newer: Begun | null = null
+  #older: TapeStart | null = null
+  #newer: TapeStart | null = null
 
-  constructor(deck: FlightDeck, raft: Raft) {
-    this.owner = deck.newOwner()
-    this.#deck = deck
+  constructor(sharedTapes: SharedTapes, raft: Raft) {
+    this.owner = sharedTapes.newOwner()
+    this.#sharedTapes = sharedTapes
     this.#raft = raft
   }
 
   record(input: Input): void {
-    const tape = this.#deck.write(this, input)
+    const tape = this.#sharedTapes.write(this, input)
     if (this.#newer?.tape === tape) return
     this.#older = this.#newer
     this.#newer = { tape, image: this.#raft.image() }
-    this.#deck.begun(this)
+    this.#sharedTapes.register(this)
   }
 
   /** Forgets the images for tapes below that number, which are overwritten. */
@@ -88,10 +88,10 @@ export class FlightRing implements FlightTape {
     if (this.#newer !== null && this.#newer.tape < tape) this.#newer = null
   }
 
-  get flight(): Flight {
-    const begun = this.#older ?? this.#newer
+  get flight(): RecordedInputs {
+    const start = this.#older ?? this.#newer
     // No input came since the images were forgotten, so the core is still in the state that an image would show.
-    if (begun === null) return { image: this.#raft.image(), inputs: [] }
-    return { image: begun.image, inputs: this.#deck.inputsSince(begun.tape, this) }
+    if (start === null) return { image: this.#raft.image(), inputs: [] }
+    return { image: start.image, inputs: this.#sharedTapes.inputsSince(start.tape, this) }
   }
 }

@@ -2,10 +2,10 @@
 import type { Configuration, Input } from '@quorate/raft'
 
 /** First numbers of every row: its owner, its length, the kind of input, its time and its random number. The numbers of the kind follow. */
-const HEAD = 5
+const HEADER_LENGTH = 5
 /** Length of the longest row that is not an append. */
-const ROW_MAX = HEAD + 6
-const LENGTH_FIRST = 4096
+const ROW_MAX = HEADER_LENGTH + 6
+const INITIAL_LENGTH = 4096
 /** Weight, in numbers, of an input or a configuration that is kept as an object, and of an entry in such an append. */
 const OBJECT_WEIGHT = 32
 const ENTRY_WEIGHT = 8
@@ -27,7 +27,7 @@ const kind = {
 /** Rows one after another, written once, and read only if something broke. Each belongs to an owner, a number. */
 export class InputTape {
   readonly #weightMax: number
-  #numbers: Float64Array = new Float64Array(LENGTH_FIRST)
+  #numbers: Float64Array = new Float64Array(INITIAL_LENGTH)
   #end = 0
   #objects: Input[] = []
   /** Everything that is on the tape, in numbers of 8 bytes. */
@@ -47,16 +47,16 @@ export class InputTape {
   /** Writes an input. Returns false, and writes nothing, if there is no room. An empty tape takes every input. */
   write(owner: number, input: Input): boolean {
     const begin = this.#end
-    const numbers = this.#longEnough(begin + rowMax(input))
+    const numbers = this.#ensureCapacity(begin + rowMax(input))
     const written = writeRow(numbers, begin, input)
     const weight = written === 0 ? objectWeight(input) : written
     if (this.#weight > 0 && this.#weight + weight > this.#weightMax) return false
-    const length = written === 0 ? HEAD + 1 : written
+    const length = written === 0 ? HEADER_LENGTH + 1 : written
     numbers[begin] = owner
     numbers[begin + 1] = length
     if (written === 0) {
       numbers[begin + 2] = kind.object
-      numbers[begin + HEAD] = this.#objects.length
+      numbers[begin + HEADER_LENGTH] = this.#objects.length
       this.#objects.push(input)
     }
     this.#end = begin + length
@@ -64,7 +64,7 @@ export class InputTape {
     return true
   }
 
-  #longEnough(length: number): Float64Array {
+  #ensureCapacity(length: number): Float64Array {
     const { length: before } = this.#numbers
     if (length <= before) return this.#numbers
     const longer = new Float64Array(Math.max(length, Math.min(4 * before, this.#weightMax)))
@@ -79,7 +79,8 @@ export class InputTape {
     const numbers = this.#numbers
     for (let at = 0; at < this.#end; at += number(numbers, at + 1)) {
       if (numbers[at] !== owner) continue
-      const kept = numbers[at + 2] === kind.object ? this.#objects[number(numbers, at + HEAD)] : undefined
+      const kept =
+        numbers[at + 2] === kind.object ? this.#objects[number(numbers, at + HEADER_LENGTH)] : undefined
       inputs.push(kept ?? readRow(numbers, at))
     }
     return inputs
@@ -112,37 +113,37 @@ function writeRow(out: Float64Array, at: number, input: Input): number {
   switch (input.type) {
     case 'tick':
       out[at + 2] = kind.tick
-      return HEAD
+      return HEADER_LENGTH
     case 'persisted':
       out[at + 2] = kind.persisted
-      out[at + HEAD] = input.number
-      return HEAD + 1
+      out[at + HEADER_LENGTH] = input.number
+      return HEADER_LENGTH + 1
     case 'applied':
       out[at + 2] = kind.applied
-      out[at + HEAD] = input.index
-      return HEAD + 1
+      out[at + HEADER_LENGTH] = input.index
+      return HEADER_LENGTH + 1
     case 'propose':
       out[at + 2] = kind.propose
-      out[at + HEAD] = input.bytes
-      return HEAD + 1
+      out[at + HEADER_LENGTH] = input.bytes
+      return HEADER_LENGTH + 1
     case 'read':
       out[at + 2] = kind.read
-      out[at + HEAD] = input.round
-      out[at + HEAD + 1] = input.tag
-      return HEAD + 2
+      out[at + HEADER_LENGTH] = input.round
+      out[at + HEADER_LENGTH + 1] = input.tag
+      return HEADER_LENGTH + 2
     case 'heartbeat':
       out[at + 2] = kind.heartbeat
-      out[at + HEAD] = input.from
-      out[at + HEAD + 1] = input.term
-      out[at + HEAD + 2] = input.commitIndex
-      return HEAD + 3
+      out[at + HEADER_LENGTH] = input.from
+      out[at + HEADER_LENGTH + 1] = input.term
+      out[at + HEADER_LENGTH + 2] = input.commitIndex
+      return HEADER_LENGTH + 3
     case 'confirmed':
       out[at + 2] = kind.confirmed
-      out[at + HEAD] = input.from
-      out[at + HEAD + 1] = input.term
-      out[at + HEAD + 2] = input.round
-      out[at + HEAD + 3] = input.sentAt
-      return HEAD + 4
+      out[at + HEADER_LENGTH] = input.from
+      out[at + HEADER_LENGTH + 1] = input.term
+      out[at + HEADER_LENGTH + 2] = input.round
+      out[at + HEADER_LENGTH + 3] = input.sentAt
+      return HEADER_LENGTH + 4
     case 'message':
       return writeMessage(out, at, input)
     case 'compacted':
@@ -159,21 +160,21 @@ function writeRow(out: Float64Array, at: number, input: Input): number {
 }
 
 function writeMessage(out: Float64Array, at: number, { from, message }: Input & { type: 'message' }): number {
-  out[at + HEAD] = from
-  out[at + HEAD + 1] = message.term
+  out[at + HEADER_LENGTH] = from
+  out[at + HEADER_LENGTH + 1] = message.term
   if (message.type === 'appendAccepted') {
     out[at + 2] = kind.appendAccepted
-    out[at + HEAD + 2] = message.matchIndex
-    return HEAD + 3
+    out[at + HEADER_LENGTH + 2] = message.matchIndex
+    return HEADER_LENGTH + 3
   }
   if (message.type !== 'appendRequest') return 0
   const { entries, previousIndex } = message
   out[at + 2] = kind.appendRequest
-  out[at + HEAD + 2] = previousIndex
-  out[at + HEAD + 3] = message.previousTerm
-  out[at + HEAD + 4] = message.commitIndex
-  out[at + HEAD + 5] = entries.length
-  let to = at + HEAD + 6
+  out[at + HEADER_LENGTH + 2] = previousIndex
+  out[at + HEADER_LENGTH + 3] = message.previousTerm
+  out[at + HEADER_LENGTH + 4] = message.commitIndex
+  out[at + HEADER_LENGTH + 5] = entries.length
+  let to = at + HEADER_LENGTH + 6
   let next = previousIndex + 1
   for (const { index, term, bytes, configuration } of entries) {
     if (index !== next || configuration !== undefined) return 0
@@ -186,7 +187,7 @@ function writeMessage(out: Float64Array, at: number, { from, message }: Input & 
 }
 
 function readRow(rows: Float64Array, at: number): Input {
-  const value = (offset: number): number => number(rows, at + HEAD + offset)
+  const value = (offset: number): number => number(rows, at + HEADER_LENGTH + offset)
   const moment = { now: number(rows, at + 3), draw: number(rows, at + 4) }
   switch (number(rows, at + 2)) {
     case kind.tick:

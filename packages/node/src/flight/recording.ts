@@ -5,7 +5,7 @@ import { Packr } from 'msgpackr'
 import zlib from 'node:zlib'
 
 const MAGIC = 'quorate flight recording 1\n'
-const HEAD_BYTES = MAGIC.length + 4
+const HEADER_BYTES = MAGIC.length + 4
 
 /** A flight recording: the recent inputs of one replica, which `replayRecording` runs again. */
 export interface Recording {
@@ -75,19 +75,19 @@ const packr = new Packr({ useRecords: false, int64AsType: 'number' })
 
 export function encodeRecording(recording: Recording): Uint8Array {
   const body = packr.pack(recording)
-  const bytes = Buffer.alloc(HEAD_BYTES + body.length)
+  const bytes = Buffer.alloc(HEADER_BYTES + body.length)
   bytes.write(MAGIC, 'latin1')
   bytes.writeUInt32LE(zlib.crc32(body), MAGIC.length)
-  bytes.set(body, HEAD_BYTES)
+  bytes.set(body, HEADER_BYTES)
   return bytes
 }
 
 /** Decodes a flight recording, or throws a `BadRecordingError`. Only a replay shows whether the recorded results are true. */
 export function decodeRecording(bytes: Uint8Array): Recording {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  if (buffer.length < HEAD_BYTES || buffer.toString('latin1', 0, MAGIC.length) !== MAGIC)
+  if (buffer.length < HEADER_BYTES || buffer.toString('latin1', 0, MAGIC.length) !== MAGIC)
     throw new BadRecordingError('not a flight recording, or its format version is not supported')
-  const body = buffer.subarray(HEAD_BYTES)
+  const body = buffer.subarray(HEADER_BYTES)
   if (zlib.crc32(body) !== buffer.readUInt32LE(MAGIC.length))
     throw new BadRecordingError('the recording is damaged: checksum mismatch')
   const decoded: unknown = packr.unpack(body)

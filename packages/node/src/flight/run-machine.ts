@@ -6,7 +6,7 @@ import type { MachineEnd, MachineRecording, StoreRead } from './recording.ts'
 import { BadRecordingError } from './recording.ts'
 
 /** Entries applied before other work gets its turn: a millisecond or two. */
-const ENTRIES_PER_BREATH = 16
+const ENTRIES_PER_YIELD = 16
 
 /** The source of the rows that a state machine reads. */
 export interface RowSource {
@@ -60,17 +60,17 @@ export function replayedStore(reads: readonly StoreRead[]): RowSource {
   }
 }
 
-/** Applies the entries. Awaits `breathe` now and then, as a live node has other work, too. */
+/** Applies the entries. Awaits `yieldToEventLoop` now and then, as a live node has other work, too. */
 export async function runMachine(
   group: number,
   { clusterId, head, entries }: Pick<MachineRecording, 'clusterId' | 'head' | 'entries'>,
   source: RowSource,
-  breathe: () => Promise<void>,
+  yieldToEventLoop: () => Promise<void>,
 ): Promise<MachineEnd> {
   const rows = head === null ? [] : await source.beginning()
   const state = stateFrom(group, clusterId, head, rows, {})
   for (const [at, entry] of entries.entries()) {
-    if (at % ENTRIES_PER_BREATH === 0) await breathe()
+    if (at % ENTRIES_PER_YIELD === 0) await yieldToEventLoop()
     const broken = await applyOne(state, entry, source)
     if (broken !== null) return { appliedIndex: state.appliedIndex, stateHash: null, broken }
   }
@@ -82,22 +82,22 @@ export async function runMachine(
  * machine.
  */
 async function applyOne(state: ReplicatedState, entry: LogEntry, source: RowSource): Promise<string | null> {
-  let prefetched = thrownBy(() => state.prefetch(entry))
+  let prefetched = tryCatch(() => state.prefetch(entry))
   while (prefetched.broken === null && state.scan !== null) {
     const { scan } = state
     const rows = await source.scan(scan)
-    const { broken } = thrownBy(() => scan.complete(rows))
-    prefetched = broken === null ? thrownBy(() => state.prefetch(entry)) : { broken }
+    const { broken } = tryCatch(() => scan.complete(rows))
+    prefetched = broken === null ? tryCatch(() => state.prefetch(entry)) : { broken }
   }
   if (prefetched.broken !== null) return prefetched.broken
   const keys = prefetched.result
   const rows = keys.length === 0 ? [] : await source.rows(keys)
-  return thrownBy(() => state.apply(entry, rows)).broken
+  return tryCatch(() => state.apply(entry, rows)).broken
 }
 
-type ResultOrBreak<Result> = { readonly broken: null; readonly result: Result } | { readonly broken: string }
+type ResultOrError<Result> = { readonly broken: null; readonly result: Result } | { readonly broken: string }
 
-function thrownBy<Result>(run: () => Result): ResultOrBreak<Result> {
+function tryCatch<Result>(run: () => Result): ResultOrError<Result> {
   try {
     return { broken: null, result: run() }
   } catch (error) {

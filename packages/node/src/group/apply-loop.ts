@@ -19,7 +19,7 @@ export interface ApplyTarget {
   /** Returns true if a requester waits for the answers of the log entry at `index`. */
   isAwaited(index: number): boolean
   /** Returns true if somebody wants to hear what the next log entry changes. */
-  isReported(): boolean
+  wantsChanges(): boolean
   applied(entry: LogEntry, answers: readonly (readonly Answer[])[]): void
   /** Called whenever apply ends for now: all is applied, the share of this turn is used up, or it waits for rows or memory. */
   caughtUp(): void
@@ -41,7 +41,7 @@ export class ApplyLoop {
   #fetching = false
   #stopped = false
   /** Committed log entries that were read ahead of time, without gaps. Kept because apply may pause at each to read rows. */
-  #ahead: readonly LogEntry[] = NONE
+  #readAhead: readonly LogEntry[] = NONE
   #onIdle: (() => void)[] = []
 
   constructor(host: ReplicaHost, target: ApplyTarget) {
@@ -58,20 +58,20 @@ export class ApplyLoop {
   advance(commitIndex: number): void {
     if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
     this.#due = true
-    this.#host.turn.at('apply', this.#again)
+    this.#host.turn.at('apply', this.#runAgain)
   }
 
   /**
    * Applies now what the end of this turn would apply, for callers that need the state to match what the core knows. Runs at most once per
    * `advance`: working off a whole backlog at each call would delay heartbeats (rule 20).
    */
-  now(): void {
+  flush(): void {
     if (this.#due) this.#run()
   }
 
   stop(): void {
     this.#stopped = true
-    this.#ahead = NONE
+    this.#readAhead = NONE
   }
 
   /** Resolves when nothing is being applied. Nothing is applied from then on until `resume`. */
@@ -90,7 +90,7 @@ export class ApplyLoop {
     if (this.#running || this.#fetching || this.#paused || this.#stopped) return
     this.#running = true
     try {
-      this.#slice()
+      this.#applyBatch()
     } catch (error) {
       this.#fail(error)
     } finally {
@@ -103,14 +103,14 @@ export class ApplyLoop {
     this.#target.failed(asError(error))
   }
 
-  #slice(): void {
+  #applyBatch(): void {
     const state = this.#target.state()
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
     while (left > 0 && state.appliedIndex < this.#commitIndex) {
       if (this.#host.memory.isFull) {
         this.#target.caughtUp()
-        return this.#host.checkpoints.onRelease(this.#again)
+        return this.#host.checkpoints.onRelease(this.#runAgain)
       }
       const entry = this.#entryAt(state.appliedIndex + 1)
       bytes += entry.payload.byteLength
@@ -122,29 +122,30 @@ export class ApplyLoop {
       // The entry may have shown that this replica must not go on.
       if (this.#stopped) return
     }
-    if (state.appliedIndex >= this.#commitIndex) this.#ahead = NONE
+    if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
     this.#target.caughtUp()
-    if (state.appliedIndex < this.#commitIndex) this.#host.turn.at('apply', this.#again)
+    if (state.appliedIndex < this.#commitIndex) this.#host.turn.at('apply', this.#runAgain)
   }
 
   #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
     const target = this.#target
-    target.applied(entry, state.apply(entry, rows, target.isAwaited(entry.index), target.isReported()))
+    target.applied(entry, state.apply(entry, rows, target.isAwaited(entry.index), target.wantsChanges()))
   }
 
   #entryAt(index: number): LogEntry {
-    const known = this.#ahead[index - (this.#ahead[0]?.index ?? 0)]
+    const known = this.#readAhead[index - (this.#readAhead[0]?.index ?? 0)]
     if (known !== undefined) return known
     const latest = this.#target.latest()
     if (latest?.index === index) return latest
     const { group } = this.#target
-    this.#ahead = this.#host.journal.entries(group, index, this.#commitIndex, APPLY_BYTES_PER_TURN) ?? NONE
-    const [first] = this.#ahead
+    this.#readAhead =
+      this.#host.journal.entries(group, index, this.#commitIndex, APPLY_BYTES_PER_TURN) ?? NONE
+    const [first] = this.#readAhead
     if (first === undefined) throw new Error(`committed entry ${index} of group ${group} is not in the log`)
     return first
   }
 
-  readonly #again = (): void => this.#run()
+  readonly #runAgain = (): void => this.#run()
 
   #fetch(entry: LogEntry, keys: ReturnType<ReplicatedState['prefetch']>): void {
     const { group } = this.#target

@@ -11,24 +11,24 @@ import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Journal } from '../journal.ts'
-import type { Memory } from './memory.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 import type { Turn } from '../turn.ts'
 import type { ReplicaInput } from './complete-input.ts'
 
 /** The last inputs of a replica's core, and the state in which the first of them found it. */
-export interface Flight {
+export interface RecordedInputs {
   readonly image: RaftImage
   /** All inputs since the image, in order. The last one may have broken an invariant. */
   readonly inputs: readonly Input[]
 }
 
-export interface FlightTape {
+export interface InputRecorder {
   /**
    * Records an input. Called before the core is stepped with it, so that an input that breaks the core is recorded too; nobody may change
    * the input afterwards.
    */
   record(input: Input): void
-  readonly flight: Flight
+  readonly flight: RecordedInputs
 }
 
 /** A replica as the other parts of its node see it. */
@@ -36,7 +36,7 @@ export interface NodeReplica extends QuiescibleReplica {
   /** The generation of rows in the store that is this replica's state. */
   readonly generation: number
   readonly state: ReplicatedState
-  readonly flight: FlightTape
+  readonly flight: InputRecorder
   readonly isLeader: boolean
   /** True if the replica has so much to apply that it should not lead. */
   readonly isBehind: boolean
@@ -45,7 +45,7 @@ export interface NodeReplica extends QuiescibleReplica {
 }
 
 /** The part of the shard map that says where replicas are. */
-export interface Places {
+export interface ReplicaLocations {
   /** The newest map that this node knows. */
   readonly map: ShardMap | null
   /** Returns the node that hosts the replica; null if the map has no such replica. */
@@ -73,7 +73,7 @@ export interface ReplicaHost {
   readonly store: StateStore
   readonly settings: NodeSettings
   readonly journal: Pick<Journal, 'append' | 'whenSynced' | 'entries' | 'syncedPosition' | 'bytesWritten'>
-  readonly map: Places
+  readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
   /** `events` are the bits of the keyspace notifications that are switched on. */
@@ -85,22 +85,22 @@ export interface ReplicaHost {
     'missed' | 'stepped' | 'leaseVoidedAt' | 'hasCaughtUp' | 'staleAge'
   >
   readonly memory: Pick<
-    Memory,
-    'admission' | 'isFull' | 'mayStage' | 'note' | 'shardEntryBytes' | 'divideAmong'
+    MemoryBudget,
+    'admission' | 'isFull' | 'mayStage' | 'setDirtyBytes' | 'shardEntryBytes' | 'divideAmong'
   >
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {
     /** Calls `start` once there is room for another snapshot. The function returned gives the place back, or stops waiting for one. */
-    enter(start: () => void): () => void
+    acquire(start: () => void): () => void
     /** Returns the ms until so many bytes may leave, and counts them as sent. */
     throttle(bytes: number, now: number): number
   }
   readonly flight: {
-    ring(raft: Raft): FlightTape
+    ring(raft: Raft): InputRecorder
     /** Called when the core broke an invariant, at the input recorded last. */
-    coreBroke(replica: NodeReplica, error: unknown): void
+    recordRaftFailure(replica: NodeReplica, error: unknown): void
     /** Called when the state machine threw, or when its state differs from that of other replicas. */
-    machineBroke(replica: NodeReplica, reason: string): void
+    recordStateMachineFailure(replica: NodeReplica, reason: string): void
   }
   readonly eligibility: {
     /** False while the disk is stuck: a leader here could not write its own log. */

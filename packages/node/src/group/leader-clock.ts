@@ -1,8 +1,8 @@
 // Reads L, the log clock of one group at its leader, from the clocks of its members (docs/internals/time.md, "The log clock").
 import type { ShardMap } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import type { AgreedClock } from '../heartbeat/agreed-clock.ts'
-import { type AgreedTime, LogClock } from '../heartbeat/log-clock.ts'
+import type { QuorumClock } from '../heartbeat/quorum-clock.ts'
+import { type QuorumTime, LogClock } from '../heartbeat/log-clock.ts'
 import type { ReplicaHost } from './host.ts'
 
 export interface LeaderClockDeps {
@@ -15,7 +15,7 @@ export interface LeaderClockDeps {
 interface Members {
   readonly configuration: Configuration
   readonly map: ShardMap | null
-  readonly clock: AgreedClock
+  readonly clock: QuorumClock
 }
 
 export class LeaderClock {
@@ -43,7 +43,7 @@ export class LeaderClock {
     return this.#clock.stamp(now, this.#agreed(now))
   }
 
-  #agreed(now: number): AgreedTime | null {
+  #agreed(now: number): QuorumTime | null {
     const { host, configuration } = this.#deps
     const [current, { map }] = [configuration(), host.map]
     if (this.#members?.configuration !== current || this.#members.map !== map)
@@ -51,7 +51,7 @@ export class LeaderClock {
     return this.#members.clock.read(now)
   }
 
-  #clockOf({ voters, outgoing }: Configuration): AgreedClock {
+  #clockOf({ voters, outgoing }: Configuration): QuorumClock {
     const { group, host } = this.#deps
     const members = outgoing.length === 0 ? voters : [...new Set([...voters, ...outgoing])]
     return host.peerHealth.clockOf(members.map((one) => host.map.nodeOf(group, one)))

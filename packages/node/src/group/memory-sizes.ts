@@ -19,11 +19,11 @@ const THREADS_BYTES = 160 * MIB
 /** What a byte of entries takes, as memory is taken and given back in pieces. */
 const ENTRY_COST = 1.35
 /** The same for a changed one: it is in the batch of a checkpoint, too, in LevelDB, and in what is not collected yet. */
-const CHANGED_COST = 5
+const DIRTY_COST = 5
 /** The part for changed entries, before their cost. From 3 GiB of memory on they get as much as they ever need. */
 const DIRTY_FRACTION = 0.1
-const CHANGED_BYTES = { least: 24 * MIB, most: 256 * MIB }
-const ENTRY_BYTES_LEAST = 8 * MIB
+const DIRTY_BYTES = { min: 24 * MIB, max: 256 * MIB }
+const ENTRY_BYTES_MIN = 8 * MIB
 
 /** Returns what a node takes before it has any entry. `isShared`: see `ProcessMemory`. */
 export function baseBytes(isShared: boolean): number {
@@ -31,22 +31,22 @@ export function baseBytes(isShared: boolean): number {
 }
 
 /** Returns what entries need at least beside that. `requestedBytes` are what the settings want in memory; undefined if they say nothing. */
-export function neededBytes(requestedBytes: number = ENTRY_BYTES_LEAST): number {
-  return Math.ceil(CHANGED_COST * CHANGED_BYTES.least + ENTRY_COST * requestedBytes)
+export function neededBytes(requestedBytes: number = ENTRY_BYTES_MIN): number {
+  return Math.ceil(DIRTY_COST * DIRTY_BYTES.min + ENTRY_COST * requestedBytes)
 }
 
 /** Divides `availableBytes`. If entries need more, every part is as small as it gets. */
 export function memorySizes(availableBytes: number, requestedBytes?: number): MemorySizes {
-  const { least, most } = CHANGED_BYTES
-  const besideEntries = (availableBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
+  const { min, max } = DIRTY_BYTES
+  const besideEntries = (availableBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_MIN)) / DIRTY_COST
   const changedBytesMax = Math.floor(
-    Math.max(least, Math.min(most, availableBytes * DIRTY_FRACTION, besideEntries)),
+    Math.max(min, Math.min(max, availableBytes * DIRTY_FRACTION, besideEntries)),
   )
   if (requestedBytes !== undefined)
     return { entryBytesMax: requestedBytes, shardEntryBytesMax: requestedBytes, changedBytesMax }
-  const left = (availableBytes - CHANGED_COST * changedBytesMax) / ENTRY_COST
+  const left = (availableBytes - DIRTY_COST * changedBytesMax) / ENTRY_COST
   return {
-    entryBytesMax: Math.floor(Math.max(ENTRY_BYTES_LEAST, left)),
+    entryBytesMax: Math.floor(Math.max(ENTRY_BYTES_MIN, left)),
     shardEntryBytesMax: HOT_BYTES_MAX,
     changedBytesMax,
   }

@@ -8,15 +8,15 @@ import type { NodeReplica, ReplicaHost } from './host.ts'
 const PAYLOAD_BYTES = limits.frameBytes - 65_536
 
 /** The replica whose messages are sent. */
-interface Speaker extends Pick<NodeReplica, 'group' | 'incarnation' | 'condition' | 'step'> {
+interface SendingReplica extends Pick<NodeReplica, 'group' | 'incarnation' | 'condition' | 'step'> {
   quarantine(reason: string): void
 }
 
 export class RaftMessageSender {
   readonly #host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>
-  readonly #replica: Speaker
+  readonly #replica: SendingReplica
 
-  constructor(host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>, replica: Speaker) {
+  constructor(host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>, replica: SendingReplica) {
     this.#host = host
     this.#replica = replica
   }
@@ -29,7 +29,7 @@ export class RaftMessageSender {
       let { message } = envelope
       let payloads: readonly EntryPayload[] = []
       if (message.type === 'appendRequest' && message.entries.length > 0) {
-        const found = isOnly(written, message.entries) ? written : this.#payloads(message.entries)
+        const found = isSameSingleEntry(written, message.entries) ? written : this.#payloads(message.entries)
         // The log was damaged where it was read, which condemned this replica: it says nothing more.
         if (this.#replica.condition === 'condemned') return
         if (found === null) {
@@ -74,7 +74,7 @@ export class RaftMessageSender {
 }
 
 /** True if both are the same single entry, which fits into a frame whatever its size. */
-function isOnly(written: readonly LogEntry[], metas: readonly EntryMeta[]): boolean {
+function isSameSingleEntry(written: readonly LogEntry[], metas: readonly EntryMeta[]): boolean {
   const [entry, meta] = [written[0], metas[0]]
   return (
     written.length === 1 && metas.length === 1 && entry?.index === meta?.index && entry?.term === meta?.term

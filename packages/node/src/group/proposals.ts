@@ -8,7 +8,7 @@ export interface QueuedSection {
   readonly bytes: Uint8Array
   readonly requester: Requester
   /** The section gets a log entry of its own: it changes what sections beside it would meet. */
-  readonly isAlone?: boolean
+  readonly needsOwnEntry?: boolean
 }
 
 interface Appended {
@@ -22,7 +22,7 @@ interface Appended {
 export class Proposals {
   readonly #queue: QueuedSection[] = []
   #queuedBytes = 0
-  #queuedAlone = 0
+  #queuedUnbatchable = 0
   /** Sections in the log, by index. An index has one entry, as a leader appends to it once in a term, and a lost lead clears them all. */
   readonly #appended = new Map<number, Appended>()
 
@@ -35,8 +35,8 @@ export class Proposals {
   }
 
   /** True if a section that gets an entry of its own is queued: it moves slots, and clients may be waiting for them. */
-  get hasAlone(): boolean {
-    return this.#queuedAlone > 0
+  get hasUnbatchable(): boolean {
+    return this.#queuedUnbatchable > 0
   }
 
   /** The most bytes that the next batch can have. */
@@ -47,7 +47,7 @@ export class Proposals {
   enqueue(section: QueuedSection): void {
     this.#queue.push(section)
     this.#queuedBytes += section.bytes.length
-    if (section.isAlone === true) this.#queuedAlone += 1
+    if (section.needsOwnEntry === true) this.#queuedUnbatchable += 1
   }
 
   /** Takes the sections of the next log entry: as many as fit its limit, but at least one, whatever its size. Empty if none wait. */
@@ -55,14 +55,15 @@ export class Proposals {
     let bytes = 0
     let count = 0
     for (const section of this.#queue) {
-      if (count > 0 && (bytes + section.bytes.length > limits.entryBytes || section.isAlone === true)) break
+      if (count > 0 && (bytes + section.bytes.length > limits.entryBytes || section.needsOwnEntry === true))
+        break
       bytes += section.bytes.length
       count += 1
-      if (section.isAlone === true) break
+      if (section.needsOwnEntry === true) break
     }
     this.#queuedBytes -= bytes
     const batch = this.#queue.splice(0, count)
-    if (batch.at(-1)?.isAlone === true) this.#queuedAlone -= 1
+    if (batch.at(-1)?.needsOwnEntry === true) this.#queuedUnbatchable -= 1
     return batch
   }
 
@@ -103,7 +104,7 @@ export class Proposals {
 
   refuseQueued(code: Rejection): void {
     this.#queuedBytes = 0
-    this.#queuedAlone = 0
+    this.#queuedUnbatchable = 0
     for (const { requester } of this.#queue.splice(0)) requester.refused(code)
   }
 }

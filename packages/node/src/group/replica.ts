@@ -8,7 +8,7 @@ import { fixed } from '../settings.ts'
 import { ApplyLoop } from './apply-loop.ts'
 import { completeInput, type ReplicaInput } from './complete-input.ts'
 import { EntrySource } from './entry-source.ts'
-import type { FlightTape, NodeReplica, ReplicaHost } from './host.ts'
+import type { InputRecorder, NodeReplica, ReplicaHost } from './host.ts'
 import { LeaderClock } from './leader-clock.ts'
 import { RaftMessageSender } from './message-sender.ts'
 import { Proposals } from './proposals.ts'
@@ -31,7 +31,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   readonly proposals: Proposals = new Proposals()
   readonly #clock: LeaderClock
   readonly apply: ApplyLoop
-  readonly flight: FlightTape
+  readonly flight: InputRecorder
   state: State
   /** The generation of rows in the store that is this replica's state. */
   generation: number
@@ -92,7 +92,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       generation: () => this.generation,
       latest: () => this.#entries.latest,
       isAwaited: (index) => this.proposals.isAwaited(index),
-      isReported: () => this.behaviour?.wantsChanges === true,
+      wantsChanges: () => this.behaviour?.wantsChanges === true,
       applied: (entry, answers) => this.#applied(entry, answers),
       caughtUp: () => this.#caughtUp(),
       failed: (error) => this.failed(error),
@@ -141,7 +141,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   /** Steps the core with heartbeats and answers that it has not heard yet, if any. Every other step begins with that, too. */
   catchUp(): void {
-    if (!this.#silenced()) this.#stepAll()
+    if (!this.#isMuted()) this.#stepAll()
   }
 
   #stepAll(): void {
@@ -158,13 +158,13 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   #stepDeferred(): void {
     for (const { input, at } of this.#host.quiet.missed(this.group))
-      if (!this.#silenced()) this.#stepOne(input, at)
+      if (!this.#isMuted()) this.#stepOne(input, at)
   }
 
   /** Handles a message from a peer that was already checked against this incarnation. */
   receive(message: GroupMessage): void {
     if (this.condition === 'condemned') return
-    if (this.installing && !harmlessWhileInstalling.has(message.message.type)) return
+    if (this.installing && !allowedWhileInstalling.has(message.message.type)) return
     if (message.message.type === 'timeoutNow' && !this.#mayTakeOver()) return
     this.#entries.incoming = message
     try {
@@ -177,7 +177,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #mayTakeOver(): boolean {
     // A replica may not campaign before it has applied every configuration that it knows to be committed, so it first applies them.
     this.catchUp()
-    this.apply.now()
+    this.apply.flush()
     return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
   }
 
@@ -195,11 +195,11 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     // The core hears of the sync first, so that the messages sent now are no older than what it says next.
     this.step({ type: 'persisted', number })
     // That step may have condemned the replica. Then the record of it must reach the disk before the replica says anything else.
-    for (const { after } of done) if (!this.#silenced()) this.#sender.send(after)
+    for (const { after } of done) if (!this.#isMuted()) this.#sender.send(after)
   }
 
   /** True if condemned or closed: then messages that waited for the disk must not leave. */
-  #silenced(): boolean {
+  #isMuted(): boolean {
     return this.condition === 'condemned' || this.#closed
   }
 
@@ -210,7 +210,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   readonly proposeQueued = (): void => {
     while (this.proposals.queued) {
       const { lastIndex, commitIndex } = this.raft
-      const mayWait = this.proposals.queuedBytes < PIPELINED_BYTES && !this.proposals.hasAlone
+      const mayWait = this.proposals.queuedBytes < PIPELINED_BYTES && !this.proposals.hasUnbatchable
       if (lastIndex > commitIndex && mayWait && this.isLeader) return
       // What does not fit waits here. The core would drop all of the batch.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
@@ -231,7 +231,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.condition = 'stopped'
     this.reason = error.message
     this.apply.stop()
-    this.#host.flight.machineBroke(this, error.message)
+    this.#host.flight.recordStateMachineFailure(this, error.message)
     this.#host.event({ code: 'replica_stopped', group: this.group, reason: error.message })
     this.#host.eligibility.resign(this)
     this.#end('REPLICA_STOPPED')
@@ -277,13 +277,13 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.appliedConfigurationIndex = at.configurationIndex
     this.snapshotsInstalled += 1
     this.#entries.appliedUpTo(state.appliedIndex)
-    this.#host.memory.note(this.group, this.#overlayBytes)
+    this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
   }
 
   /** Releases the changed entries that a checkpoint has made durable. */
   released(): void {
     this.state.release()
-    this.#host.memory.note(this.group, this.#overlayBytes)
+    this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
   }
 
   /**
@@ -310,7 +310,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.proposals.refuseQueued(code)
     this.proposals.leadershipLost()
     this.behaviour?.ended()
-    this.#host.memory.note(this.group, this.#overlayBytes)
+    this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
   }
 
   #stepOne(input: ReplicaInput, now: number): void {
@@ -320,7 +320,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     try {
       effects = this.raft.step(complete)
     } catch (error) {
-      this.#host.flight.coreBroke(this, error)
+      this.#host.flight.recordRaftFailure(this, error)
       if (error instanceof InvariantViolation && quarantineCodes.has(error.code))
         return this.quarantine(error.message)
       // After a broken invariant the core's state is undefined: it must not be stepped again.
@@ -407,7 +407,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       this.#host.leadershipChanged(this.group)
       this.step({ type: 'applied', index: entry.index })
     }
-    this.#host.memory.note(this.group, this.#overlayBytes)
+    this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
     this.#entries.appliedUpTo(entry.index)
     this.proposals.applied(entry.index, entry.term, answers)
     this.behaviour?.applied(entry)
@@ -424,4 +424,4 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 const quarantineCodes = new Set(['LOST_ACKNOWLEDGED', 'COMMITTED_CONFLICT'])
 
 /** These messages change term and vote at most. Any other could make this replica a leader or write log entries. */
-const harmlessWhileInstalling = new Set(['voteRequest', 'termNotice'])
+const allowedWhileInstalling = new Set(['voteRequest', 'termNotice'])

@@ -20,7 +20,7 @@ export class StateHashes {
   }
 
   /** Takes the hash of this replica's state at `index`: sends it to all other members, and compares it with theirs. */
-  reached(index: number, hash: string): void {
+  publish(index: number, hash: string): void {
     const { group, incarnation, raft } = this.#replica
     const { voters, outgoing, learners } = raft.configuration
     for (const peer of new Set([...voters, ...outgoing, ...learners]))
@@ -32,14 +32,14 @@ export class StateHashes {
           index,
           hash,
         })
-    this.#note(incarnation, index, hash)
+    this.#record(incarnation, index, hash)
   }
 
   received(from: number, index: number, hash: string): void {
-    this.#note(from, index, hash)
+    this.#record(from, index, hash)
   }
 
-  #note(replica: number, index: number, hash: string): void {
+  #record(replica: number, index: number, hash: string): void {
     let hashes = this.#hashes.get(replica)
     if (hashes === undefined) {
       hashes = new Map()
@@ -47,10 +47,10 @@ export class StateHashes {
     }
     hashes.set(index, hash)
     for (const oldest of hashes.keys()) if (hashes.size > HASHES_MAX) hashes.delete(oldest)
-    this.#judge(index)
+    this.#compare(index)
   }
 
-  #judge(index: number): void {
+  #compare(index: number): void {
     const own = this.#hashes.get(this.#replica.incarnation)?.get(index)
     if (own === undefined || this.#replica.condition !== 'live') return
     const { voters } = this.#replica.raft.configuration
@@ -62,14 +62,14 @@ export class StateHashes {
     for (const [hash, count] of votes)
       if (hash !== own && count * 2 > voters.length) {
         const reason = `state at index ${index} is ${own}, a majority has ${hash}`
-        this.#host.flight.machineBroke(this.#replica, reason)
+        this.#host.flight.recordStateMachineFailure(this.#replica, reason)
         return this.#replica.quarantine(reason)
       }
     // All voters have spoken and no majority agrees. Nobody can know which state is right, so every replica stops.
-    const spoke = [...votes.values()].reduce((sum, count) => sum + count, 0)
+    const reportedCount = [...votes.values()].reduce((sum, count) => sum + count, 0)
     if (
       votes.size > 1 &&
-      spoke === voters.length &&
+      reportedCount === voters.length &&
       ![...votes.values()].some((count) => count * 2 > voters.length)
     )
       this.#replica.stopApplying(new Error(`states at index ${index} differ and no majority agrees`))

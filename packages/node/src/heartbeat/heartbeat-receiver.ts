@@ -9,12 +9,12 @@ import {
 } from '@quorate/protocol'
 import { AGE_UNKNOWN } from './led-groups.ts'
 import { FirstCommits } from './first-commits.ts'
-import { IDLE_GRACE_MS } from './pair-heartbeats.ts'
-import { faultOfLed, PeerFault } from './peer-fault.ts'
-import type { Missed, QuiescibleReplica } from './quiescible-replica.ts'
+import { IDLE_GRACE_MS } from './heartbeat-sender.ts'
+import { validateLedGroup, PeerFault } from './message-validation.ts'
+import type { DeferredInput, QuiescibleReplica } from './quiescible-replica.ts'
 
 /** A group of a peer's led set, as this node follows it. */
-interface Following {
+interface FollowedGroup {
   readonly led: LedGroup
   readonly from: SenderState
   /** Commit index that the newest heartbeat gave, at most what this replica is known to hold. */
@@ -29,9 +29,9 @@ interface SenderState {
   readonly peer: DirId
   readonly boot: number
   setNumber: number
-  set: Map<GroupId, Following>
+  set: Map<GroupId, FollowedGroup>
   /** Groups of the set that are stepped at every heartbeat, because their replicas do not follow its leader, or not yet. */
-  readonly unquiesced: Set<Following>
+  readonly unquiesced: Set<FollowedGroup>
   /** Sequence of the newest heartbeat handled in this boot of the peer. */
   sequence: number
   /** Sequence of the newest heartbeat that spoke of the set known here, and the time it came. */
@@ -71,7 +71,7 @@ export interface ReceiverDeps {
  */
 export class HeartbeatReceiver {
   readonly #senders = new Map<DirId, SenderState>()
-  readonly #quiesced = new Map<GroupId, Following>()
+  readonly #quiesced = new Map<GroupId, FollowedGroup>()
   readonly #deps: ReceiverDeps
   readonly #firstCommits = new FirstCommits()
 
@@ -143,7 +143,7 @@ export class HeartbeatReceiver {
   }
 
   /** Returns the newest heartbeat of the leader's node if the replica was not stepped with it yet, else null. */
-  missed(group: GroupId): Missed | null {
+  missed(group: GroupId): DeferredInput | null {
     const following = this.#quiesced.get(group)
     if (following === undefined || following.from.receivedSequence <= following.stepped) return null
     const { led, from } = following
@@ -165,7 +165,7 @@ export class HeartbeatReceiver {
    * Called at every tick. When a node has fallen silent, the groups that it led run their own election timers, counted from when it was
    * last heard.
    */
-  noticeSilence(): void {
+  checkTimeouts(): void {
     const { now, replicaOf, startTicking } = this.#deps
     for (const sender of this.#senders.values()) {
       if (sender.silent || now() - sender.receivedAt < limits.electionTimeoutMsMin + sender.idleGraceMs)
@@ -222,7 +222,7 @@ export class HeartbeatReceiver {
     return exceptions
   }
 
-  #unquiesce(following: Following): void {
+  #unquiesce(following: FollowedGroup): void {
     const { group } = following.led
     if (this.#quiesced.get(group) !== following) return
     this.#quiesced.delete(group)
@@ -230,13 +230,13 @@ export class HeartbeatReceiver {
   }
 
   /** Steps a replica with the heartbeat. Returns true if this confirms the group: same incarnation, and the same term, durable here. */
-  #step(following: Following): boolean {
+  #step(following: FollowedGroup): boolean {
     const { led, from, commitIndex } = following
     const replica = this.#deps.replicaOf(led.group)
-    if (replica === undefined || replica.incarnation !== led.receiver || isSilent(replica)) return false
+    if (replica === undefined || replica.incarnation !== led.receiver || isMuted(replica)) return false
     if (!this.#deps.hosts(from.peer, led.group, led.leader)) return false
     const { installing, raft } = replica
-    const fault = faultOfLed(raft, led.leader, led.term, commitIndex)
+    const fault = validateLedGroup(raft, led.leader, led.term, commitIndex)
     if (fault !== null) throw new PeerFault(fault)
     replica.step({
       type: 'heartbeat',
@@ -245,7 +245,7 @@ export class HeartbeatReceiver {
       commitIndex: installing ? 0 : commitIndex,
     })
     // The step may have condemned the replica, which then confirms nothing.
-    if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isSilent(replica)) return false
+    if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isMuted(replica)) return false
     if (raft.role === 'follower' && raft.leader === led.leader && !installing) {
       following.stepped = from.receivedSequence
       from.unquiesced.delete(following)
@@ -256,7 +256,7 @@ export class HeartbeatReceiver {
   }
 
   /** Called only for a group whose replica follows the leader: another leader's commit index may be of an earlier term. */
-  #noteCommit({ led, commitIndex, capped }: Following): void {
+  #noteCommit({ led, commitIndex, capped }: FollowedGroup): void {
     if (!capped) this.#firstCommits.record(led.receiver, commitIndex)
   }
 
@@ -283,7 +283,7 @@ export class HeartbeatReceiver {
     }
   }
 
-  #leaderLost(following: Following): void {
+  #leaderLost(following: FollowedGroup): void {
     const { led } = following
     const replica = this.#deps.replicaOf(led.group)
     if (replica?.incarnation === led.receiver) replica.step({ type: 'leaderLost', from: led.leader })
@@ -291,7 +291,7 @@ export class HeartbeatReceiver {
   }
 
   /** Forgets a group of the set, after its replica was stepped with the heartbeat that it missed. */
-  #forget(following: Following): void {
+  #forget(following: FollowedGroup): void {
     const { group } = following.led
     if (this.#quiesced.get(group) === following) {
       this.#deps.replicaOf(group)?.catchUp()
@@ -317,7 +317,7 @@ const newSenderState = (peer: DirId, boot: number): SenderState => ({
 })
 
 /** True if the replica is condemned or removed: it says nothing, not even that it heard a heartbeat. */
-const isSilent = ({ condition }: QuiescibleReplica): boolean =>
+const isMuted = ({ condition }: QuiescibleReplica): boolean =>
   condition === 'condemned' || condition === 'removed'
 
 const sameLed = (left: LedGroup, right: LedGroup): boolean =>

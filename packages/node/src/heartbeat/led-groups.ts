@@ -2,16 +2,16 @@
 // is.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import type { VoterConfig } from './fewest-peers.ts'
+import type { VoterConfig } from './minimal-quorum.ts'
 import { FirstCommits } from './first-commits.ts'
-import type { Led, PairHeartbeats } from './pair-heartbeats.ts'
+import type { LedGroupUpdate, HeartbeatSender } from './heartbeat-sender.ts'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
 
 /** Stands for `confirmedAge` when a leader does not know it. */
 export const AGE_UNKNOWN: number = Number.MAX_SAFE_INTEGER
 
 export interface LedGroupsDeps {
-  readonly heartbeats: PairHeartbeats
+  readonly heartbeats: HeartbeatSender
   readonly replicaOf: (group: GroupId) => QuiescibleReplica | undefined
   readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
   readonly self: DirId
@@ -37,7 +37,7 @@ export class LedGroups {
   }
 
   /** Called when something happened in the group, or the map changed. */
-  note(group: GroupId): void {
+  markDirty(group: GroupId): void {
     this.#dirty.add(group)
   }
 
@@ -53,7 +53,7 @@ export class LedGroups {
     return this.#voterConfigList
   }
 
-  /** True if all members of the group have confirmed it lately (`PairHeartbeats`). */
+  /** True if all members of the group have confirmed it lately (`HeartbeatSender`). */
   isQuiesced(group: GroupId): boolean {
     const replica = this.#deps.replicaOf(group)
     // A group that changed since the last heartbeat may not be in the led sets yet, so nobody has confirmed it.
@@ -113,7 +113,7 @@ export class LedGroups {
     const { raft, incarnation } = replica
     const { configuration, commitIndex, currentTerm: term, servesReads } = raft
     if (servesReads) this.#firstCommits.record(incarnation, commitIndex)
-    const led: Led[] = []
+    const led: LedGroupUpdate[] = []
     for (const receiver of membersOf(configuration)) {
       const peer = receiver === incarnation ? null : map.nodeOf(group, receiver)
       if (peer === null || peer === this.#deps.self) continue

@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 
 /** By this part of its rate a log clock is slower while it is far ahead: entries live a tenth longer, and none expires early. */
-const SLOWER = 0.1
+const SLEW_RATE = 0.1
 
 /**
  * L = anchor + monotonic time since then; the anchor starts as the stamp of the last entry in the leader's log, at the moment at which that
@@ -32,13 +32,14 @@ export class LogClock {
   }
 
   /** Returns L at `now` (monotonic ms). `agreed` is null without a majority. */
-  read(now: number, agreed: AgreedTime | null): number {
+  read(now: number, agreed: QuorumTime | null): number {
     let time = this.#anchor + (now - this.#since)
     if (agreed !== null) {
       const { reached, atMost } = agreed
       if (reached > time) this.#anchor += reached - time
-      else if (this.#latest > atMost + 2 * limits.clockSkewMs) this.#anchor -= (now - this.#readAt) * SLOWER
-      else this.#hold(time, reached + limits.clockSkewMs)
+      else if (this.#latest > atMost + 2 * limits.clockSkewMs)
+        this.#anchor -= (now - this.#readAt) * SLEW_RATE
+      else this.#clamp(time, reached + limits.clockSkewMs)
       time = this.#anchor + (now - this.#since)
     }
     this.#readAt = now
@@ -51,20 +52,20 @@ export class LogClock {
    * heartbeats it carries the agreed time too far, and each correction moves `end` back. L waits for `end` then, or it would get a little
    * further ahead each time. More than that is due to clocks that were wrong, and L flows on.
    */
-  #hold(time: number, end: number): void {
+  #clamp(time: number, end: number): void {
     if (time <= end || this.#latest > end + limits.clockSkewMs) return
     this.#anchor -= time - Math.max(end, this.#latest)
   }
 
   /** Returns the stamp of an entry appended now. */
-  stamp(now: number, agreed: AgreedTime | null): number {
+  stamp(now: number, agreed: QuorumTime | null): number {
     this.#lastStamp = Math.max(this.#lastStamp, this.read(now, agreed))
     return this.#lastStamp
   }
 }
 
 /** What the wall clocks of a group's voters say. Both are the same where all are heard. */
-export interface AgreedTime {
+export interface QuorumTime {
   /** The latest time that a majority has reached: a minority does not move it, whoever else is silent. */
   readonly reached: number
   /** The earliest time that a majority has not passed. */
@@ -82,7 +83,7 @@ export interface ClockSample {
  * Returns what a majority of the clocks of a group's voters agrees on, each carried forward to `now`. Null if no majority was heard within
  * the longest election timeout. The node's own clock is passed like the others.
  */
-export function agreedTime(samples: readonly (ClockSample | null)[], now: number): AgreedTime | null {
+export function agreedTime(samples: readonly (ClockSample | null)[], now: number): QuorumTime | null {
   const clocks: number[] = []
   for (const clock of samples)
     if (clock !== null && now - clock.receivedAt <= limits.electionTimeoutMsMax)

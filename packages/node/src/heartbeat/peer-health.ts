@@ -1,8 +1,8 @@
 // Keeps what the other members last said about themselves: their clocks and their disks.
 import { type DirId, limits, type LeaderEligibility } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
-import { AgreedClock } from './agreed-clock.ts'
-import { agreedTime, type AgreedTime, type ClockSample } from './log-clock.ts'
+import { QuorumClock } from './quorum-clock.ts'
+import { agreedTime, type QuorumTime, type ClockSample } from './log-clock.ts'
 
 interface PeerReport {
   /** Monotonic ms at which the member last said anything; -Infinity before. */
@@ -14,13 +14,13 @@ interface PeerReport {
   isIdle: boolean
 }
 
-/** Listens only to members, which `follow` names. */
+/** Listens only to members, which `setMembers` names. */
 export class PeerHealth {
   readonly #self: DirId
   readonly #clock: Clock
   readonly #members = new Map<DirId, PeerReport>()
   /** By the nodes whose clocks they read. A node may lead a thousand groups, which are on the same few nodes. */
-  readonly #agreed = new Map<string, AgreedClock>()
+  readonly #agreed = new Map<string, QuorumClock>()
 
   constructor(self: DirId, clock: Clock) {
     this.#self = self
@@ -28,7 +28,7 @@ export class PeerHealth {
   }
 
   /** Sets the other members of the cluster. */
-  follow(members: ReadonlySet<DirId>): void {
+  setMembers(members: ReadonlySet<DirId>): void {
     // The groups ask again with the map that brought these members.
     this.#agreed.clear()
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
@@ -67,11 +67,11 @@ export class PeerHealth {
   }
 
   /** Returns the clock that `agreedTime` of these nodes makes, the same one for all who ask. */
-  clockOf(nodes: readonly (DirId | null)[]): AgreedClock {
+  clockOf(nodes: readonly (DirId | null)[]): QuorumClock {
     const name = nodes.join()
     let clock = this.#agreed.get(name)
     if (clock === undefined) {
-      clock = new AgreedClock(() => this.agreedTime(nodes))
+      clock = new QuorumClock(() => this.agreedTime(nodes))
       this.#agreed.set(name, clock)
     }
     return clock
@@ -81,7 +81,7 @@ export class PeerHealth {
    * Returns what a majority of these nodes agrees on by their wall clocks, of which this one may be one. Null in `nodes` stands for a node that
    * the map does not name.
    */
-  agreedTime(nodes: readonly (DirId | null)[]): AgreedTime | null {
+  agreedTime(nodes: readonly (DirId | null)[]): QuorumTime | null {
     const now = this.#clock.monotonicMs()
     const own: ClockSample = { wallMs: this.#clock.wallMs(), receivedAt: now }
     const samples = nodes.map((node) =>
@@ -126,7 +126,7 @@ export class PeerHealth {
   }
 
   /** True if any peer last said that its disk is full. */
-  get someAreFull(): boolean {
+  get anyDiskIsFull(): boolean {
     for (const { eligibility } of this.#members.values()) if (eligibility === 'full') return true
     return false
   }

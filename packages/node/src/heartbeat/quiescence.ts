@@ -1,22 +1,22 @@
 // Lets groups in which nothing happens cost nothing: decides which replicas heartbeats, answers and ticks step at once, and which later.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { ReplicaTicks, type Ticked } from './replica-ticks.ts'
-import type { ClockWatch } from './clock-watch.ts'
-import type { VoterConfig } from './fewest-peers.ts'
+import { ReplicaTicks, type Tickable } from './replica-ticks.ts'
+import type { ClockMonitor } from './clock-monitor.ts'
+import type { VoterConfig } from './minimal-quorum.ts'
 import { HeartbeatReceiver } from './heartbeat-receiver.ts'
 import type { IdleDetector } from './idle-detector.ts'
 import { AGE_UNKNOWN, LedGroups } from './led-groups.ts'
-import { PairHeartbeats } from './pair-heartbeats.ts'
-import type { Missed, QuiescibleReplica } from './quiescible-replica.ts'
+import { HeartbeatSender } from './heartbeat-sender.ts'
+import type { DeferredInput, QuiescibleReplica } from './quiescible-replica.ts'
 
-type HeartbeatReplica = QuiescibleReplica & Ticked
+type HeartbeatReplica = QuiescibleReplica & Tickable
 
 export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
   NodeContext,
   'self' | 'boot' | 'now'
 > {
-  readonly clocks: ClockWatch
+  readonly clocks: ClockMonitor
   readonly idleness: IdleDetector
   readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
   readonly replicas: {
@@ -34,7 +34,7 @@ export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
  */
 export class Quiescence<Replica extends HeartbeatReplica> {
   readonly receiver: HeartbeatReceiver
-  readonly heartbeats: PairHeartbeats
+  readonly heartbeats: HeartbeatSender
   readonly #deps: QuiescenceDeps<Replica>
   readonly #led: LedGroups
   readonly #ticks: ReplicaTicks<Replica>
@@ -49,7 +49,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
       const replica = replicaOf(group)
       if (replica !== undefined) this.#ticks.startTicking(replica)
     }
-    this.heartbeats = new PairHeartbeats({
+    this.heartbeats = new HeartbeatSender({
       now,
       startTicking,
       catchUp: (group) => replicaOf(group)?.catchUp(),
@@ -77,7 +77,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     return this.#ticks.size
   }
 
-  missed(group: GroupId): readonly Missed[] {
+  missed(group: GroupId): readonly DeferredInput[] {
     const heartbeat = this.receiver.missed(group)
     return heartbeat === null ? this.heartbeats.missed(group) : [heartbeat]
   }
@@ -86,7 +86,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     this.#deps.idleness.recordActivity()
     this.#ticks.startTicking(replica)
     // A replica that ceases to lead is noted by `changed`.
-    if (replica.raft.role === 'leader') this.#led.note(replica.group)
+    if (replica.raft.role === 'leader') this.#led.markDirty(replica.group)
     if (replica.raft.readsWaiting > 0) this.#reading.add(replica)
   }
 
@@ -94,13 +94,13 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   changed(group: GroupId): void {
     this.#deps.idleness.recordActivity()
     this.receiver.changed(group)
-    this.#led.note(group)
+    this.#led.markDirty(group)
   }
 
   /** Called when the shard map changed, or which replicas there are. */
   mapChanged(): void {
     for (const { replica } of this.#deps.replicas.all()) {
-      this.#led.note(replica.group)
+      this.#led.markDirty(replica.group)
       this.#ticks.startTicking(replica)
     }
   }
@@ -109,7 +109,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
    * Brings the sets of led groups up to date before a heartbeat. `confirmedAge`: ms since the oldest confirmation among them. `isIdle`:
    * nothing happens on this node, so that peers may answer with their own heartbeats.
    */
-  beforeBeat(): { readonly confirmedAge: number; readonly isIdle: boolean } {
+  prepareHeartbeat(): { readonly confirmedAge: number; readonly isIdle: boolean } {
     const { now, clocks } = this.#deps
     this.#led.refresh()
     const confirmedAge = clocks.trustedAge(this.#led.confirmedAge(now())) ?? AGE_UNKNOWN
@@ -143,8 +143,8 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   }
 
   tick(): void {
-    this.receiver.noticeSilence()
-    this.heartbeats.noticeSilence()
+    this.receiver.checkTimeouts()
+    this.heartbeats.checkTimeouts()
     this.#ticks.tick()
   }
 

@@ -18,7 +18,7 @@ export interface QuiescibleReplica {
 }
 
 /** A heartbeat or an answer that did not step the replica when it came. It does so before anything else. */
-export interface Missed {
+export interface DeferredInput {
   readonly input: HeartbeatInput
   /** Monotonic ms at which it came. */
   readonly at: number

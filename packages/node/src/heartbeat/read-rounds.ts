@@ -8,10 +8,10 @@ export class ReadRounds {
   readonly #waiting = new Map<number, number>()
   #inFlight: number | null = null
   /** Asks for a heartbeat at the end of this turn, if a round is due then. */
-  readonly #wanted: () => void
+  readonly #requestHeartbeat: () => void
 
-  constructor(wanted: () => void) {
-    this.#wanted = wanted
+  constructor(requestHeartbeat: () => void) {
+    this.#requestHeartbeat = requestHeartbeat
   }
 
   /** The first round that can confirm a read that arrives now. */
@@ -21,14 +21,14 @@ export class ReadRounds {
 
   wait(round: number, count: number): void {
     this.#waiting.set(round, (this.#waiting.get(round) ?? 0) + count)
-    this.#wanted()
+    this.#requestHeartbeat()
   }
 
   ended(round: number, count: number): void {
     const left = (this.#waiting.get(round) ?? 0) - count
     if (left > 0) this.#waiting.set(round, left)
     else this.#waiting.delete(round)
-    if (this.due) this.#wanted()
+    if (this.due) this.#requestHeartbeat()
   }
 
   /** True if reads wait for a round that has not begun and none is in flight. */
@@ -45,7 +45,7 @@ export class ReadRounds {
    * Called when every peer that was asked has answered the round in flight. Reads that still wait then need something else: a commit, or a
    * peer that was not asked or is gone.
    */
-  landed(): void {
+  completeRound(): void {
     this.#inFlight = null
   }
 

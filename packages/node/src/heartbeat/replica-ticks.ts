@@ -3,11 +3,11 @@ import type { GroupId } from '@quorate/protocol'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
 
 /** The part of a replica that ticks use. */
-export interface Ticked extends Pick<QuiescibleReplica, 'group' | 'raft' | 'condition' | 'installing'> {
+export interface Tickable extends Pick<QuiescibleReplica, 'group' | 'raft' | 'condition' | 'installing'> {
   step(input: { readonly type: 'tick' }): void
 }
 
-export interface ReplicaTicksDeps<Replica extends Ticked> {
+export interface ReplicaTicksDeps<Replica extends Tickable> {
   /** Monotonic ms. */
   readonly now: () => number
   /** True if this node still hosts the replica. */
@@ -21,7 +21,7 @@ export interface ReplicaTicksDeps<Replica extends Ticked> {
 }
 
 /** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
-export class ReplicaTicks<Replica extends Ticked> {
+export class ReplicaTicks<Replica extends Tickable> {
   readonly #deps: ReplicaTicksDeps<Replica>
   readonly #ticking = new Set<Replica>()
 
@@ -50,7 +50,7 @@ export class ReplicaTicks<Replica extends Ticked> {
     const tickAt = raft.nextTickAt((peer) => this.#deps.confirmedAt(group, peer))
     const at = Math.min(tickAt, this.#deps.isQuiesced(replica) ? Infinity : raft.silentAt)
     if (at <= now) return replica.step({ type: 'tick' })
-    // A leader with uncommitted entries stays attended, as their progress is watched (progress-watch.ts).
+    // A leader with uncommitted entries stays attended, as their progress is watched (commit-watchdog.ts).
     const settled = raft.role !== 'leader' || raft.commitIndex === raft.lastIndex
     if (at === Infinity && settled) this.#ticking.delete(replica)
   }

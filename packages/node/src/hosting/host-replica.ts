@@ -14,7 +14,7 @@ import { Shard } from '../shard/shard.ts'
 import type { Watches } from '../watch/watches.ts'
 import { restoreState } from './restore-state.ts'
 
-export interface Hosted {
+export interface HostedReplica {
   readonly replica: Replica
   /** Null for the meta group. */
   readonly shard: Shard | null
@@ -49,7 +49,7 @@ export async function hostReplica(
   deps: HostReplicaDeps,
   start: ReplicaStart,
   newSnapshotId: () => string,
-): Promise<Hosted> {
+): Promise<HostedReplica> {
   const { host, storage, joining, startedAt } = deps
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()

@@ -2,17 +2,17 @@
 import type { GroupId } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ReplicaHost } from '../group/host.ts'
-import type { Hosted } from './host-replica.ts'
+import type { HostedReplica } from './host-replica.ts'
 
 /** Other work runs between two shards that let go of entries. */
 const PAUSE_MS = 1
 
 export class MemoryQuotas {
   readonly #host: Pick<ReplicaHost, 'memory' | 'timers'>
-  readonly #hosted: ReadonlyMap<GroupId, Hosted>
+  readonly #hosted: ReadonlyMap<GroupId, HostedReplica>
   #timer: Timer | null = null
 
-  constructor(host: Pick<ReplicaHost, 'memory' | 'timers'>, hosted: ReadonlyMap<GroupId, Hosted>) {
+  constructor(host: Pick<ReplicaHost, 'memory' | 'timers'>, hosted: ReadonlyMap<GroupId, HostedReplica>) {
     this.#host = host
     this.#hosted = hosted
   }
@@ -21,7 +21,7 @@ export class MemoryQuotas {
   changed(): void {
     let shards = 0
     for (const { shard } of this.#hosted.values()) if (shard !== null) shards += 1
-    if (this.#host.memory.divideAmong(shards)) this.#letGo()
+    if (this.#host.memory.divideAmong(shards)) this.#shrinkCaches()
   }
 
   close(): void {
@@ -29,12 +29,12 @@ export class MemoryQuotas {
   }
 
   /** Makes one shard let go of entries for a millisecond, then goes on in a later turn. */
-  #letGo(): void {
+  #shrinkCaches(): void {
     this.#timer?.cancel()
     this.#timer = null
     for (const { shard } of this.#hosted.values()) {
       if (shard?.state.letGo() !== true) continue
-      this.#timer = this.#host.timers.after(PAUSE_MS, () => this.#letGo())
+      this.#timer = this.#host.timers.after(PAUSE_MS, () => this.#shrinkCaches())
       return
     }
   }

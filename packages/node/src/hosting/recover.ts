@@ -24,11 +24,11 @@ export type Recovery =
     }
   | { readonly type: 'damaged'; readonly reason: string }
 
-const NOWHERE = { index: 0, term: 0 }
+const LOG_START = { index: 0, term: 0 }
 
 export function recoverReplica(log: RecoveredReplica, head: ReplicaHead | null): Recovery {
-  const compacted = log.compacted ?? NOWHERE
-  const applied = head === null ? NOWHERE : { index: head.appliedIndex, term: head.appliedTerm }
+  const compacted = log.compacted ?? LOG_START
+  const applied = head === null ? LOG_START : { index: head.appliedIndex, term: head.appliedTerm }
   if (applied.index < compacted.index)
     return {
       type: 'damaged',
@@ -40,7 +40,7 @@ export function recoverReplica(log: RecoveredReplica, head: ReplicaHead | null):
   if (termAt(log, applied.index) !== applied.term)
     return {
       type: 'beginAtState',
-      recovered: beginning(log, applied, configuration, configurationIndex),
+      recovered: emptyLogAt(log, applied, configuration, configurationIndex),
       configuration,
       configurationIndex,
     }
@@ -73,7 +73,7 @@ export function recoverReplica(log: RecoveredReplica, head: ReplicaHead | null):
   }
 }
 
-function beginning(
+function emptyLogAt(
   log: RecoveredReplica,
   at: { readonly index: number; readonly term: number },
   configuration: Configuration,
@@ -92,7 +92,7 @@ function beginning(
 
 /** Returns the term of the entry at `index`; null if the log has no such entry. */
 function termAt(log: RecoveredReplica, index: number): number | null {
-  const compacted = log.compacted ?? NOWHERE
+  const compacted = log.compacted ?? LOG_START
   if (index === compacted.index) return compacted.term
   if (index < compacted.index || index > log.lastIndex) return null
   let term: number | null = null

@@ -15,8 +15,8 @@ import { type Configuration, InvariantViolation, type Recovered } from '@quorate
 import { BadStateError } from '@quorate/state-machine'
 import { DamagedRowError, DamageError, type RecoveredReplica, type ReplicaHead } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
-import { faultOfMessage, faultOfSnapshot, PeerFault } from '../heartbeat/peer-fault.ts'
-import { type ReplicaStart, type Hosted, hostReplica, type HostReplicaDeps } from './host-replica.ts'
+import { validateMessage, validateSnapshot, PeerFault } from '../heartbeat/message-validation.ts'
+import { type ReplicaStart, type HostedReplica, hostReplica, type HostReplicaDeps } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
 import { MemoryQuotas } from './memory-quotas.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
@@ -29,14 +29,14 @@ export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' 
 
 export class Replicas {
   readonly #deps: ReplicasDeps
-  readonly #hosted = new Map<GroupId, Hosted>()
+  readonly #hosted = new Map<GroupId, HostedReplica>()
   readonly #quotas: MemoryQuotas
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
   /** Replicas that were condemned before this start or by recovery. They are shown and say nothing, until the map drops them. */
   readonly #quarantined = new Map<GroupId, RecoveredReplica>()
   /** The newest incarnation that this directory has had of each group. None up to it is ever created again. */
-  readonly #newest = new Map<GroupId, number>()
+  readonly #latestIncarnations = new Map<GroupId, number>()
   /** Groups whose replica is being created or removed; nothing else happens to them meanwhile. */
   readonly #busy = new Set<GroupId>()
   /**
@@ -51,11 +51,11 @@ export class Replicas {
     this.#quotas = new MemoryQuotas(deps.host, this.#hosted)
   }
 
-  get(group: GroupId): Hosted | undefined {
+  get(group: GroupId): HostedReplica | undefined {
     return this.#hosted.get(group)
   }
 
-  all(): Iterable<Hosted> {
+  all(): Iterable<HostedReplica> {
     return this.#hosted.values()
   }
 
@@ -88,8 +88,8 @@ export class Replicas {
   }
 
   /** Returns true if the replica exists or existed here, so that its incarnation is used up. */
-  knows(group: GroupId, incarnation: number): boolean {
-    return incarnation <= (this.#newest.get(group) ?? 0)
+  isIncarnationUsed(group: GroupId, incarnation: number): boolean {
+    return incarnation <= (this.#latestIncarnations.get(group) ?? 0)
   }
 
   /** Closes all replicas, as the node ends. */
@@ -116,23 +116,23 @@ export class Replicas {
   /** Recovers the replicas that storage found. Live ones go on, others are only remembered. */
   async recover(): Promise<void> {
     const { storage } = this.#deps
-    await this.#dropStrays()
+    await this.#dropOrphanedRows()
     for (const { log, head } of storage.replicas) {
-      this.#newest.set(log.group, log.incarnation)
+      this.#latestIncarnations.set(log.group, log.incarnation)
       if (log.state === 'live') await this.#recoverOrQuarantine(log, head)
       else if (log.state === 'condemned') this.#trackQuarantined(log)
       // The node crashed after it had written the record of the removal: the rest is deleted now.
       else if (storage.store.remembers(log.group)) this.#end(log.group, null, () => head?.generation ?? null)
     }
     this.#recovered = true
-    if (this.#map !== null) this.follow(this.#map)
+    if (this.#map !== null) this.applyMap(this.#map)
   }
 
   /**
    * Creates the replicas that the map places on this node and that it never had, and removes those that are over. Only the map creates
    * replicas.
    */
-  follow(map: ShardMap): void {
+  applyMap(map: ShardMap): void {
     this.#map = map
     // A damaged directory may have lost replicas, and none of them may be created again as if it were new.
     const { damage, store } = this.#deps.storage
@@ -145,7 +145,7 @@ export class Replicas {
     for (const { group, replicas, founders } of map.groups) {
       const own = replicas.find((one) => one.node === this.#deps.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue
-      if (this.knows(group, own.incarnation)) continue
+      if (this.isIncarnationUsed(group, own.incarnation)) continue
       // The founders of a group all know its first members. Later members learn the configuration from its log.
       const voters = founders.includes(own.incarnation) ? founders : []
       this.create(group, own.incarnation, { voters, outgoing: [], learners: [], learnersNext: [] }).catch(
@@ -158,7 +158,7 @@ export class Replicas {
   async create(group: GroupId, incarnation: number, configuration: Configuration): Promise<void> {
     const { host } = this.#deps
     this.#busy.add(group)
-    this.#newest.set(group, incarnation)
+    this.#latestIncarnations.set(group, incarnation)
     this.#quarantined.delete(group)
     await host.journal.whenSynced(
       host.journal.append({
@@ -189,7 +189,7 @@ export class Replicas {
     this.#busy.delete(group)
     host.event({ code: 'replica_created', group, incarnation })
     // The map may have changed meanwhile.
-    if (this.#map !== null) this.follow(this.#map)
+    if (this.#map !== null) this.applyMap(this.#map)
   }
 
   /** Tells replicas that the log is synced up to `ticket`. Asks only those that wait, as a node may host a thousand. */
@@ -215,7 +215,7 @@ export class Replicas {
         if (condition === 'live' && provesExclusion(hosted.replica, message.from))
           peers.send(peer, { type: 'excluded', group: message.group, to: message.from, configurationIndex })
         if (map.nodeOf(message.group, message.from) !== peer) continue
-        refuse(faultOfMessage(hosted.replica.raft, message))
+        throwIfInvalid(validateMessage(hosted.replica.raft, message))
         hosted.replica.receive(message)
       }
       return
@@ -225,7 +225,7 @@ export class Replicas {
     if (frame.type === 'stateHash') return hosted.hashes.received(frame.from, frame.index, frame.hash)
     if (hosted.replica.incarnation !== frame.to) return
     if (frame.type === 'snapshotChunk') {
-      refuse(faultOfSnapshot(hosted.replica.raft, frame))
+      throwIfInvalid(validateSnapshot(hosted.replica.raft, frame))
       hosted.receiver.receive(frame)
     } else hosted.sender.answered(frame)
   }
@@ -267,8 +267,8 @@ export class Replicas {
     this.#busy.add(group)
     removeReplica(this.#deps, { group, incarnation, generation }).then(() => {
       this.#busy.delete(group)
-      host.event({ code: 'replica_removed', group, incarnation: this.#newest.get(group) })
-      if (this.#map !== null) this.follow(this.#map)
+      host.event({ code: 'replica_removed', group, incarnation: this.#latestIncarnations.get(group) })
+      if (this.#map !== null) this.applyMap(this.#map)
     }, this.#failed)
   }
 
@@ -318,7 +318,7 @@ export class Replicas {
   }
 
   /** Deletes rows that a crash left behind. A damaged store takes no writes. A damaged row condemned its replica when it was found. */
-  async #dropStrays(): Promise<void> {
+  async #dropOrphanedRows(): Promise<void> {
     const { store } = this.#deps.storage
     if (store.damage !== null) return
     try {
@@ -364,6 +364,6 @@ const isDamage = (error: unknown): boolean =>
   error instanceof BadFrameError ||
   error instanceof InvariantViolation
 
-function refuse(fault: string | null): void {
+function throwIfInvalid(fault: string | null): void {
   if (fault !== null) throw new PeerFault(fault)
 }

@@ -4,7 +4,7 @@ import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelIn, levels, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { haltIfForGood } from './directory-refused-error.ts'
+import { haltIfPermanent } from './directory-refused-error.ts'
 import type { NodeOptions } from '../node.ts'
 import type { PeerHandshake } from '../links/handshake.ts'
 import type { Welcome } from '../links/outbound-channel.ts'
@@ -15,12 +15,12 @@ export interface BootstrapDeps extends Pick<
   'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
 > {
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
-  readonly handshake: Pick<PeerHandshake, 'hello' | 'hasBegun'>
+  readonly handshake: Pick<PeerHandshake, 'hello' | 'hasStarted'>
   ownNode(): MapNode
 }
 
 /** Called if all named nodes are blank and this one is the first of them. Forms the cluster of the founders, in the order of the flag. */
-type Form = (nodes: readonly MapNode[]) => void
+type FormCluster = (nodes: readonly MapNode[]) => void
 
 interface Seed {
   readonly address: string
@@ -32,23 +32,23 @@ interface Seed {
 /** Replicas of each group, if there are so many nodes. */
 export const REPLICAS = 3
 /** How often an existing cluster is asked again. */
-const JOIN_AGAIN_MS = 250
+const JOIN_RETRY_MS = 250
 /** How often the log says for which nodes this one waits, ms. */
-const WAITS_MS = 5_000
+const WAIT_LOG_INTERVAL_MS = 5_000
 
 export class Bootstrap {
   readonly #deps: BootstrapDeps
   readonly #self: MapNode
-  readonly #form: Form
+  readonly #form: FormCluster
   /** The names of the nodes that form the cluster. Any other node joins it. */
   readonly #initialMembers: ReadonlySet<string>
   readonly #seeds: Seed[] = []
-  readonly #callers = new Map<DirId, PeerHello>()
+  readonly #inboundHellos = new Map<DirId, PeerHello>()
   #timer: Timer | null = null
-  #waits: Timer | null = null
+  #waitLogTimer: Timer | null = null
   #ended = false
 
-  constructor(deps: BootstrapDeps, form: Form) {
+  constructor(deps: BootstrapDeps, form: FormCluster) {
     this.#deps = deps
     this.#self = deps.ownNode()
     this.#form = form
@@ -56,15 +56,15 @@ export class Bootstrap {
     this.#initialMembers = new Set(selectBootstrapNodes(bootstrap, REPLICAS).map(({ name }) => name))
     for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
     for (const address of join) this.#dialSeed(address, null)
-    deps.turn.at('propose', () => this.#judge())
+    deps.turn.at('propose', () => this.#formOrJoin())
     if (bootstrap.length + join.length === 0) this.#logWaiting()
-    else this.#armWaits()
+    else this.#scheduleWaitLog()
   }
 
   /** Notes that a peer called, blank or not. */
   arrived(hello: PeerHello): void {
-    this.#callers.set(hello.dirId, hello)
-    this.#judge()
+    this.#inboundHellos.set(hello.dirId, hello)
+    this.#formOrJoin()
   }
 
   /**
@@ -83,12 +83,12 @@ export class Bootstrap {
   close(): void {
     this.#ended = true
     this.#timer?.cancel()
-    this.#waits?.cancel()
+    this.#waitLogTimer?.cancel()
     for (const { link } of this.#seeds) link.close()
   }
 
-  #armWaits(): void {
-    this.#waits = this.#deps.timers.after(WAITS_MS, () => this.#logWaiting())
+  #scheduleWaitLog(): void {
+    this.#waitLogTimer = this.#deps.timers.after(WAIT_LOG_INTERVAL_MS, () => this.#logWaiting())
   }
 
   #logWaiting(): void {
@@ -102,7 +102,7 @@ export class Bootstrap {
         ? 'all nodes are reachable, but this node has not been added to the cluster yet'
         : null
     this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
-    if (isConfigured) this.#armWaits()
+    if (isConfigured) this.#scheduleWaitLog()
   }
 
   #dialSeed(address: string, name: string | null): void {
@@ -120,12 +120,12 @@ export class Bootstrap {
         hello: () => handshake.hello(null),
         welcomed: (welcome) => {
           seed.welcome = welcome
-          this.#judge()
+          this.#formOrJoin()
         },
         refused: (code, message) => {
           event({ code: 'bootstrap_refused', address, reason: code, message })
           // A directory that was copied while it was blank, and has belonged to the cluster since, is blank again in the copy.
-          haltIfForGood(halt, code, message)
+          haltIfPermanent(halt, code, message)
         },
         lost: () => {
           seed.welcome = null
@@ -135,7 +135,7 @@ export class Bootstrap {
     this.#seeds.push(seed)
   }
 
-  #judge(): void {
+  #formOrJoin(): void {
     if (this.#ended) return
     if (this.#seeds.some((seed) => this.#mayBeMember(seed))) return this.#join()
     const [first] = this.#deps.options.bootstrap
@@ -144,7 +144,7 @@ export class Bootstrap {
     for (const { address, name } of this.#deps.options.bootstrap.slice(1)) {
       const seed = this.#seeds.find((one) => one.address === address)
       const dirId = seed?.welcome?.dirId
-      const caller = dirId === undefined ? undefined : this.#callers.get(dirId)
+      const caller = dirId === undefined ? undefined : this.#inboundHellos.get(dirId)
       // The node must have answered that it is blank, and must have called itself, as only its own hello has its address for clients.
       if (dirId === undefined || caller === undefined) return
       nodes.push({ dirId, name, peerAddress: address, clientAddress: caller.clientAddress })
@@ -157,7 +157,8 @@ export class Bootstrap {
   /** An older node takes itself for a founder, and would never ask to join. */
   #isInitialMember({ name, dirId }: MapNode): boolean {
     return (
-      this.#initialMembers.has(name) || levelIn(this.#callers.get(dirId)?.features ?? 0) < levels.machines
+      this.#initialMembers.has(name) ||
+      levelIn(this.#inboundHellos.get(dirId)?.features ?? 0) < levels.machines
     )
   }
 
@@ -175,9 +176,9 @@ export class Bootstrap {
     for (const seed of this.#seeds)
       if (this.#mayBeMember(seed)) seed.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
     if (this.#timer !== null) return
-    this.#timer = this.#deps.timers.after(JOIN_AGAIN_MS, () => {
+    this.#timer = this.#deps.timers.after(JOIN_RETRY_MS, () => {
       this.#timer = null
-      this.#judge()
+      this.#formOrJoin()
     })
   }
 }

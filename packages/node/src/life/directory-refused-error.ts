@@ -11,6 +11,6 @@ export class DirectoryRefusedError extends Error {
 }
 
 /** Stops the node if the refusal of a peer is about its directory. Any other refusal may pass. */
-export function haltIfForGood(halt: (error: Error) => void, code: PeerRefusal, message: string): void {
+export function haltIfPermanent(halt: (error: Error) => void, code: PeerRefusal, message: string): void {
   if (code === 'RESTORED' || code === 'REMOVED') halt(new DirectoryRefusedError(code, message))
 }

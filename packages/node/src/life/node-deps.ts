@@ -11,7 +11,7 @@ import {
 import type { Clock, Disk, Effort, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../checkpoint/checkpointer.ts'
-import { Reclaimer } from '../checkpoint/reclaimer.ts'
+import { SpaceReclaimer } from '../checkpoint/space-reclaimer.ts'
 import { Scrubber } from '../checkpoint/scrubber.ts'
 import { ShardCopies } from '../checkpoint/shard-copies.ts'
 import { SnapshotThrottle } from '../checkpoint/snapshot-throttle.ts'
@@ -20,9 +20,9 @@ import type { NodeEvent } from '../event.ts'
 import { EligibilityMonitor } from '../fitness/eligibility-monitor.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../group/host.ts'
-import { Memory } from '../group/memory.ts'
+import { MemoryBudget } from '../group/memory-budget.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
-import { ClockWatch } from '../heartbeat/clock-watch.ts'
+import { ClockMonitor } from '../heartbeat/clock-monitor.ts'
 import { PeerHealth } from '../heartbeat/peer-health.ts'
 import { IdleDetector } from '../heartbeat/idle-detector.ts'
 import { Quiescence } from '../heartbeat/quiescence.ts'
@@ -31,9 +31,9 @@ import { Replicas } from '../hosting/replicas.ts'
 import { Journal } from '../journal.ts'
 import { PeerHandshake } from '../links/handshake.ts'
 import { PeerTransport } from '../links/peer-transport.ts'
-import type { OwnIdentity } from '../links/peer-acceptor.ts'
-import { CopyWatch } from '../members/copy-watch.ts'
-import { FailureReports } from '../members/failure-reports.ts'
+import type { LocalIdentity } from '../links/peer-acceptor.ts'
+import { ReplicationMonitor } from '../members/replication-monitor.ts'
+import { FailureReporter } from '../members/failure-reporter.ts'
 import { LeaderBalancer } from '../members/leader-balancer.ts'
 import { MapHolder } from '../members/map-holder.ts'
 import { MembershipDriver } from '../members/membership-driver.ts'
@@ -52,34 +52,34 @@ import type { NodeSettings } from '../settings.ts'
 import { FairQueuing } from '../shares/fair-queuing.ts'
 import type { Turn } from '../turn.ts'
 import { Watches } from '../watch/watches.ts'
-import { AfterLoad } from './after-load.ts'
-import { Announcer } from './announcer.ts'
-import type { CompleteOptions } from './complete-options.ts'
-import { Joining, type JoiningStart } from './joining.ts'
-import { LeaderNews } from './leader-news.ts'
-import type { OwnAddresses } from './own-address.ts'
-import { PeerListener, raiseFormat } from './peer-listener.ts'
+import { IdleGc } from './idle-gc.ts'
+import { AddressAnnouncer } from './address-announcer.ts'
+import type { ResolvedNodeOptions } from './resolve-options.ts'
+import { ClusterJoiner, type JoinerOptions } from './cluster-joiner.ts'
+import { LeaderChangeLogger } from './leader-change-logger.ts'
+import type { NodeAddresses } from './node-address.ts'
+import { PeerDispatcher, raiseFormat } from './peer-dispatcher.ts'
 import { OverloadCounts } from '../overloads.ts'
 
 /** What `create-node.ts` has opened and worked out before there are any parts. */
 export interface NodeStart
   extends
-    JoiningStart,
+    JoinerOptions,
     Pick<NodeContext, 'settings' | 'storage' | 'turn' | 'peerNetwork' | 'event' | 'halt'> {
-  readonly options: CompleteOptions
+  readonly options: ResolvedNodeOptions
   readonly runtime: Runtime
   readonly memorySizes: MemorySizes
-  readonly addresses: OwnAddresses
+  readonly addresses: NodeAddresses
 }
 
 /** Invariant: the constructor of a part uses only parts that were built before it. Its methods may use all. */
 export class NodeDeps implements NodeContext {
   readonly self: DirId
   readonly boot: number
-  readonly options: CompleteOptions
+  readonly options: ResolvedNodeOptions
   readonly settings: NodeSettings
   readonly memorySizes: MemorySizes
-  readonly addresses: OwnAddresses
+  readonly addresses: NodeAddresses
   readonly storage: Storage
   readonly turn: Turn
   readonly clock: Clock
@@ -99,28 +99,28 @@ export class NodeDeps implements NodeContext {
 
   // This node's log and memory, and its copies of what the meta group has decided.
   readonly journal: Journal
-  readonly memory: Memory
+  readonly memory: MemoryBudget
   readonly plan: PlanHolder
   readonly map: MapHolder
   readonly slotMoves: SlotMovesHolder
-  readonly joining: Joining
+  readonly joining: ClusterJoiner
 
   // Peers and heartbeats.
   readonly peerHealth: PeerHealth
   readonly nodes: NodeViews
-  readonly clocks: ClockWatch
+  readonly clocks: ClockMonitor
   readonly idleness: IdleDetector
   readonly rounds: ReadRounds
   readonly handshake: PeerHandshake
   readonly eligibility: EligibilityMonitor
   readonly quiet: Quiescence<NodeReplica>
-  readonly listener: PeerListener
+  readonly listener: PeerDispatcher
   readonly pairs: PeerTransport
   readonly broker: Broker
   readonly fairQueuing: FairQueuing
 
   // Replicas and their state on disk.
-  readonly reclaimer: Reclaimer
+  readonly reclaimer: SpaceReclaimer
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
   readonly nearClients: NearClients
@@ -134,18 +134,18 @@ export class NodeDeps implements NodeContext {
   // Members of groups, operations of operators, and moves of slots.
   readonly meta: MetaGroup
   readonly placement: Placement
-  readonly failureReports: FailureReports
+  readonly failureReports: FailureReporter
   readonly planBroadcast: PlanBroadcast
   readonly executor: OperationExecutor
   readonly router: OperationRouter
   readonly driver: MembershipDriver
   readonly balancer: LeaderBalancer
-  readonly copies: CopyWatch
+  readonly copies: ReplicationMonitor
   readonly slotMover: SlotMover
 
-  readonly #announcer: Announcer
-  readonly #afterLoad: AfterLoad
-  readonly #leaderNews: LeaderNews
+  readonly #announcer: AddressAnnouncer
+  readonly #idleGc: IdleGc
+  readonly #leaderChangeLogger: LeaderChangeLogger
 
   constructor(start: NodeStart) {
     const { runtime, storage } = start
@@ -170,26 +170,26 @@ export class NodeDeps implements NodeContext {
     this.halt = start.halt
 
     this.journal = new Journal(storage.log, this.turn)
-    this.memory = new Memory(storage, this.memorySizes)
+    this.memory = new MemoryBudget(storage, this.memorySizes)
     this.plan = new PlanHolder(this)
     this.map = new MapHolder(this)
     this.slotMoves = new SlotMovesHolder()
-    this.joining = new Joining(this, start)
+    this.joining = new ClusterJoiner(this, start)
 
     this.peerHealth = new PeerHealth(this.self, this.clock)
     this.nodes = new NodeViews(this)
-    this.clocks = new ClockWatch(this.clock)
+    this.clocks = new ClockMonitor(this.clock)
     this.idleness = new IdleDetector()
-    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beatIfDue))
+    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.sendHeartbeatsIfDue))
     this.handshake = new PeerHandshake(this)
     this.eligibility = new EligibilityMonitor(this)
     this.quiet = new Quiescence<NodeReplica>(this)
-    this.listener = new PeerListener(this)
+    this.listener = new PeerDispatcher(this)
     this.pairs = new PeerTransport(this)
     this.broker = new Broker(this, this.options.events)
     this.fairQueuing = new FairQueuing(this)
 
-    this.reclaimer = new Reclaimer(this)
+    this.reclaimer = new SpaceReclaimer(this)
     this.checkpointer = new Checkpointer(this)
     this.flight = new FlightRecorder(this)
     this.nearClients = new NearClients(this)
@@ -201,31 +201,31 @@ export class NodeDeps implements NodeContext {
 
     this.meta = new MetaGroup(this)
     this.placement = new Placement(this)
-    this.failureReports = new FailureReports(this)
+    this.failureReports = new FailureReporter(this)
     this.planBroadcast = new PlanBroadcast(this)
     this.executor = new OperationExecutor(this)
     this.router = new OperationRouter(this)
     this.driver = new MembershipDriver(this)
     this.balancer = new LeaderBalancer(this)
-    this.copies = new CopyWatch(this)
+    this.copies = new ReplicationMonitor(this)
     this.slotMover = new SlotMover(this)
 
-    this.#announcer = new Announcer(this)
-    this.#afterLoad = new AfterLoad(this)
-    this.#leaderNews = new LeaderNews(this.map, this.event)
-    this.#followHolders()
+    this.#announcer = new AddressAnnouncer(this)
+    this.#idleGc = new IdleGc(this)
+    this.#leaderChangeLogger = new LeaderChangeLogger(this.map, this.event)
+    this.#subscribeToMetadata()
   }
 
-  #followHolders(): void {
-    this.map.onChange((map) => this.followMap(map))
-    this.plan.onChange(() => this.#followPlan())
-    this.slotMoves.onChange(() => this.#followSlotMoves())
+  #subscribeToMetadata(): void {
+    this.map.onChange((map) => this.applyMap(map))
+    this.plan.onChange(() => this.#applyPlan())
+    this.slotMoves.onChange(() => this.#applySlotMoves())
   }
 
   /** Monotonic ms. */
   readonly now = (): number => this.clock.monotonicMs()
 
-  identity(): OwnIdentity {
+  identity(): LocalIdentity {
     const { dirId, boot, clusterId } = this.storage.identity
     return { dirId, boot, clusterId, mapEpoch: this.map.epoch }
   }
@@ -249,13 +249,13 @@ export class NodeDeps implements NodeContext {
   late(): void {
     // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
     this.idleness.recordActivity()
-    this.pairs.beat()
+    this.pairs.sendHeartbeats()
   }
 
   /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. `now` in monotonic ms. */
   tick(now: number): void {
     this.clocks.ticked()
-    if (this.eligibility.watchDisk()) this.quiet.mapChanged()
+    if (this.eligibility.checkDisk()) this.quiet.mapChanged()
     this.quiet.tick()
     this.meta.tick()
     this.failureReports.tick()
@@ -265,7 +265,7 @@ export class NodeDeps implements NodeContext {
     this.copies.tick()
     this.slotMover.tick()
     this.#announcer.tick()
-    this.#afterLoad.tick()
+    this.#idleGc.tick()
     this.eligibility.shedLeadership()
     // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
     this.pairs.tick()
@@ -282,16 +282,16 @@ export class NodeDeps implements NodeContext {
   }
 
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
-  followMap(map: ShardMap): void {
+  applyMap(map: ShardMap): void {
     // While a node starts, it speaks to nobody. At the end of its start it follows the newest map.
-    if (!this.handshake.hasBegun) return
+    if (!this.handshake.hasStarted) return
     this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
-    this.replicas.follow(map)
+    this.replicas.applyMap(map)
     this.quiet.mapChanged()
     this.pairs.broadcast({ type: 'map', map })
   }
 
-  #followPlan(): void {
+  #applyPlan(): void {
     this.pairs.acceptor.levelChanged()
     this.planBroadcast.sendPlan()
     this.broker.checkRights()
@@ -301,7 +301,7 @@ export class NodeDeps implements NodeContext {
     if (format !== null) raiseFormat(this, format)
   }
 
-  #followSlotMoves(): void {
+  #applySlotMoves(): void {
     this.watches.recordMoves(this.slotMoves.moves)
     this.planBroadcast.sendSlotMoves()
     this.slotMover.tick()
@@ -313,7 +313,7 @@ export class NodeDeps implements NodeContext {
     const hosted = this.replicas.get(group)
     if (hosted === undefined) return
     if (!hosted.replica.isLeader) hosted.sender.stop()
-    this.#leaderNews.changed(hosted.replica)
+    this.#leaderChangeLogger.changed(hosted.replica)
   }
 
   #replicaHost(): ReplicaHost {

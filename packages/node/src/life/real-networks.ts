@@ -11,13 +11,13 @@ import {
 } from '@quorate/transport'
 import type { NodeEvent } from '../event.ts'
 import type { NodeOptions } from '../node.ts'
-import type { OwnCertificate } from './certificate-watch.ts'
+import type { NodeCertificate } from './certificate-monitor.ts'
 import { guardWith } from './guarded-runtime.ts'
 
 export interface RealNetworks {
   readonly clients: Network
   readonly peers: Network
-  readonly certificates: readonly OwnCertificate[]
+  readonly certificates: readonly NodeCertificate[]
 }
 
 /** @throws RangeError for a certificate, key or authority that cannot be used. */
@@ -34,7 +34,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     const clients = createWebSocketNetwork({ ...common, direct: true })
     return { clients, peers: createWebSocketNetwork(common), certificates: [] }
   }
-  const certificates: OwnCertificate[] = []
+  const certificates: NodeCertificate[] = []
   const secure = (between: NetworkTls['between'], files: TlsOptions): Network => {
     const credentials = new Credentials(files, {
       shownTo: between,

@@ -19,7 +19,7 @@ export class AddressGossip {
   }
 
   /** Called when a link to or from the peer has opened. Tells the peer of the others, and the others of the peer. */
-  met(dirId: DirId): void {
+  peerConnected(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
     if (peer === undefined) return
     for (const other of this.#peers.values()) this.#sendHint(peer, other)

@@ -18,7 +18,7 @@ export class AppendQueue {
   /** In the order of their turns. */
   readonly #groups = new Map<GroupId, GroupAppends>()
   /** Groups of which everything was dropped, with the turn since which they have waited. */
-  readonly #owed = new Map<GroupId, number>()
+  readonly #starved = new Map<GroupId, number>()
   #turns = 0
   #bytes = 0
 
@@ -33,10 +33,10 @@ export class AppendQueue {
   put(message: GroupMessage): void {
     const { group } = message
     const waiting = this.#groups.get(group) ?? this.#enter(group, [])
-    this.#owed.delete(group)
+    this.#starved.delete(group)
     waiting.messages.push(message)
     this.#count(waiting, groupMessageBytesMax(message))
-    while (this.#bytes > this.#bytesMax && this.#isMany()) this.#giveUp()
+    while (this.#bytes > this.#bytesMax && this.#hasMultiple()) this.#dropOne()
   }
 
   /** Returns the message whose turn it is. */
@@ -73,12 +73,12 @@ export class AppendQueue {
 
   clear(): void {
     this.#groups.clear()
-    this.#owed.clear()
+    this.#starved.clear()
     this.#bytes = 0
   }
 
   /** The last message stays, whatever its size. */
-  #isMany(): boolean {
+  #hasMultiple(): boolean {
     const [first] = this.#groups.values()
     return this.#groups.size > 1 || (first?.messages.length ?? 0) > 1
   }
@@ -86,22 +86,22 @@ export class AppendQueue {
   /** Adds a group as the last in turn. One of which everything was dropped keeps the time that it has waited. */
   #enter(group: GroupId, messages: GroupMessage[], bytes = 0): GroupAppends {
     this.#turns += 1
-    const waiting = { messages, bytes, since: this.#owed.get(group) ?? this.#turns }
+    const waiting = { messages, bytes, since: this.#starved.get(group) ?? this.#turns }
     this.#groups.set(group, waiting)
     return waiting
   }
 
-  #giveUp(): void {
+  #dropOne(): void {
     let chosen: readonly [GroupId, GroupAppends] | null = null
     for (const candidate of this.#groups)
-      if (chosen === null || isSooner(candidate[1], chosen[1])) chosen = candidate
+      if (chosen === null || dropsBefore(candidate[1], chosen[1])) chosen = candidate
     if (chosen === null) return
     const [group, waiting] = chosen
     const message = waiting.messages.pop()
     if (message !== undefined) this.#count(waiting, -groupMessageBytesMax(message))
     if (waiting.messages.length > 0) return
     this.#groups.delete(group)
-    this.#owed.set(group, waiting.since)
+    this.#starved.set(group, waiting.since)
   }
 
   #count(waiting: GroupAppends, bytes: number): void {
@@ -111,7 +111,7 @@ export class AppendQueue {
 }
 
 /** Returns true if `left` has to drop a message rather than `right`. */
-function isSooner(left: GroupAppends, right: GroupAppends): boolean {
+function dropsBefore(left: GroupAppends, right: GroupAppends): boolean {
   const [leftMany, rightMany] = [left.messages.length > 1, right.messages.length > 1]
   if (leftMany !== rightMany) return leftMany
   return leftMany ? left.bytes > right.bytes : left.since > right.since

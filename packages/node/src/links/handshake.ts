@@ -9,13 +9,13 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import { readRunIds, writeRunIds } from './run-ids.ts'
-import type { OwnIdentity } from './peer-acceptor.ts'
+import type { LocalIdentity } from './peer-acceptor.ts'
 
 /** Number of possible lives: so many that two never get the same by chance. */
 const RUN_ID_RANGE = 2 ** 52
 
 export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random'> {
-  identity(): OwnIdentity
+  identity(): LocalIdentity
   ownNode(): MapNode
 }
 
@@ -28,7 +28,7 @@ export class PeerHandshake {
     this.#deps = deps
   }
 
-  get hasBegun(): boolean {
+  get hasStarted(): boolean {
     return this.#runIds !== null
   }
 

@@ -18,7 +18,7 @@ export const PROGRESS_MS = 200
 const PROGRESS_DONE_BYTES = 4_194_304
 
 /** The sender of a frame: one boot of one directory. */
-export interface PeerCaller {
+export interface InboundPeer {
   readonly hello: PeerHello
 }
 
@@ -33,7 +33,7 @@ export interface InboundLinkDeps {
   readonly event: (event: { readonly code: string; readonly [fact: string]: unknown }) => void
 }
 
-interface Inbound {
+interface InboundChannel {
   readonly connection: Connection
   /** Bytes of all frames after the hello. */
   received: number
@@ -45,10 +45,10 @@ interface Inbound {
 }
 
 export class InboundLink {
-  readonly caller: PeerCaller
+  readonly caller: InboundPeer
   readonly number: number
   readonly #deps: InboundLinkDeps
-  readonly #inbound = new Map<Channel, Inbound>()
+  readonly #inbound = new Map<Channel, InboundChannel>()
   #syncing = false
   #ended = false
 
@@ -59,7 +59,7 @@ export class InboundLink {
   }
 
   /** True while all three connections are there; frames are believed only then. */
-  get bound(): boolean {
+  get isEstablished(): boolean {
     return this.#inbound.size === channels.length && !this.#ended
   }
 
@@ -75,7 +75,7 @@ export class InboundLink {
     const inbound = this.#inbound.get(channel)
     // After the end of a link its connections may still deliver frames. They are late, as the caller has a newer link or boot.
     if (inbound === undefined || this.#ended) return
-    if (!this.bound)
+    if (!this.isEstablished)
       return this.refuse('BAD_FRAME', 'received a frame before all three connections were established')
     inbound.silentTicks = 0
     if (frame.type === 'probe') return this.#probe(channel, inbound, frame.sent, length)
@@ -125,7 +125,7 @@ export class InboundLink {
     for (const { connection } of this.#inbound.values()) connection.close()
   }
 
-  #probe(channel: Channel, inbound: Inbound, sent: number, length: number): void {
+  #probe(channel: Channel, inbound: InboundChannel, sent: number, length: number): void {
     // If the counts differ, the network lost frames, and the caller's count is the right one.
     if (sent - inbound.received > limits.appendCreditBytes || sent > SENT_MAX)
       return this.refuse('BAD_FRAME', 'the probe reports far more bytes sent than were received')
@@ -134,13 +134,13 @@ export class InboundLink {
     this.#sendProgress(inbound)
   }
 
-  #arrived(channel: Channel, inbound: Inbound, bytes: number): void {
+  #arrived(channel: Channel, inbound: InboundChannel, bytes: number): void {
     inbound.received += bytes
     if (channel !== 'append') inbound.done = inbound.received
   }
 
   /** Counts appends as done when the log has synced them. There is one wait at a time, for everything that arrived before it. */
-  #awaitSync(append: Inbound): void {
+  #awaitSync(append: InboundChannel): void {
     if (this.#syncing || this.#ended) return
     this.#syncing = true
     const upTo = append.received
@@ -156,7 +156,7 @@ export class InboundLink {
     )
   }
 
-  #sendProgress(inbound: Inbound): void {
+  #sendProgress(inbound: InboundChannel): void {
     if (this.#ended) return
     inbound.reportedAt = this.#deps.now()
     inbound.reportedDone = inbound.done

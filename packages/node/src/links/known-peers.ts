@@ -1,6 +1,6 @@
 // Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
-import type { PeerCaller, InboundLink } from './inbound-link.ts'
+import type { InboundPeer, InboundLink } from './inbound-link.ts'
 import { PeerRunIds, type PeerRunIdsDeps } from './peer-run-ids.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
@@ -20,7 +20,7 @@ export interface KnownPeer {
   link: InboundLink | null
   linkNumber: number
   /** The caller, from the time that a link of this boot had all connections until one ends without a newer one in its place. */
-  caller: PeerCaller | null
+  caller: InboundPeer | null
 }
 
 /**
@@ -41,10 +41,10 @@ export class KnownPeers {
   }
 
   /** Writes what is known of members to disk, for the next start of this node. */
-  keep(): void {
+  persist(): void {
     const members = [...this.#known].filter(([dirId]) => this.#isMember(dirId))
     const runIds = members.map(([dirId, { boot, runId }]) => [dirId, boot, runId] as const)
-    this.#runIdFile.keep(runIds.toSorted(([one], [other]) => (one < other ? -1 : 1)))
+    this.#runIdFile.persist(runIds.toSorted(([one], [other]) => (one < other ? -1 : 1)))
   }
 
   get(dirId: DirId): KnownPeer | undefined {

@@ -40,7 +40,7 @@ export class MissingPeers {
   tick(): void {
     for (const [dirId, peer] of this.#peers)
       if (peer.link.ready) this.forget(dirId)
-      else this.#miss(dirId, peer)
+      else this.#tickMissing(dirId, peer)
   }
 
   /** Ends the search for a peer that was reached or is no longer one. */
@@ -53,7 +53,7 @@ export class MissingPeers {
     for (const { search } of this.#missing.values()) search.close()
   }
 
-  #miss(dirId: DirId, peer: Peer): void {
+  #tickMissing(dirId: DirId, peer: Peer): void {
     const missing = this.#missing.get(dirId) ?? {
       search: this.#search(dirId, peer),
       ticks: 0,
@@ -70,25 +70,25 @@ export class MissingPeers {
     return new PeerSearch({
       network: peerNetwork,
       hello: () => handshake.hello(dirId),
-      next: () => this.#elsewhere(peer),
+      next: () => this.#nextCandidateAddress(peer),
       welcomed: (address, welcome) => peer.answeredAt(address, welcome),
-      failed: (address, reason) => peer.places.failed(address, reason),
+      failed: (address, reason) => peer.addressBook.failed(address, reason),
       refused: (code, message) => listener.refused(code, message),
     })
   }
 
   /** Returns the next address to try: of all that are known from any source, the one tried longest ago, but none where another node is. */
-  #elsewhere({ node, places }: Peer): string | null {
+  #nextCandidateAddress({ node, addressBook }: Peer): string | null {
     const { options, addresses } = this.#deps
     const own = [this.#deps.ownNode().peerAddress, addresses.peers.listens]
     const others = [...this.#peers.values()]
     const linked = others.filter(({ link }) => link.ready).map(({ link }) => link.address)
-    const taken = new Set([...own, ...places.likely, ...linked])
-    const namesakes = options.bootstrap.filter(({ name }) => name === node.name)
-    const named = [...namesakes, ...options.bootstrap].map(({ address }) => address)
+    const taken = new Set([...own, ...addressBook.candidates, ...linked])
+    const sameName = options.bootstrap.filter(({ name }) => name === node.name)
+    const named = [...sameName, ...options.bootstrap].map(({ address }) => address)
     const all = [...named, ...options.join, ...others.map((other) => other.node.peerAddress)]
     const free = all.filter((one) => !taken.has(one))
-    const tried = [...places.tried.keys()]
+    const tried = [...addressBook.tried.keys()]
     return free.toSorted((one, other) => tried.indexOf(one) - tried.indexOf(other))[0] ?? null
   }
 
@@ -101,7 +101,7 @@ export class MissingPeers {
       if (peer === undefined) continue
       missing.isLogged = true
       nodes.push(peer.node.name)
-      for (const [address, reason] of peer.places.tried) tried.set(address, reason)
+      for (const [address, reason] of peer.addressBook.tried) tried.set(address, reason)
     }
     const attempts = [...tried].map(([address, reason]) => `${address}: ${reason}`)
     this.#deps.event({ code: 'peers_not_found', nodes, tried: attempts, hint: HINT })

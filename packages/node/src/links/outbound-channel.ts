@@ -51,10 +51,10 @@ export class OutboundChannel {
   #advanced = false
   #silentTicks = 0
   /** Monotonic ms at which the last check found that something had been sent. */
-  #spokeAt = -Infinity
+  #lastSentAt = -Infinity
   #sentAtTick = 0
   /** Heartbeats of a node at rest that are not answered yet, and how much was sent up to each: an answer tells that it has arrived. */
-  readonly #beats: { readonly sequence: number; readonly sent: number }[] = []
+  readonly #idleHeartbeats: { readonly sequence: number; readonly sent: number }[] = []
   #ended = false
 
   constructor(deps: OutboundChannelDeps) {
@@ -86,7 +86,7 @@ export class OutboundChannel {
   }
 
   /** Bytes sent that the receiver has not dealt with yet. */
-  get openBytes(): number {
+  get unacknowledgedBytes(): number {
     return this.#sent - this.#done
   }
 
@@ -94,13 +94,14 @@ export class OutboundChannel {
     const bytes = frame.type === 'map' ? encodeMap(frame) : encodePeerFrame(frame)
     this.#sent += bytes.length
     if (frame.type === 'heartbeat' && frame.idle)
-      this.#beats.push({ sequence: frame.sequence, sent: this.#sent })
+      this.#idleHeartbeats.push({ sequence: frame.sequence, sent: this.#sent })
     this.#connection.send(bytes)
   }
 
   /** Called when the peer has answered the heartbeat of that sequence. */
   answered(sequence: number): void {
-    while ((this.#beats[0]?.sequence ?? Infinity) <= sequence) this.#arrived(this.#beats.shift()?.sent ?? 0)
+    while ((this.#idleHeartbeats[0]?.sequence ?? Infinity) <= sequence)
+      this.#arrived(this.#idleHeartbeats.shift()?.sent ?? 0)
   }
 
   /**
@@ -115,14 +116,15 @@ export class OutboundChannel {
     // A frame can be answered only once it has arrived whole.
     const timeoutMs =
       limits.electionTimeoutMsMax +
-      (this.#beats.length > 0 ? limits.idleHeartbeatMs : 0) +
+      (this.#idleHeartbeats.length > 0 ? limits.idleHeartbeatMs : 0) +
       Math.min(waiting, limits.frameBytes) / SLOWEST_PEER_BYTES_PER_MS
     if (this.#silentTicks * PROBE_MS >= timeoutMs) return false
-    const flows = this.#sent > this.#sentAtTick
-    const awaitsBeat = this.#beats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS
-    const shouldProbe = !flows && ((waiting > 0 && !awaitsBeat) || now - this.#spokeAt >= IDLE_PROBE_MS)
+    const hasTraffic = this.#sent > this.#sentAtTick
+    const awaitsHeartbeat = this.#idleHeartbeats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS
+    const shouldProbe =
+      !hasTraffic && ((waiting > 0 && !awaitsHeartbeat) || now - this.#lastSentAt >= IDLE_PROBE_MS)
     if (shouldProbe) this.send({ type: 'probe', sent: this.#sent })
-    if (flows || shouldProbe) this.#spokeAt = now
+    if (hasTraffic || shouldProbe) this.#lastSentAt = now
     this.#sentAtTick = this.#sent
     return true
   }

@@ -15,22 +15,22 @@ import {
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Timer } from '@quorate/runtime'
-import { Audit } from '../access/audit.ts'
+import { AuditLog } from '../access/audit.ts'
 import type { NodeContext } from '../context.ts'
 import type { Journal } from '../journal.ts'
 import { fixed } from '../settings.ts'
-import { type PeerCaller, InboundLink } from './inbound-link.ts'
+import { type InboundPeer, InboundLink } from './inbound-link.ts'
 import { type KnownPeer, KnownPeers, type KnownPeersDeps } from './known-peers.ts'
-import { PeerFault } from '../heartbeat/peer-fault.ts'
-import { unprovedName } from './proof.ts'
+import { PeerFault } from '../heartbeat/message-validation.ts'
+import { uncertifiedName } from './certificate-names.ts'
 
 /** Connections of peers that have not said hello. The oldest makes room for the next. */
 export const PENDING_HANDSHAKES_MAX = 1_024
 
-export type { PeerCaller } from './inbound-link.ts'
+export type { InboundPeer } from './inbound-link.ts'
 
 /** This node's identity at the time of a hello. */
-export interface OwnIdentity {
+export interface LocalIdentity {
   readonly dirId: DirId
   readonly boot: number
   readonly clusterId: string | null
@@ -46,15 +46,15 @@ export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 
   /** `neededLevel` is the level without which a peer cannot take part. */
   readonly plan: { readonly neededLevel: number }
   readonly journal: Pick<Journal, 'whenSynced'>
-  identity(): OwnIdentity
+  identity(): LocalIdentity
 }
 
 export interface AcceptorListener {
   /** Called with each frame of a caller that was welcomed. */
-  received(from: PeerCaller, frame: PeerFrame): void
-  arrived(caller: PeerCaller): void
+  received(from: InboundPeer, frame: PeerFrame): void
+  arrived(caller: InboundPeer): void
   /** Called when the caller's link ended and no newer one took its place. */
-  left(caller: PeerCaller): void
+  left(caller: InboundPeer): void
 }
 
 /** The number of connections is bounded: `PENDING_HANDSHAKES_MAX` that have not said hello, and three for each known directory. */
@@ -62,7 +62,7 @@ export class PeerAcceptor {
   readonly #deps: AcceptorDeps
   readonly #listener: AcceptorListener
   readonly #known: KnownPeers
-  readonly #audit: Audit
+  readonly #audit: AuditLog
   /** Connections that have not said hello, oldest first, with the ticks that they have been here. */
   readonly #awaitingHello = new Map<Connection, number>()
   #timer: Timer | null = null
@@ -72,7 +72,7 @@ export class PeerAcceptor {
     this.#deps = deps
     this.#listener = listener
     this.#known = new KnownPeers(deps)
-    this.#audit = new Audit(deps.now, deps.event)
+    this.#audit = new AuditLog(deps.now, deps.event)
     this.#arm()
   }
 
@@ -86,7 +86,7 @@ export class PeerAcceptor {
       frame: (bytes) => {
         if (link === null && !this.#awaitingHello.has(connection)) return
         const { length } = bytes
-        const frame = decoded(bytes)
+        const frame = tryDecode(bytes)
         if (frame === null) this.#badFrame(connection, link?.of ?? null, bytes)
         else if (link !== null) this.#frame(link.of, link.hello, frame, length)
         else if (frame.type !== 'hello')
@@ -105,9 +105,9 @@ export class PeerAcceptor {
   }
 
   /** Returns all callers that are connected now. */
-  callers(): PeerCaller[] {
+  callers(): InboundPeer[] {
     return [...this.#known.all()].flatMap(({ caller, link }) =>
-      caller === null || !link?.bound ? [] : [caller],
+      caller === null || !link?.isEstablished ? [] : [caller],
     )
   }
 
@@ -138,7 +138,7 @@ export class PeerAcceptor {
 
   /** Called when the map changed: remembers its members, and refuses callers that were removed. */
   mapChanged(): void {
-    this.#known.keep()
+    this.#known.persist()
     for (const { link } of this.#known.all())
       if (link !== null && this.#deps.map.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
   }
@@ -153,12 +153,13 @@ export class PeerAcceptor {
   #frame(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
     const known = this.#known.get(hello.dirId)
     if (known?.link !== link) return
-    if (link.bound && frame.type === 'heartbeat') known.syncedLog = Math.max(known.syncedLog, frame.syncedLog)
-    this.#believe(link, hello, frame, length)
+    if (link.isEstablished && frame.type === 'heartbeat')
+      known.syncedLog = Math.max(known.syncedLog, frame.syncedLog)
+    this.#deliver(link, hello, frame, length)
   }
 
   /** A message that no correct peer sends ends the link, and not this node. The peer has to call again. */
-  #believe(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
+  #deliver(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
     try {
       link.frame(hello.channel, frame, length)
     } catch (error) {
@@ -193,9 +194,9 @@ export class PeerAcceptor {
     const own = this.#deps.identity()
     const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
     connection.send(encodePeerFrame({ type: 'welcome', ...own, protocol }))
-    if (link.bound) {
+    if (link.isEstablished) {
       known.caller = link.caller
-      this.#known.keep()
+      this.#known.persist()
       this.#listener.arrived(link.caller)
     }
     return link
@@ -206,7 +207,7 @@ export class PeerAcceptor {
     const own = this.#deps.identity()
     const known = this.#known.get(hello.dirId)
     if (agreeProtocol(hello.protocolMin, hello.protocolMax) === null) return ['PROTOCOL_VERSION', VERSIONS]
-    const unproved = unprovedName(nodeNames, {
+    const unproved = uncertifiedName(nodeNames, {
       ...hello,
       mapped: this.#deps.map.node(hello.dirId)?.name ?? null,
     })
@@ -228,7 +229,7 @@ export class PeerAcceptor {
     if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
     if (hello.to !== null && hello.to !== own.dirId)
       return ['WRONG_NODE', `connected to the wrong node: its directory id is ${own.dirId}`]
-    if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', restored(known.boot)]
+    if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', oldCopyMessage(known.boot)]
     return null
   }
 
@@ -300,7 +301,7 @@ export class PeerAcceptor {
   }
 }
 
-function decoded(bytes: Uint8Array): PeerFrame | null {
+function tryDecode(bytes: Uint8Array): PeerFrame | null {
   try {
     return decodePeerFrame(bytes)
   } catch {
@@ -317,11 +318,11 @@ function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
   if (hello.boot === known.boot) return hello.runId !== known.runId
   if (hello.boot < known.boot) return true
   const { earlierRuns } = hello
-  const met = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
+  const seenIndex = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
   // A directory names only its latest lives, and after very many starts the one in which it was met is no longer among them.
   const isForgotten = earlierRuns.length >= limits.earlierRuns && known.boot < (earlierRuns.at(-1)?.[0] ?? 0)
-  if (met === -1) return !isForgotten
-  const recoveredLog = hello.earlierRuns[met - 1]?.[2] ?? hello.recoveredLog
+  if (seenIndex === -1) return !isForgotten
+  const recoveredLog = hello.earlierRuns[seenIndex - 1]?.[2] ?? hello.recoveredLog
   return recoveredLog < known.syncedLog
 }
 
@@ -330,5 +331,5 @@ const TOO_OLD = "the cluster uses features that this node's version does not sup
 const REMOVED =
   'this directory was removed from the cluster: to rejoin, start the node with an empty data directory'
 
-const restored = (boot: number): string =>
+const oldCopyMessage = (boot: number): string =>
   `this data directory is an old copy: it lacks state that a peer saw during boot ${boot} of this node`

@@ -39,19 +39,19 @@ export interface PeerLinkDeps {
   readonly turn: Turn
   /** Makes a hello for each dial, since each has a link number of its own, and the map's epoch changes. */
   readonly hello: () => PeerHello
-  /** Returns why the node that answered is not the peer; null if it is. `proved` are the nodes for which it has proved to speak. */
-  readonly mistaken?: (welcome: Welcome, proved: readonly string[] | undefined) => string | null
+  /** Returns why the node that answered is not the peer; null if it is. `certificateNames` are the nodes for which it has proved to speak. */
+  readonly verifyPeer?: (welcome: Welcome, certificateNames: readonly string[] | undefined) => string | null
   /** Called when all three connections are welcomed. */
   readonly welcomed: (welcome: Welcome) => void
   /** Called when the peer refuses this node. It is dialled again later all the same. */
   readonly refused: (code: PeerRefusal, message: string) => void
   readonly lost: (reason: string) => void
   /** Called when a dial failed. */
-  readonly unreached?: (reason: string) => void
+  readonly dialFailed?: (reason: string) => void
 }
 
 /** The three connections of one dial. They are a link once all of them are welcomed (`ready`). */
-interface Trio {
+interface ChannelSet {
   readonly connections: Readonly<Record<Channel, OutboundChannel>>
   ready: boolean
   probes: number
@@ -59,7 +59,7 @@ interface Trio {
 
 export class PeerLink {
   readonly #deps: PeerLinkDeps
-  #trio: Trio | null = null
+  #channelSet: ChannelSet | null = null
   #backoffMs: number = REDIAL_MS_MIN
   /** Runs until the next dial. */
   #timer: Timer | null = null
@@ -83,17 +83,19 @@ export class PeerLink {
 
   /** The boot of the peer that answers; null while none does. */
   get boot(): number | null {
-    return this.#trio?.ready === true ? (this.#trio.connections.control.welcome?.boot ?? null) : null
+    return this.#channelSet?.ready === true
+      ? (this.#channelSet.connections.control.welcome?.boot ?? null)
+      : null
   }
 
   /** True if the peer is alive: all three connections were welcomed, and each of them answers. */
   get ready(): boolean {
-    return this.#trio?.ready === true
+    return this.#channelSet?.ready === true
   }
 
   /** True while a dial is under way. */
   get isDialling(): boolean {
-    return this.#trio?.ready === false
+    return this.#channelSet?.ready === false
   }
 
   /** Sends a frame at the end of the turn, messages of all groups together. It is lost if the peer cannot be reached. */
@@ -110,7 +112,7 @@ export class PeerLink {
 
   /** Called when the peer has answered the heartbeat of that sequence. */
   answered(sequence: number): void {
-    this.#trio?.connections.control.answered(sequence)
+    this.#channelSet?.connections.control.answered(sequence)
   }
 
   /** Sends a frame with the next one that has no time. */
@@ -121,9 +123,9 @@ export class PeerLink {
   /** Called at every tick of the node, `now` in monotonic ms. A timer for each link would wake an idle process more often. */
   tick(now: number): void {
     this.#ticks += 1
-    if (this.#trio === null || this.#ticks % fixed.probeTicks !== 0) return
-    const silent = this.#silence(this.#trio, now)
-    if (silent !== null) this.#broken(this.#trio, silent)
+    if (this.#channelSet === null || this.#ticks % fixed.probeTicks !== 0) return
+    const silent = this.#checkTimeout(this.#channelSet, now)
+    if (silent !== null) this.#broken(this.#channelSet, silent)
   }
 
   /** Called when the peer is at another address, or was restarted: ends the link and dials again at once. */
@@ -142,8 +144,8 @@ export class PeerLink {
   }
 
   readonly #flush = (): void => {
-    if (this.#trio?.ready !== true) return
-    const { control, append, bulk } = this.#trio.connections
+    if (this.#channelSet?.ready !== true) return
+    const { control, append, bulk } = this.#channelSet.connections
     this.#flushControl(control)
     this.#flushAppends(append)
     for (const frame of this.#bulk.splice(0)) if (bulk.bufferedBytes <= BULK_BUFFER_BYTES) bulk.send(frame)
@@ -172,7 +174,7 @@ export class PeerLink {
   /** Sends as many appends as the receiver's credit allows. The rest waits for more credit. */
   #flushAppends(append: OutboundChannel): void {
     const allBytes = MESSAGES_HEADER_BYTES + this.#appends.bytes
-    if (allBytes <= limits.frameBytes && append.openBytes + allBytes <= limits.appendCreditBytes) {
+    if (allBytes <= limits.frameBytes && append.unacknowledgedBytes + allBytes <= limits.appendCreditBytes) {
       const messages = this.#appends.takeAll()
       if (messages.length > 0) append.send({ type: 'messages', messages })
       return
@@ -181,7 +183,7 @@ export class PeerLink {
     let bytes = MESSAGES_HEADER_BYTES
     for (let next = this.#appends.peek(); next !== undefined; next = this.#appends.peek()) {
       const size = groupMessageBytesMax(next)
-      if (append.openBytes + bytes + size > limits.appendCreditBytes) break
+      if (append.unacknowledgedBytes + bytes + size > limits.appendCreditBytes) break
       if (batch.length > 0 && bytes + size > limits.frameBytes) {
         append.send({ type: 'messages', messages: batch })
         batch = []
@@ -198,19 +200,19 @@ export class PeerLink {
   #dial(): void {
     this.#address = this.#deps.address()
     const hello = this.#deps.hello()
-    const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => trio)
+    const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => channelSet)
     const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
-    const trio: Trio = { connections, ready: false, probes: 0 }
-    this.#trio = trio
+    const channelSet: ChannelSet = { connections, ready: false, probes: 0 }
+    this.#channelSet = channelSet
   }
 
-  #channel(hello: PeerHello, trio: () => Trio): OutboundChannel {
+  #channel(hello: PeerHello, channelSet: () => ChannelSet): OutboundChannel {
     const { network, refused } = this.#deps
     return new OutboundChannel({
       network,
       address: this.#address,
       hello,
-      welcomed: () => this.#welcomed(trio()),
+      welcomed: () => this.#welcomed(channelSet()),
       refused: (code, message) => {
         this.#backoffMs = REDIAL_MS_MAX
         refused(code, message)
@@ -218,42 +220,44 @@ export class PeerLink {
       progressed: () => {
         if (this.#appends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
       },
-      broken: (reason) => this.#broken(trio(), reason, hello.channel),
+      broken: (reason) => this.#broken(channelSet(), reason, hello.channel),
     })
   }
 
-  #welcomed(trio: Trio): void {
-    const { control, append, bulk } = trio.connections
+  #welcomed(channelSet: ChannelSet): void {
+    const { control, append, bulk } = channelSet.connections
     const [first, second, third] = [control.welcome, append.welcome, bulk.welcome]
-    if (trio !== this.#trio || first === null || second === null || third === null) return
+    if (channelSet !== this.#channelSet || first === null || second === null || third === null) return
     // Another process may have taken over the address between two welcomes.
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
-      return this.#broken(trio, 'the connections of one link reached different nodes')
+      return this.#broken(channelSet, 'the connections of one link reached different nodes')
     for (const { nodeNames } of [control, append, bulk]) {
-      const mistake = this.#deps.mistaken?.(first, nodeNames) ?? null
-      if (mistake !== null) return this.#broken(trio, mistake)
+      const mismatch = this.#deps.verifyPeer?.(first, nodeNames) ?? null
+      if (mismatch !== null) return this.#broken(channelSet, mismatch)
     }
-    trio.ready = true
-    trio.probes = 0
+    channelSet.ready = true
+    channelSet.probes = 0
     this.#backoffMs = REDIAL_MS_MIN
     this.#deps.welcomed(first)
   }
 
   /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
-  #silence(trio: Trio, now: number): string | null {
-    trio.probes += 1
-    if (!trio.ready) return trio.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS ? 'handshake timed out' : null
-    for (const channel of channels) if (!trio.connections[channel].probe(now)) return `${channel}: timed out`
+  #checkTimeout(channelSet: ChannelSet, now: number): string | null {
+    channelSet.probes += 1
+    if (!channelSet.ready)
+      return channelSet.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS ? 'handshake timed out' : null
+    for (const channel of channels)
+      if (!channelSet.connections[channel].probe(now)) return `${channel}: timed out`
     return null
   }
 
   /** Ends the link; `channel` is the connection that broke first. */
-  #broken(trio: Trio, reason: string, channel?: Channel): void {
-    if (trio !== this.#trio) return
-    const wasReady = trio.ready
+  #broken(channelSet: ChannelSet, reason: string, channel?: Channel): void {
+    if (channelSet !== this.#channelSet) return
+    const wasReady = channelSet.ready
     this.#end()
     if (wasReady) this.#deps.lost(channel === undefined ? reason : `${channel}: ${reason}`)
-    else this.#deps.unreached?.(reason)
+    else this.#deps.dialFailed?.(reason)
     // The listener may have closed this link.
     if (this.#closed) return
     const delay = this.#backoffMs * (0.5 + this.#deps.random.next() / 2)
@@ -262,10 +266,10 @@ export class PeerLink {
   }
 
   #end(): void {
-    const trio = this.#trio
-    this.#trio = null
+    const channelSet = this.#channelSet
+    this.#channelSet = null
     this.#timer?.cancel()
-    for (const connection of Object.values(trio?.connections ?? {})) connection.close()
+    for (const connection of Object.values(channelSet?.connections ?? {})) connection.close()
     this.#control.length = 0
     this.#messages.length = 0
     this.#appends.clear()

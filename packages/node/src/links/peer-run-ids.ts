@@ -36,7 +36,7 @@ export class PeerRunIds {
   }
 
   /** Writes the lives to be remembered from now on, if they have changed. */
-  keep(runIds: readonly PeerRunId[]): void {
+  persist(runIds: readonly PeerRunId[]): void {
     const serialized = JSON.stringify(runIds)
     if (serialized === this.#written) return
     this.#written = serialized

@@ -6,7 +6,7 @@ import { OutboundChannel, type Welcome } from './outbound-channel.ts'
 /** Ticks between two questions: 0.2 s. */
 const PAUSE_TICKS = 4
 /** Ticks until an address that does not answer is given up: 1 s. */
-const SILENT_TICKS = 20
+const TIMEOUT_TICKS = 20
 
 export interface PeerSearchDeps {
   readonly network: Network
@@ -33,7 +33,7 @@ export class PeerSearch {
   tick(): void {
     this.#ticks += 1
     const attempt = this.#attempt
-    if (attempt !== null && this.#ticks >= SILENT_TICKS) {
+    if (attempt !== null && this.#ticks >= TIMEOUT_TICKS) {
       this.close()
       this.#deps.failed(attempt.address, 'no answer')
     }

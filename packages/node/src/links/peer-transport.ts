@@ -11,7 +11,7 @@ import {
   type PeerRefusal,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { Ticked } from '../heartbeat/replica-ticks.ts'
+import type { Tickable } from '../heartbeat/replica-ticks.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
@@ -21,14 +21,14 @@ import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { IdleHeartbeatSchedule } from './idle-heartbeats.ts'
 import { AddressGossip } from './address-gossip.ts'
-import { type AcceptorDeps, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
+import { type AcceptorDeps, type InboundPeer, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
 /** Calls from the links to the node. */
 export interface PeerTransportListener {
-  arrived(caller: PeerCaller): void
+  arrived(caller: InboundPeer): void
   /** Called for every frame that is not about heartbeats. */
-  received(caller: PeerCaller, frame: PeerFrame): void
+  received(caller: InboundPeer, frame: PeerFrame): void
   /** Called when a link to the peer has opened, to send there what the peer must know. */
   linked(peer: DirId, mapEpoch: number): void
   /** Called when a peer refuses this node, for example because its directory is an old copy. */
@@ -40,8 +40,8 @@ export interface PeerTransportDeps
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<
-    Quiescence<QuiescibleReplica & Ticked>,
-    'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
+    Quiescence<QuiescibleReplica & Tickable>,
+    'receiver' | 'heartbeats' | 'prepareHeartbeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
   >
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */
@@ -49,7 +49,7 @@ export interface PeerTransportDeps
   readonly listener: PeerTransportListener
 }
 
-const forLogs: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk'])
+const replicationFrames: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk'])
 
 export class PeerTransport {
   readonly acceptor: PeerAcceptor
@@ -67,11 +67,11 @@ export class PeerTransport {
     this.#deps = deps
     const { now, listener, quiet } = deps
     this.#idleSchedule = new IdleHeartbeatSchedule(now)
-    this.#readQuorum = new ReadQuorum(deps, this.#peers, () => this.beat())
+    this.#readQuorum = new ReadQuorum(deps, this.#peers, () => this.sendHeartbeats())
     this.acceptor = new PeerAcceptor(deps, {
       arrived: (caller) => {
-        this.#peers.get(caller.hello.dirId)?.called(caller.hello)
-        this.#gossip.met(caller.hello.dirId)
+        this.#peers.get(caller.hello.dirId)?.helloReceived(caller.hello)
+        this.#gossip.peerConnected(caller.hello.dirId)
         listener.arrived(caller)
       },
       left: (caller) => quiet.receiver.lost(caller.hello.dirId),
@@ -84,7 +84,7 @@ export class PeerTransport {
   setNodes(nodes: readonly MapNode[]): void {
     this.acceptor.mapChanged()
     const wanted = new Set(nodes.map(({ dirId }) => dirId))
-    this.#deps.peerHealth.follow(wanted)
+    this.#deps.peerHealth.setMembers(wanted)
     for (const [dirId, { link }] of this.#peers) {
       if (wanted.has(dirId)) continue
       link.close()
@@ -96,7 +96,7 @@ export class PeerTransport {
       const known = this.#peers.get(node.dirId)
       if (known !== undefined && known.node.peerAddress !== node.peerAddress) readdressed.push(node.dirId)
       if (known === undefined) this.#add(node)
-      else known.follow(node)
+      else known.update(node)
     }
     for (const dirId of readdressed) this.#gossip.broadcastAddressOf(dirId)
   }
@@ -108,7 +108,7 @@ export class PeerTransport {
   send(peer: DirId | null, frame: PeerFrame): void {
     const known = peer === null ? undefined : this.#peers.get(peer)
     if (peer === null || known === undefined) return
-    if (forLogs.has(frame.type) && !this.#canRead(peer, known.link.boot)) return
+    if (replicationFrames.has(frame.type) && !this.#canRead(peer, known.link.boot)) return
     known.link.send(frame)
   }
 
@@ -146,22 +146,22 @@ export class PeerTransport {
   tick(): void {
     for (const { link } of this.#peers.values()) link.tick(this.#deps.now())
     this.#missing.tick()
-    if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.beat()
+    if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.sendHeartbeats()
   }
 
   /**
    * Sends heartbeats now, which begins the next read round. `forReads`: they leave before their time, only to as many peers as it takes, and
    * not to one so far away that its heartbeat would be forgotten before the answer comes.
    */
-  beat(forReads = false): void {
+  sendHeartbeats(forReads = false): void {
     if (this.#stopped) return
     const { rounds, quiet, clock, journal } = this.#deps
     const { receiver, heartbeats } = quiet
-    const { confirmedAge, isIdle: isLocalIdle } = quiet.beforeBeat()
+    const { confirmedAge, isIdle: isLocalIdle } = quiet.prepareHeartbeat()
     const round = rounds.begin()
     // Answers to a calm node came with the next heartbeat. They do not tell who is fast.
     if (forReads && !this.#wasIdle) this.#readQuorum.begin()
-    else this.#readQuorum.beginWhole()
+    else this.#readQuorum.beginFull()
     this.#wasIdle = isLocalIdle
     const idle =
       isLocalIdle && !forReads && [...this.#peers.values()].every(({ link, isIdle }) => isIdle && link.ready)
@@ -170,20 +170,23 @@ export class PeerTransport {
       if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
         continue
       const { answers, answersBoot } = receiver.newest(dirId)
-      const { owed } = peer
-      peer.owed = null
-      const about = {
+      const { deferredAnswer } = peer
+      peer.deferredAnswer = null
+      const fields = {
         answers,
         answersBoot,
         syncedLog: journal.syncedPosition,
         wallMs: clock.wallMs(),
         confirmedAge,
-        allowsDelayedAck: isLocalIdle && peer.hasBeaten,
+        allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,
         // An answer to an earlier life of the peer would be useless to it.
-        confirms: owed !== null && owed.boot === answersBoot && owed.sequence === answers,
+        confirms:
+          deferredAnswer !== null &&
+          deferredAnswer.boot === answersBoot &&
+          deferredAnswer.sequence === answers,
         idle,
       }
-      const heartbeat = heartbeats.make(dirId, round, about)
+      const heartbeat = heartbeats.make(dirId, round, fields)
       isIdleAnnounced &&= heartbeat.idle
       peer.link.send(heartbeat)
     }
@@ -191,8 +194,8 @@ export class PeerTransport {
   }
 
   /** Begins a read round at the end of this turn if reads wait and none is in flight. */
-  readonly beatIfDue = (): void => {
-    if (this.#deps.rounds.due) this.beat(true)
+  readonly sendHeartbeatsIfDue = (): void => {
+    if (this.#deps.rounds.due) this.sendHeartbeats(true)
   }
 
   close(): void {
@@ -209,21 +212,21 @@ export class PeerTransport {
       this.#idleSchedule.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
-      this.#gossip.met(node.dirId)
+      this.#gossip.peerConnected(node.dirId)
     })
     this.#peers.set(node.dirId, peer)
     // The member may have called before the map named it, and from another address than the map has.
     const hello = this.acceptor.helloOf(node.dirId)
-    if (hello !== undefined && hello.peerAddress !== node.peerAddress) peer.called(hello)
+    if (hello !== undefined && hello.peerAddress !== node.peerAddress) peer.helloReceived(hello)
   }
 
-  #received(caller: PeerCaller, frame: PeerFrame): void {
+  #received(caller: InboundPeer, frame: PeerFrame): void {
     if (frame.type === 'heartbeat') this.#heartbeat(caller, frame)
     else if (frame.type === 'heartbeatAnswer') this.#answer(caller.hello.dirId, frame)
     else this.#deps.listener.received(caller, frame)
   }
 
-  #heartbeat(caller: PeerCaller, heartbeat: PairHeartbeat): void {
+  #heartbeat(caller: InboundPeer, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
     const { quiet, clock, eligibility, peerHealth } = this.#deps
     peerHealth.recordClock(
@@ -240,11 +243,11 @@ export class PeerTransport {
     if (answer === null) return
     const known = this.#peers.get(dirId)
     if (known === undefined) return
-    known.hasBeaten = true
-    known.owed = hasTime(heartbeat, answer) ? answer : null
+    known.hasSentHeartbeat = true
+    known.deferredAnswer = canPiggyback(heartbeat, answer) ? answer : null
     known.isIdle = heartbeat.allowsDelayedAck
-    if (known.owed === null) known.link.send(answer)
-    else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.beat()
+    if (known.deferredAnswer === null) known.link.send(answer)
+    else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.sendHeartbeats()
   }
 
   /** Handles a heartbeat that is also the answer to one of this node's. */
@@ -271,8 +274,8 @@ export class PeerTransport {
     this.#peers.get(peer)?.link.answered(answer.sequence)
     if (!quiet.heartbeats.answered(peer, answer)) return
     quiet.confirmed()
-    this.#noticeLanding()
-    if (rounds.due) turn.at('read', this.beatIfDue)
+    this.#checkRoundComplete()
+    if (rounds.due) turn.at('read', this.sendHeartbeatsIfDue)
   }
 
   /** Returns when this node's heartbeat of that boot and sequence left: what answers it was said later. -Infinity if that is not known. */
@@ -281,16 +284,16 @@ export class PeerTransport {
     return this.#deps.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
   }
 
-  #noticeLanding(): void {
+  #checkRoundComplete(): void {
     const { rounds, quiet } = this.#deps
     const { awaited } = rounds
     if (awaited === null) return
     for (const [dirId, { link }] of this.#peers)
       if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
         return
-    rounds.landed()
+    rounds.completeRound()
     // Somebody who was asked does not confirm a group, so the others may have to.
-    if (this.#readQuorum.isPartial) this.beat()
+    if (this.#readQuorum.isPartial) this.sendHeartbeats()
   }
 }
 
@@ -298,7 +301,7 @@ export class PeerTransport {
  * Returns true if the answer can wait for the next heartbeat: the peer is in no hurry, and the answer brings no news, so that a single bit
  * can stand for it.
  */
-const hasTime = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
+const canPiggyback = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
   heartbeat.allowsDelayedAck &&
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&

@@ -2,8 +2,8 @@
 import { type DirId, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { fewestPeers, type VoterConfig } from '../heartbeat/fewest-peers.ts'
-import type { PairHeartbeats } from '../heartbeat/pair-heartbeats.ts'
+import { minimalQuorum, type VoterConfig } from '../heartbeat/minimal-quorum.ts'
+import type { HeartbeatSender } from '../heartbeat/heartbeat-sender.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Peer } from './peer.ts'
 
@@ -13,7 +13,7 @@ const HEDGE_MARGIN_MS = 2
 export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
   readonly rounds: Pick<ReadRounds, 'awaited'>
   readonly quiet: {
-    readonly heartbeats: Pick<PairHeartbeats, 'lags' | 'delayOf'>
+    readonly heartbeats: Pick<HeartbeatSender, 'lags' | 'latencyOf'>
     /** The quorums of the groups led here: the same list as long as they are the same. */
     readonly voterConfigs: readonly VoterConfig[]
   }
@@ -29,7 +29,7 @@ export class ReadQuorum {
   #hedgeDelayMs = 0
   /** True if the newest round does not ask all peers. */
   #isPartial = false
-  #begunAt = 0
+  #startedAt = 0
   #timer: Timer | null = null
 
   constructor(deps: ReadQuorumDeps, peers: ReadonlyMap<DirId, Peer>, sendToAll: () => void) {
@@ -48,7 +48,7 @@ export class ReadQuorum {
   }
 
   /** Begins a round that asks all peers. The next one for reads chooses anew, as the answers tell who is fast now. */
-  beginWhole(): void {
+  beginFull(): void {
     this.#isPartial = false
     this.#voterConfigs = null
   }
@@ -61,8 +61,8 @@ export class ReadQuorum {
       ![...this.#chosen].every((peer) => this.#isAvailable(peer))
     )
       this.#choose()
-    this.#begunAt = now()
-    if (this.#isPartial) this.#hurryIn(this.#hedgeDelayMs)
+    this.#startedAt = now()
+    if (this.#isPartial) this.#scheduleHedge(this.#hedgeDelayMs)
   }
 
   close(): void {
@@ -77,12 +77,12 @@ export class ReadQuorum {
   #choose(): void {
     const { quiet, self } = this.#deps
     const peers = [...this.#peers.keys()].filter((peer) => this.#isAvailable(peer))
-    const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.delayOf(peer)]))
+    const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.latencyOf(peer)]))
     const ranked = [...delays.keys()].toSorted(
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
     )
     this.#voterConfigs = quiet.voterConfigs
-    this.#chosen = fewestPeers(ranked, this.#voterConfigs, self)
+    this.#chosen = minimalQuorum(ranked, this.#voterConfigs, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
     // The next heartbeat asks all peers anyway.
@@ -90,12 +90,12 @@ export class ReadQuorum {
     this.close()
   }
 
-  #hurryIn(ms: number): void {
+  #scheduleHedge(ms: number): void {
     this.#timer ??= this.#deps.timers.after(ms, () => {
       this.#timer = null
       if (!this.#isPartial || this.#deps.rounds.awaited === null) return
-      const left = this.#begunAt + this.#hedgeDelayMs - this.#deps.now()
-      if (left > 0) this.#hurryIn(left)
+      const left = this.#startedAt + this.#hedgeDelayMs - this.#deps.now()
+      if (left > 0) this.#scheduleHedge(left)
       else this.#sendToAll()
     })
   }

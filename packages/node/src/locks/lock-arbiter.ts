@@ -12,8 +12,8 @@ import type { Timer, Timers } from '@quorate/runtime'
 import type { LockChange } from '@quorate/state-machine'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { LockCounts } from '../status.ts'
-import { type LockReply, TURN_MS, type Waiter } from './waiter.ts'
-import { WaitingLine } from './waiting-line.ts'
+import { type LockReply, OFFER_TIMEOUT_MS, type Waiter } from './waiter.ts'
+import { LockWaitQueue } from './wait-queue.ts'
 import type { Rejection } from '../overloads.ts'
 
 /** Pause after the shard has refused a read or a proposal of the leader's own, ms. */
@@ -29,7 +29,7 @@ export interface ArbiterTable {
   read(read: ReadRequest): void
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
   /** Returns the limit that a new lock would exceed, in words; null if there is room. */
-  limitAgainst(
+  exceededLimit(
     key: Uint8Array,
     claim: LockAcquisitionInfo,
   ): { readonly reason: OverloadReason; readonly message: string } | null
@@ -39,7 +39,7 @@ export interface ArbiterTable {
   forget(arbiter: LockArbiter): void
 }
 
-interface Held {
+interface CurrentHolder {
   readonly token: number
   readonly claim: LockAcquisitionInfo
   /**
@@ -64,9 +64,9 @@ export class LockArbiter {
   /** The epoch of the key's slot. The keeper ends when the slot leaves. */
   readonly epoch: number
   readonly #table: ArbiterTable
-  readonly #line = new WaitingLine()
+  readonly #queue = new LockWaitQueue()
   /** The lock as of the applied index. Null if the key is no lock, undefined until a read has told. */
-  #held: Held | null | undefined
+  #held: CurrentHolder | null | undefined
   /** Counts the changes of `#held`. A read that began before a change must not undo it. */
   #changes = 0
   /** Those who need the next read, and the number of reads under way. */
@@ -81,16 +81,16 @@ export class LockArbiter {
   /** By claim: releases that are answered when the claim does not hold the lock. */
   readonly #releases = new Map<string, LockReply>()
   /** Until then the waiters of an earlier leader come back, and no waiter gets the lock. Monotonic ms, as is the next. */
-  readonly #gathersUntil: number
+  readonly #graceUntil: number
   #pausedUntil = 0
   #alarm: { readonly at: number; readonly timer: Timer } | null = null
   #endCode: Rejection | null = null
 
-  constructor(table: ArbiterTable, key: Uint8Array, epoch: number, gathersUntil: number) {
+  constructor(table: ArbiterTable, key: Uint8Array, epoch: number, graceUntil: number) {
     this.#table = table
     this.key = key
     this.epoch = epoch
-    this.#gathersUntil = gathersUntil
+    this.#graceUntil = graceUntil
     table.advanceSoon(this)
   }
 
@@ -99,7 +99,7 @@ export class LockArbiter {
   }
 
   get waiters(): number {
-    return this.#line.size
+    return this.#queue.size
   }
 
   // Questions of clients.
@@ -108,7 +108,7 @@ export class LockArbiter {
     { id, ttl, holder, place: position, waits }: Extract<LockRequestBody, { type: 'acquire' }>,
     reply: LockReply,
   ): void {
-    const known = this.#line.get(id)
+    const known = this.#queue.get(id)
     // The question was overtaken, on a connection that the client has given up.
     if (known !== undefined && known.reply.number > reply.number) return
     const waiter: Waiter = known ?? {
@@ -120,7 +120,7 @@ export class LockArbiter {
       isGone: false,
       leave: () => this.#remove(waiter),
     }
-    if (known === undefined) this.#line.add(waiter)
+    if (known === undefined) this.#queue.add(waiter)
     waiter.reply.connection.delete(waiter)
     waiter.reply = reply
     this.#unanswered.delete(waiter)
@@ -147,7 +147,7 @@ export class LockArbiter {
   }
 
   release(id: string, reply: LockReply): void {
-    const waiter = this.#line.get(id)
+    const waiter = this.#queue.get(id)
     if (waiter !== undefined) this.#remove(waiter)
     const note = (): void => void this.#releases.set(id, reply)
     if (this.#held?.claim.id === id) note()
@@ -164,7 +164,7 @@ export class LockArbiter {
     }
     this.#read(refused, (version) => {
       if (this.#held?.claim.id === claim.id && this.renew(version)) {
-        const current = this.#line.get(claim.id)
+        const current = this.#queue.get(claim.id)
         if (current !== undefined) this.#remove(current)
         reply.answer({ type: 'held', token: version })
         // A client that was told `queued` at a newer question listens to that question only, and a renewed lock is not offered.
@@ -175,7 +175,7 @@ export class LockArbiter {
 
   #remove(waiter: Waiter): void {
     if (waiter.isGone) return
-    this.#line.delete(waiter)
+    this.#queue.delete(waiter)
     this.#unanswered.delete(waiter)
     waiter.reply.connection.delete(waiter)
     if (this.#held?.offeredTo === waiter) this.#held.end ??= 'released'
@@ -237,7 +237,7 @@ export class LockArbiter {
     const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
     this.changed(entry && claim && { version: entry.version, claim })
     if (entry === null || claim !== null) return
-    for (const waiter of this.#line.all())
+    for (const waiter of this.#queue.all())
       this.#fail(waiter, 'NOT_A_LOCK', 'the key holds an ordinary value, not a lock')
   }
 
@@ -256,8 +256,8 @@ export class LockArbiter {
     for (const waiter of this.#unanswered) this.#answer(waiter)
     const isBusy =
       this.#proposal !== null ||
-      this.#reads + this.#readers.length + this.#line.size + this.#releases.size > 0
-    if (this.#held === null && !isBusy && now >= this.#gathersUntil) this.#table.forget(this)
+      this.#reads + this.#readers.length + this.#queue.size + this.#releases.size > 0
+    if (this.#held === null && !isBusy && now >= this.#graceUntil) this.#table.forget(this)
   }
 
   #decide(now: number): void {
@@ -282,7 +282,7 @@ export class LockArbiter {
     if (held !== null || next !== null) this.#propose(held, next)
   }
 
-  #expire(held: Held, now: number): void {
+  #expire(held: CurrentHolder, now: number): void {
     held.end = 'expired'
     if (held.offeredTo === null) {
       this.#table.counts.expiries += 1
@@ -291,32 +291,32 @@ export class LockArbiter {
     this.#table.counts.missedTurns += 1
     this.#remove(held.offeredTo)
     // Other programs may stand still as well. They are all called now, so that they miss their turns together and not one after another.
-    for (const waiter of this.#line.all())
-      if (!waiter.reply.connection.isCalled) waiter.reply.connection.call(waiter, now)
+    for (const waiter of this.#queue.all())
+      if (!waiter.reply.connection.isNotified) waiter.reply.connection.notifyTurn(waiter, now)
   }
 
   #nextHolder(now: number): Waiter | null {
     for (;;) {
-      const waiter = this.#line.first
-      if (now < this.#gathersUntil && waiter?.waits !== false) {
-        this.#wakeAt(this.#gathersUntil)
+      const waiter = this.#queue.first
+      if (now < this.#graceUntil && waiter?.waits !== false) {
+        this.#wakeAt(this.#graceUntil)
         return null
       }
       if (waiter === undefined) return null
       const { connection } = waiter.reply
-      if (connection.isSilent(now)) {
+      if (connection.isUnresponsive(now)) {
         // When its program runs again, the waiter asks for the place that it had.
         this.#remove(waiter)
-        connection.call(waiter, now)
+        connection.notifyTurn(waiter, now)
         continue
       }
-      const limit = this.#held === null ? this.#table.limitAgainst(this.key, waiter.claim) : null
+      const limit = this.#held === null ? this.#table.exceededLimit(this.key, waiter.claim) : null
       if (limit === null) return waiter
       this.#fail(waiter, limit.reason, limit.message)
     }
   }
 
-  #propose(held: Held | null, next: Waiter | null): void {
+  #propose(held: CurrentHolder | null, next: Waiter | null): void {
     const { key, epoch } = this
     const ended = (answer: Answer | Rejection): void => {
       this.#proposal = null
@@ -358,13 +358,13 @@ export class LockArbiter {
     this.#table.counts.grants += 1
     if (held?.token !== token || held.isRenewed) return
     held.offeredTo = waiter
-    held.expiresAt = now + TURN_MS
+    held.expiresAt = now + OFFER_TIMEOUT_MS
     if (waiter.isGone) held.end = 'released'
-    else if (!this.#unanswered.has(waiter)) waiter.reply.connection.call(waiter, now)
+    else if (!this.#unanswered.has(waiter)) waiter.reply.connection.notifyTurn(waiter, now)
   }
 
   #answer(waiter: Waiter): void {
-    const isNext = this.#proposal !== null && (this.#proposal.next ?? this.#line.first) === waiter
+    const isNext = this.#proposal !== null && (this.#proposal.next ?? this.#queue.first) === waiter
     if (isNext) return
     this.#unanswered.delete(waiter)
     if (this.#held?.claim.id === waiter.claim.id && this.#held.end === null) return this.#confirm(waiter)
@@ -392,7 +392,7 @@ export class LockArbiter {
   end(code: Rejection): void {
     this.#endCode = code
     this.#alarm?.timer.cancel()
-    for (const waiter of this.#line.all()) {
+    for (const waiter of this.#queue.all()) {
       this.#remove(waiter)
       waiter.reply.refuse(code)
     }

@@ -23,9 +23,9 @@ import type { Rejection } from '../overloads.ts'
 /** Locks that one shard holds at a time. */
 const SHARD_LOCKS_MAX = 100_000
 /** After an election or the arrival of slots, waiters have this long to come back before a lock is handed over, ms. */
-const GATHER_MS = 1_000
+const GRACE_MS = 1_000
 /** A new leader begins to count for so many locks at a time, unless somebody asks for a lock sooner. */
-const ADOPTED_AT_ONCE = 256
+const ADOPT_BATCH_SIZE = 256
 const ADOPT_MS = 20
 
 const lease: RelaxedRead = { consistency: 'lease' }
@@ -64,7 +64,7 @@ export class LockTable implements ArbiterTable {
   #orphans: string[] = []
   #adopting: Timer | null = null
   /** Monotonic ms. */
-  #gathersUntil: number
+  #graceUntil: number
   #lastPosition = 0
   #hasEnded = false
 
@@ -74,17 +74,17 @@ export class LockTable implements ArbiterTable {
     this.term = deps.shard.replica.raft.currentTerm
     this.timers = deps.host.timers
     this.counts = deps.counts
-    this.#gathersUntil = ledSince + GATHER_MS
+    this.#graceUntil = ledSince + GRACE_MS
     this.adopt(deps.names)
   }
 
-  get figures(): { readonly held: number; readonly waiters: number } {
-    const figures = { held: 0, waiters: 0 }
+  get stats(): { readonly held: number; readonly waiters: number } {
+    const stats = { held: 0, waiters: 0 }
     for (const { isHeld, waiters } of this.#arbiters.values()) {
-      figures.held += Number(isHeld)
-      figures.waiters += waiters
+      stats.held += Number(isHeld)
+      stats.waiters += waiters
     }
-    return figures
+    return stats
   }
 
   // Questions of clients.
@@ -135,7 +135,7 @@ export class LockTable implements ArbiterTable {
     const epoch = this.#epochOf(key)
     if (epoch === null) return null
     const isInherited = hasWaited || this.#deps.names.has(name)
-    const arbiter = new LockArbiter(this, key, epoch, isInherited ? this.#gathersUntil : 0)
+    const arbiter = new LockArbiter(this, key, epoch, isInherited ? this.#graceUntil : 0)
     this.#arbiters.set(name, arbiter)
     return arbiter
   }
@@ -159,7 +159,7 @@ export class LockTable implements ArbiterTable {
       this.#arbiters.delete(keyName(arbiter.key))
       arbiter.end('MOVED')
     }
-    this.#gathersUntil = this.now() + GATHER_MS
+    this.#graceUntil = this.now() + GRACE_MS
     this.#orphans = []
     this.adopt(this.#deps.names)
   }
@@ -170,7 +170,7 @@ export class LockTable implements ArbiterTable {
     if (this.#orphans.length === 0) return
     this.#adopting ??= this.timers.after(ADOPT_MS, () => {
       this.#adopting = null
-      for (const name of this.#orphans.splice(-ADOPTED_AT_ONCE)) this.#arbiterOf(nameKey(name), false)
+      for (const name of this.#orphans.splice(-ADOPT_BATCH_SIZE)) this.#arbiterOf(nameKey(name), false)
       this.adopt([])
     })
   }
@@ -200,7 +200,7 @@ export class LockTable implements ArbiterTable {
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }
 
-  limitAgainst(key: Uint8Array, claim: LockAcquisitionInfo): ReturnType<ArbiterTable['limitAgainst']> {
+  exceededLimit(key: Uint8Array, claim: LockAcquisitionInfo): ReturnType<ArbiterTable['exceededLimit']> {
     const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }

@@ -33,7 +33,7 @@ export class ShardLocks {
   #needsSearch = false
   #searchPause: Timer | null = null
   /** The term that this replica leads with all earlier entries applied, and since when it serves its present slots, monotonic ms. */
-  #lead: { readonly term: number; since: number } | null = null
+  #leadership: { readonly term: number; since: number } | null = null
   #isStopped = false
 
   constructor(host: LockTableDeps['host'], shard: LockTableDeps['shard'], rows: RowSource) {
@@ -49,7 +49,7 @@ export class ShardLocks {
   /** Null unless the replica leads, and has applied all that earlier leaders committed. */
   get table(): LockTable | null {
     this.roleChanged()
-    if (this.#lead !== null) this.#table ??= new LockTable(this.#deps, this.#lead.since)
+    if (this.#leadership !== null) this.#table ??= new LockTable(this.#deps, this.#leadership.since)
     return this.#table
   }
 
@@ -58,13 +58,14 @@ export class ShardLocks {
     return this.#deps.names.size
   }
 
-  get figures(): LockFigures {
-    return { held: 0, waiters: 0, ...this.#table?.figures, ...this.#deps.counts }
+  get stats(): LockFigures {
+    return { held: 0, waiters: 0, ...this.#table?.stats, ...this.#deps.counts }
   }
 
   roleChanged(): void {
     const { isLeader, raft } = this.#deps.shard.replica
-    if (this.#lead !== null && (!isLeader || raft.currentTerm !== this.#lead.term)) this.#endLead()
+    if (this.#leadership !== null && (!isLeader || raft.currentTerm !== this.#leadership.term))
+      this.#endLeadership()
   }
 
   /** Called after each log entry. */
@@ -85,20 +86,21 @@ export class ShardLocks {
     }
     if (state.slotSteps !== this.#slotSteps) {
       this.#slotSteps = state.slotSteps
-      if (this.#lead !== null) this.#lead.since = host.now()
+      if (this.#leadership !== null) this.#leadership.since = host.now()
       this.#table?.slotsChanged()
     }
     if (isLeader && state.appliedTerm === raft.currentTerm && !this.#isStopped)
-      this.#lead ??= { term: raft.currentTerm, since: host.now() }
+      this.#leadership ??= { term: raft.currentTerm, since: host.now() }
     this.startExpiry()
   }
 
   /** Begins to count the time of all locks, if this replica leads. Also called when the plan has changed. */
   startExpiry(): void {
     const { host, shard, names } = this.#deps
-    if (this.#lead === null || (!this.#needsSearch && (this.#table !== null || names.size === 0))) return
+    if (this.#leadership === null || (!this.#needsSearch && (this.#table !== null || names.size === 0)))
+      return
     if (!host.mayLock()) return
-    if (names.size > 0) this.#table ??= new LockTable(this.#deps, this.#lead.since)
+    if (names.size > 0) this.#table ??= new LockTable(this.#deps, this.#leadership.since)
     if (!this.#needsSearch) return
     this.#needsSearch = false
     this.#searchPause?.cancel()
@@ -108,12 +110,12 @@ export class ShardLocks {
   stop(): void {
     this.#isStopped = true
     this.#searchPause?.cancel()
-    this.#endLead()
+    this.#endLeadership()
   }
 
-  #endLead(): void {
+  #endLeadership(): void {
     const table = this.#table
-    this.#lead = null
+    this.#leadership = null
     this.#table = null
     table?.end('NOT_LEADER')
   }

@@ -3,7 +3,7 @@ import type { LockAcquisitionInfo, LockOutcome } from '@quorate/protocol'
 import type { Rejection } from '../overloads.ts'
 
 /** A waiter whose turn has come must ask for the lock within this time, ms. Otherwise the next waiter gets the lock. */
-export const TURN_MS = 1_000
+export const OFFER_TIMEOUT_MS = 1_000
 
 /** Answers one question. */
 export interface LockReply {
@@ -20,7 +20,7 @@ export interface LockReply {
 /** Bounds what waits. */
 export interface WaiterBudget {
   take(bytes: number): boolean
-  giveBack(bytes: number): void
+  release(bytes: number): void
 }
 
 /** About what a waiter takes in memory beside its key, bytes. */
@@ -43,7 +43,7 @@ export class LockConnection {
   readonly #budget: WaiterBudget
   readonly #waiters = new Set<Waiter>()
   /** When the client was first told to ask again since it was last heard, monotonic ms; null if it was not. */
-  #calledAt: number | null = null
+  #notifiedAt: number | null = null
 
   constructor(budget: WaiterBudget) {
     this.#budget = budget
@@ -53,8 +53,8 @@ export class LockConnection {
     return this.#waiters
   }
 
-  get isCalled(): boolean {
-    return this.#calledAt !== null
+  get isNotified(): boolean {
+    return this.#notifiedAt !== null
   }
 
   /** Returns false if there is no room for another waiter. */
@@ -65,21 +65,21 @@ export class LockConnection {
   }
 
   delete(waiter: Waiter): void {
-    if (this.#waiters.delete(waiter)) this.#budget.giveBack(WAITER_BYTES + waiter.key.length)
+    if (this.#waiters.delete(waiter)) this.#budget.release(WAITER_BYTES + waiter.key.length)
   }
 
   markActive(): void {
-    this.#calledAt = null
+    this.#notifiedAt = null
   }
 
   /** Tells one of this client's waiters to ask again. */
-  call(waiter: Waiter, now: number): void {
-    this.#calledAt ??= now
+  notifyTurn(waiter: Waiter, now: number): void {
+    this.#notifiedAt ??= now
     waiter.reply.answer({ type: 'turn' })
   }
 
   /** Returns true if the client has let a call pass: its program stands still, or is cut off. */
-  isSilent(now: number): boolean {
-    return this.#calledAt !== null && now >= this.#calledAt + TURN_MS
+  isUnresponsive(now: number): boolean {
+    return this.#notifiedAt !== null && now >= this.#notifiedAt + OFFER_TIMEOUT_MS
   }
 }

@@ -146,19 +146,19 @@ export class MetaController implements ReplicaBehaviour {
       const { placement } = this.#deps
       const applied = (): void => {
         placement.reported(report, this.#state)
-        if (report.type === 'settle' && this.#state.refused === null) this.#warnOfSharing(report.group)
+        if (report.type === 'settle' && this.#state.refused === null) this.#warnOfColocation(report.group)
       }
-      return this.#propose(report, { ...nobody, applied })
+      return this.#propose(report, { ...noopCallbacks, applied })
     }
-    if (!state.open) return this.#openWhenAllAreIn(state)
+    if (!state.open) return this.#openWhenAllJoined(state)
     const request = this.#requests.shift()
     if (request !== undefined) return this.#execute(request)
     const node = this.#joining.shift()
-    if (node !== undefined && !known(state, node)) return this.#admit(state, node)
+    if (node !== undefined && !isKnownNode(state, node)) return this.#admit(state, node)
     const { placement } = this.#deps
     const command = placement.next(state)
     if (command !== null)
-      return this.#propose(command, { ...nobody, applied: () => placement.applied(this.#state) })
+      return this.#propose(command, { ...noopCallbacks, applied: () => placement.applied(this.#state) })
     const slots = placement.nextOfSlots(state)
     if (slots !== null) this.#propose(slots)
   }
@@ -176,7 +176,7 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   /** The planner puts two copies on one machine rather than leave a copy missing. Operators have to hear of that. */
-  #warnOfSharing(id: GroupId): void {
+  #warnOfColocation(id: GroupId): void {
     const { map, plan } = this.#state
     const group = map.groups.find((one) => one.group === id)
     for (const shared of group === undefined ? [] : sharedMachines(group, map.nodes, plan.plan.labels))
@@ -191,7 +191,7 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   /** The first nodes join the meta group through a change of members like any other. */
-  #openWhenAllAreIn({ map }: MetaState): void {
+  #openWhenAllJoined({ map }: MetaState): void {
     if (map.groups[0]?.change === null) this.#propose({ type: 'open' })
   }
 
@@ -205,7 +205,7 @@ export class MetaController implements ReplicaBehaviour {
     this.#propose(command, {
       applied: () => {
         const state = this.#state
-        this.#deps.placement.hurry()
+        this.#deps.placement.replanSoon()
         if (state.refused === null) accepted(state.number)
         else refused(state.refused)
       },
@@ -226,11 +226,11 @@ export class MetaController implements ReplicaBehaviour {
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
     return (
-      command.nodes.filter(this.#deps.nodes.isActive).length * 2 > command.nodes.length || unnamed(command)
+      command.nodes.filter(this.#deps.nodes.isActive).length * 2 > command.nodes.length || hasNoNodes(command)
     )
   }
 
-  #propose(command: MetaCommand, callbacks: CommandCallbacks = nobody): void {
+  #propose(command: MetaCommand, callbacks: CommandCallbacks = noopCallbacks): void {
     this.#proposing = true
     const ended = (how: () => void) => (): void => {
       this.#proposing = false
@@ -259,16 +259,16 @@ interface CommandCallbacks {
   readonly open: () => void
 }
 
-const nobody: CommandCallbacks = { applied: () => {}, refused: () => {}, open: () => {} }
+const noopCallbacks: CommandCallbacks = { applied: () => {}, refused: () => {}, open: () => {} }
 
 /** Returns true if the command names no nodes. It is let through, as apply refuses it with a better reason. */
-const unnamed = (command: Extract<MembershipCommand, { type: 'assign' }>): boolean =>
+const hasNoNodes = (command: Extract<MembershipCommand, { type: 'assign' }>): boolean =>
   command.nodes.length === 0
 
 const isSame = (left: MetaReport, right: MetaReport): boolean =>
   left.type === right.type && Buffer.compare(encodeMetaCommand(left), encodeMetaCommand(right)) === 0
 
-const known = (state: MetaState, node: MapNode): boolean =>
+const isKnownNode = (state: MetaState, node: MapNode): boolean =>
   state.map.removed.includes(node.dirId) ||
   state.map.nodes.some(
     (one) =>

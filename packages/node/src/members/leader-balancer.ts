@@ -10,7 +10,7 @@ import type { PeerTransport } from '../links/peer-transport.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { NodeViews } from './node-views.ts'
-import { OwnTime } from './own-time.ts'
+import { CpuLoadMeter } from './cpu-load.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
 export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
@@ -32,15 +32,15 @@ const LOAD_EXPIRY_CHECKS = 2
  */
 const WARMUP_CHECKS = 20
 /** A leadership that is still here after so long will not go: the core gives up after one election timeout. */
-const TRANSFER_MS = 2 * limits.electionTimeoutMsMax
+const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
 /** Pause after a failed transfer, as writes waited while it was tried. */
-const PAUSE_MS = 10_000
+const FAILURE_BACKOFF_MS = 10_000
 /** After so many checks a leader that was handed over may go on to a third node. It would not stop otherwise while leaders are spread. */
 const COOLDOWN_CHECKS = 20
 /** A leader stays so long before it goes to others only because that costs less. A node that has just started need not wait. */
 const SETTLED_MS = 300_000
 /** After leaderships have left a busy node it shows only later whether that was enough. */
-const RELIEF_MS = 20_000
+const SHED_COOLDOWN_MS = 20_000
 
 interface ReplicaScan {
   readonly led: readonly Replica[]
@@ -51,7 +51,7 @@ interface ReplicaScan {
   readonly activityCount: number
 }
 
-interface Load {
+interface LoadReport {
   readonly leads: number
   readonly time: NodeTime | null
   /** Monotonic ms. */
@@ -69,8 +69,8 @@ export class LeaderBalancer {
   readonly #deps: BalancerDeps
   /** Average ms between two checks; 0 switches balancing off. */
   readonly #everyMs: number
-  readonly #loads = new Map<DirId, Load>()
-  readonly #time: OwnTime
+  readonly #loads = new Map<DirId, LoadReport>()
+  readonly #time: CpuLoadMeter
   readonly #createdAt: number
   #nextCheckAt = 0
   #last: ReplicaScan | null = null
@@ -78,15 +78,15 @@ export class LeaderBalancer {
   #changed = false
   /** Nothing is handed over before. */
   #pausedUntil = 0
-  #underWay: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
+  #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
   /** How many leaderships each node may get at once: twice as many as it has taken, as all wait if it does not take them. */
-  readonly #most = new Map<DirId, number>()
+  readonly #batchSizes = new Map<DirId, number>()
 
   constructor(deps: BalancerDeps) {
     this.#deps = deps
     this.#everyMs = deps.settings.balanceLeadersMs
     this.#createdAt = deps.now()
-    this.#time = new OwnTime(deps.effort, this.#createdAt)
+    this.#time = new CpuLoadMeter(deps.effort, this.#createdAt)
     this.#scheduleCheck(this.#createdAt)
   }
 
@@ -94,12 +94,12 @@ export class LeaderBalancer {
     this.#changed = true
   }
 
-  loadReceived(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
+  loadReceived(from: DirId, { leads, time }: Pick<LoadReport, 'leads' | 'time'>): void {
     const receivedAt = this.#deps.now()
     const before = this.#loads.get(from)
-    const goesOn =
+    const isContinuous =
       before !== undefined && receivedAt - before.receivedAt <= LOAD_EXPIRY_CHECKS * this.#everyMs
-    this.#loads.set(from, { leads, time, receivedAt, since: goesOn ? before.since : receivedAt })
+    this.#loads.set(from, { leads, time, receivedAt, since: isContinuous ? before.since : receivedAt })
   }
 
   tick(): void {
@@ -124,7 +124,7 @@ export class LeaderBalancer {
       others: this.#known(now),
       rule: plan.record.plan.leaders,
       isDrained,
-      mostFor: (node) => this.#most.get(node) ?? 1,
+      mostFor: (node) => this.#batchSizes.get(node) ?? 1,
       shards: () => this.#shards(led, since, now),
     })
     if (transfer !== null) this.#begin(transfer, now)
@@ -169,7 +169,7 @@ export class LeaderBalancer {
 
   #forget(node: DirId): void {
     this.#loads.delete(node)
-    this.#most.delete(node)
+    this.#batchSizes.delete(node)
   }
 
   *#shards(led: readonly Replica[], since: ReplicaScan['since'], now: number): Iterable<LedShard> {
@@ -203,19 +203,19 @@ export class LeaderBalancer {
 
   /** Returns true while leaderships are under way to a node, since there is one such node at a time, and when one has just failed. */
   #waitsForTransfer(now: number): boolean {
-    if (this.#underWay === null) return false
-    const { to, groups, endsAt } = this.#underWay
+    if (this.#inFlight === null) return false
+    const { to, groups, endsAt } = this.#inFlight
     const failed = groups.some((group) => this.#deps.replicas.get(group)?.replica?.isLeader === true)
     if (failed && now < endsAt) return true
-    this.#underWay = null
-    this.#most.set(to, failed ? 1 : 2 * groups.length)
-    if (failed) this.#nextCheckAt = now + PAUSE_MS
+    this.#inFlight = null
+    this.#batchSizes.set(to, failed ? 1 : 2 * groups.length)
+    if (failed) this.#nextCheckAt = now + FAILURE_BACKOFF_MS
     return failed
   }
 
   #begin({ groups, to, relieves }: PlannedTransfer, now: number): void {
-    this.#underWay = { to, groups, endsAt: now + TRANSFER_MS }
-    if (relieves) this.#pausedUntil = now + RELIEF_MS
+    this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
+    if (relieves) this.#pausedUntil = now + SHED_COOLDOWN_MS
     for (const group of groups) {
       const replica = this.#deps.replicas.get(group)?.replica
       const voter = this.#deps.map.incarnationAt(group, to)

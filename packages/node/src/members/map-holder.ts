@@ -12,7 +12,7 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type StateFileDeps } from './kept-file.ts'
+import { StateFile, type StateFileDeps } from './state-file.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
 /** Name of the file in the data directory. */
@@ -26,7 +26,7 @@ export interface MapHolderDeps extends StateFileDeps {
 /** Holds the newest map seen. Invariant: the epoch never goes back, and the cluster never changes. */
 export class MapHolder {
   #map: ShardMap | null = null
-  readonly #file: KeptFile
+  readonly #file: StateFile
   readonly #changed: ((map: ShardMap) => void)[] = []
   /** Node of each replica, by group and incarnation. Every message needs it. */
   #nodeOfReplica = new Map<GroupId, ReadonlyMap<number, DirId>>()
@@ -37,7 +37,7 @@ export class MapHolder {
   #changes = new Map<GroupId, MapChange>()
 
   constructor(deps: MapHolderDeps) {
-    this.#file = new KeptFile(deps, MAP_FILE)
+    this.#file = new StateFile(deps, MAP_FILE)
     this.#plan = deps.plan
   }
 

@@ -19,7 +19,7 @@ export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly meta: Pick<MetaGroup, 'report'>
 }
 
-interface Driven {
+interface ChangeProgress {
   readonly change: number
   readonly term: number
   readonly learners: Map<number, CatchUp>
@@ -35,7 +35,7 @@ interface Driven {
  */
 export class MembershipDriver {
   readonly #deps: DriverDeps
-  readonly #driven = new Map<number, Driven>()
+  readonly #progress = new Map<number, ChangeProgress>()
 
   constructor(deps: DriverDeps) {
     this.#deps = deps
@@ -43,36 +43,36 @@ export class MembershipDriver {
 
   tick(): void {
     const { changes } = this.#deps.map
-    for (const group of this.#driven.keys()) if (!changes.has(group)) this.#driven.delete(group)
+    for (const group of this.#progress.keys()) if (!changes.has(group)) this.#progress.delete(group)
     for (const [group, change] of changes) this.#drive(group, change)
   }
 
   /** Returns the step of the group's change that this node is taking; null if it does not lead the group. */
   stepOf(group: number): string | null {
-    return this.#driven.get(group)?.step ?? null
+    return this.#progress.get(group)?.step ?? null
   }
 
   #drive(group: number, change: MapChange): void {
     const replica = this.#deps.replicas.get(group)?.replica
     if (replica?.isLeader !== true || !replica.raft.servesReads) {
-      this.#driven.delete(group)
+      this.#progress.delete(group)
       return
     }
     const term = replica.raft.currentTerm
-    let driven = this.#driven.get(group)
-    if (driven === undefined || driven.change !== change.id || driven.term !== term) {
-      driven = { change: change.id, term, learners: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
-      this.#driven.set(group, driven)
+    let progress = this.#progress.get(group)
+    if (progress === undefined || progress.change !== change.id || progress.term !== term) {
+      progress = { change: change.id, term, learners: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
+      this.#progress.set(group, progress)
     }
     if (change.term !== term) {
-      if (this.#isDue(driven, 'claiming', REPORT_MS))
+      if (this.#isDue(progress, 'claiming', REPORT_MS))
         this.#deps.meta.report({ type: 'claim', group, change: change.id, term })
       return
     }
-    this.#execute(replica, driven, nextStep(this.#view(replica, change, driven)))
+    this.#execute(replica, progress, nextStep(this.#view(replica, change, progress)))
   }
 
-  #view(replica: Replica, change: MapChange, driven: Driven): Parameters<typeof nextStep>[0] {
+  #view(replica: Replica, change: MapChange, progress: ChangeProgress): Parameters<typeof nextStep>[0] {
     const { raft, group, incarnation } = replica
     return {
       self: incarnation,
@@ -80,8 +80,8 @@ export class MembershipDriver {
       configuration: raft.configuration,
       mayChange: raft.configurationIndex <= raft.commitIndex,
       isCaughtUp: (learner) => {
-        const known = driven.learners.get(learner) ?? new CatchUp()
-        driven.learners.set(learner, known)
+        const known = progress.learners.get(learner) ?? new CatchUp()
+        progress.learners.set(learner, known)
         return known.observe(raft.matchIndexOf(learner) ?? 0, raft.commitIndex, this.#deps.now())
       },
       mayLead: (voter) => {
@@ -90,41 +90,41 @@ export class MembershipDriver {
         return (
           holds &&
           node !== null &&
-          driven.transferAttempts < TRANSFER_ATTEMPTS_MAX &&
+          progress.transferAttempts < TRANSFER_ATTEMPTS_MAX &&
           this.#deps.nodes.isEligible(node)
         )
       },
     }
   }
 
-  #execute(replica: Replica, driven: Driven, step: MembersStep): void {
+  #execute(replica: Replica, progress: ChangeProgress, step: MembersStep): void {
     const { group } = replica
     switch (step.type) {
       case 'wait':
-        driven.step = step.why === 'learners' ? 'catching up' : 'committing'
+        progress.step = step.why === 'learners' ? 'catching up' : 'committing'
         return
       case 'configure':
-        driven.step = 'configuring'
+        progress.step = 'configuring'
         // The core drops this while it is not safe. The next tick tries it again.
         return replica.step({ type: 'proposeConfiguration', voters: step.voters, learners: step.learners })
       case 'transfer':
-        if (!this.#isDue(driven, 'handing over', TRANSFER_RETRY_MS)) return
-        driven.transferAttempts += 1
+        if (!this.#isDue(progress, 'handing over', TRANSFER_RETRY_MS)) return
+        progress.transferAttempts += 1
         return replica.transferTo(step.to)
       case 'settle': {
-        const { change, term } = driven
-        if (this.#isDue(driven, 'settling', REPORT_MS))
+        const { change, term } = progress
+        if (this.#isDue(progress, 'settling', REPORT_MS))
           this.#deps.meta.report({ type: 'settle', group, change, term, voters: step.voters })
       }
     }
   }
 
-  /** Returns true if the step is due: at once if it is new, then every `againMs`. */
-  #isDue(driven: Driven, step: string, againMs: number): boolean {
+  /** Returns true if the step is due: at once if it is new, then every `retryMs`. */
+  #isDue(progress: ChangeProgress, step: string, retryMs: number): boolean {
     const now = this.#deps.now()
-    if (driven.step === step && now - driven.actedAt < againMs) return false
-    driven.step = step
-    driven.actedAt = now
+    if (progress.step === step && now - progress.actedAt < retryMs) return false
+    progress.step = step
+    progress.actedAt = now
     return true
   }
 }

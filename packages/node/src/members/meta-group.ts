@@ -34,7 +34,7 @@ export class MetaGroup {
   /** Null if no replica of the meta group is hosted here. */
   #controller: MetaController | null = null
   /** What keeps slots of recovered shards from being served; undefined while that is being asked. */
-  #obstacle: string | null | undefined = null
+  #blocker: string | null | undefined = null
 
   constructor(deps: MetaGroupDeps) {
     this.#deps = deps
@@ -145,12 +145,12 @@ export class MetaGroup {
    */
   allowSlotMoves(): void {
     const { event, halt } = this.#deps
-    const before = this.#obstacle
+    const before = this.#blocker
     if (before === undefined) return
-    this.#obstacle = undefined
+    this.#blocker = undefined
     this.#raiseLevel(levels.slotMoves).then(
       (reason) => {
-        this.#obstacle = reason
+        this.#blocker = reason
         if (reason !== null && reason !== before) event({ code: 'slots_wait', reason })
       },
       (error: unknown) => halt(asError(error)),
@@ -159,12 +159,12 @@ export class MetaGroup {
 
   /** Raises the level of the plan. Resolves with what is in the way, or null. */
   async #raiseLevel(level: number): Promise<string | null> {
-    let obstacle: string | null = null
+    let blocker: string | null = null
     const textFor = (newest: MetaState): string | null => {
       const { plan, isReadable } = newest.plan
       if (plan.level >= level || !isReadable) return null
-      obstacle = this.#deps.nodes.levelObstacle(newest, level)?.message ?? null
-      return obstacle === null ? planText({ ...plan, level }) : null
+      blocker = this.#deps.nodes.levelBlocker(newest, level)?.message ?? null
+      return blocker === null ? planText({ ...plan, level }) : null
     }
     try {
       await this.request({ type: 'plan', textFor })
@@ -172,7 +172,7 @@ export class MetaGroup {
       if (error instanceof MembershipRefusedError) return error.message
       throw error
     }
-    return obstacle
+    return blocker
   }
 
   /** Returns the shard whose leader carries the move of slots out; null if the move is not open. */

@@ -31,7 +31,7 @@ export class NodeViews {
   }
 
   /** Returns true if the node has told this level or a higher one. */
-  knows(node: DirId, level: number): boolean {
+  supportsLevel(node: DirId, level: number): boolean {
     return (this.#levelOf(node) ?? 0) >= level
   }
 
@@ -39,7 +39,7 @@ export class NodeViews {
    * Returns a refusal if the plan cannot get this level, as a node is heard that does not know it. An older node that is away is refused
    * when it comes back.
    */
-  levelObstacle({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
+  levelBlocker({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
     if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
     const active = map.nodes.filter(({ dirId }) => this.isActive(dirId))
     const names = (lacks: (known: number | null) => boolean): string =>

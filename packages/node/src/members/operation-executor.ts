@@ -28,13 +28,13 @@ export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'r
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
-  readonly placement: Pick<Placement, 'view' | 'mayBeOrdered'>
+  readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
   /** Takes questions to the leaders of shards. */
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
 /** Shards that are asked for their forecast at the same time. */
-const FORECASTS_AT_ONCE = 16
+const FORECAST_CONCURRENCY = 16
 const SECRET_BYTES = 32
 
 export const refusal = (code: OperationRefusal, message: string): OperationAnswer => ({
@@ -61,7 +61,7 @@ export class OperationExecutor {
       if (operation.do === 'remove') return await this.#remove(state, operation)
       return await this.#change(state, operation)
     } catch (error) {
-      if (error instanceof MembershipRefusedError) return explained(error.code)
+      if (error instanceof MembershipRefusedError) return toRefusal(error.code)
       throw error
     }
   }
@@ -85,11 +85,11 @@ export class OperationExecutor {
     // With the code NO_LEADER the whole operation would be tried again: the meta group has a leader.
     if ('ok' in total)
       return refusal('UNSAFE', `cannot estimate how much the new limit would evict: ${total.message}`)
-    const keeps = plan.plan.maxBytes ?? map.bytesMax
-    const isLess = maxBytes > 0 && (keeps === 0 || maxBytes < keeps)
+    const currentLimit = plan.plan.maxBytes ?? map.bytesMax
+    const isLess = maxBytes > 0 && (currentLimit === 0 || maxBytes < currentLimit)
     if (isLess && maxBytes < total.maxBytesLeast) {
-      const why = 'entries with evict: false may use only 10% of it'
-      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, got ${maxBytes}: ${why}`)
+      const reason = 'entries with evict: false may use only 10% of it'
+      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, got ${maxBytes}: ${reason}`)
     }
     return { ...answer, view: { ...answer.view, forecast: total } }
   }
@@ -101,14 +101,14 @@ export class OperationExecutor {
   ): Promise<LimitForecast | Extract<OperationAnswer, { ok: false }>> {
     const { router } = this.#deps
     let sum: LimitForecast = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
-    for (let at = 0; at < shards.length; at += FORECASTS_AT_ONCE) {
-      const some = shards.slice(at, at + FORECASTS_AT_ONCE)
+    for (let at = 0; at < shards.length; at += FORECAST_CONCURRENCY) {
+      const some = shards.slice(at, at + FORECAST_CONCURRENCY)
       const answers = await Promise.all(
         some.map((group) => router.operate({ do: 'forecast', group, maxBytes })),
       )
       for (const answer of answers) {
         if (!answer.ok) return answer
-        if (answer.forecast !== undefined) sum = together(sum, answer.forecast)
+        if (answer.forecast !== undefined) sum = mergeForecasts(sum, answer.forecast)
       }
     }
     return sum
@@ -119,18 +119,18 @@ export class OperationExecutor {
     if (change === undefined) return { ok: true, view: placement.view(state) }
     const result = changePlan(state.map, state.plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const obstacle = nodes.levelObstacle(state, result.plan.level)
-    if (obstacle !== null) return obstacle
+    const blocker = nodes.levelBlocker(state, result.plan.level)
+    if (blocker !== null) return blocker
     return { ok: true, view: placement.view(state, { ...state.plan, plan: result.plan }) }
   }
 
   async #change(state: MetaState, operation: Extract<Operation, { do: 'change' }>): Promise<OperationAnswer> {
     const { maxBytes } = operation.change
-    const ahead =
+    const preview =
       maxBytes === undefined
         ? null
         : await this.#withForecast(state, operation.change, this.#view(state, operation.change))
-    if (ahead?.ok === false) return ahead
+    if (preview?.ok === false) return preview
     const refused: OperationAnswer[] = []
     await this.#deps.meta.request({
       type: 'plan',
@@ -148,7 +148,7 @@ export class OperationExecutor {
       if (open !== null) return open
     }
     const now = this.#view(this.#deps.meta.state ?? state, undefined)
-    const evicts = ahead?.view?.forecast
+    const evicts = preview?.view?.forecast
     return evicts === undefined || !now.ok || now.view === null
       ? now
       : { ...now, view: { ...now.view, forecast: evicts } }
@@ -170,8 +170,8 @@ export class OperationExecutor {
       )
     const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const obstacle = nodes.levelObstacle(state, result.plan.level)
-    if (obstacle !== null) return obstacle
+    const blocker = nodes.levelBlocker(state, result.plan.level)
+    if (blocker !== null) return blocker
     const text = planText(withSessionSecret(result.plan, random))
     return Buffer.byteLength(text) > limits.operationBytes
       ? refusal('BAD_REQUEST', `the plan would exceed ${limits.operationBytes} bytes`)
@@ -186,7 +186,7 @@ export class OperationExecutor {
     const groups = this.#deps.meta.state?.map.groups ?? []
     for (const { group, change } of groups) {
       if (group === META_GROUP || change === null || change.cancelled) continue
-      if (!this.#deps.placement.mayBeOrdered(change.id)) continue
+      if (!this.#deps.placement.mayBeManual(change.id)) continue
       try {
         await this.#deps.meta.request({ type: 'cancel', group, change: change.id })
       } catch (error) {
@@ -208,7 +208,7 @@ export class OperationExecutor {
   ): Promise<OperationAnswer> {
     const node = state.map.nodes.find((one) => one.name === name || one.dirId === name)
     if (node === undefined) return refusal('UNKNOWN_NODE', `there is no node ${name}`)
-    if (lost) return this.#strikeOut(state, node)
+    if (lost) return this.#removeLost(state, node)
     const hosted = state.map.groups.filter(
       ({ group, replicas }) => group !== META_GROUP && replicas.some((one) => one.node === node.dirId),
     ).length
@@ -218,7 +218,7 @@ export class OperationExecutor {
   }
 
   /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
-  async #strikeOut(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
+  async #removeLost(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
     if (this.#deps.nodes.isActive(dirId))
       return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
     await this.#deps.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
@@ -252,7 +252,7 @@ export class OperationExecutor {
 }
 
 /** Shards evict at the same time. */
-const together = (sum: LimitForecast, one: LimitForecast): LimitForecast => ({
+const mergeForecasts = (sum: LimitForecast, one: LimitForecast): LimitForecast => ({
   maxBytesLeast: Math.max(sum.maxBytesLeast, one.maxBytesLeast),
   bytes: sum.bytes + one.bytes,
   entries: sum.entries + one.entries,
@@ -269,7 +269,7 @@ const withSessionSecret = (plan: ClusterPlan, random: Random): ClusterPlan =>
     : { ...plan, sessionSecret: Buffer.from(random.bytes(SECRET_BYTES)).toString('hex') }
 
 /** Says in words why the meta group refused a command. */
-const explained = (code: MembershipRefusal): OperationAnswer => {
+const toRefusal = (code: MembershipRefusal): OperationAnswer => {
   const [given, message] = reasons[code] ?? ['UNSAFE', `the meta group refused the change: ${code}`]
   return refusal(given, message)
 }

@@ -13,7 +13,7 @@ import { RpcClient } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../links/peer-transport.ts'
-import { Waits } from '../waits.ts'
+import { CancellableTimeouts } from '../timeouts.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../overloads.ts'
@@ -32,33 +32,33 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
 }
 
 /** Operations that are under way at a node; more are refused. */
-const UNDER_WAY_MAX = 64
+const IN_FLIGHT_MAX = 64
 /** A leader is looked for so many times, at this distance: longer than two elections take. */
 const ATTEMPTS_MAX = 20
 const RETRY_MS = 250
-/** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_MS`. */
+/** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_TIMEOUT_MS`. */
 const FORECAST_ATTEMPTS_MAX = 3
 /** The node that leads has so long to answer. */
-const ANSWER_MS = 5_000
+const ANSWER_TIMEOUT_MS = 5_000
 /** After so long somebody is asked for a view again, as that does no harm. */
-const VIEW_MS = 1_000
+const VIEW_TIMEOUT_MS = 1_000
 
 export class OperationRouter {
   readonly #deps: OperationRouterDeps
-  readonly #waits: Waits
+  readonly #waits: CancellableTimeouts
   /** Answers are JSON texts. */
   readonly #rpc: RpcClient<string>
-  #underWay = 0
+  #inFlight = 0
 
   constructor(deps: OperationRouterDeps) {
     this.#deps = deps
-    this.#waits = new Waits(deps.timers)
+    this.#waits = new CancellableTimeouts(deps.timers)
     this.#rpc = new RpcClient(deps.pairs, this.#waits, deps.boot)
   }
 
   /** The same as `operate`, for a text from outside of the node. */
   operateJson(json: string): Promise<OperationAnswer> {
-    return this.#operate(parsed(json))
+    return this.#operate(tryParseJson(json))
   }
 
   /** Carries out an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
@@ -72,8 +72,8 @@ export class OperationRouter {
   }
 
   received(from: DirId, { type, requestId, json }: OperationFrame): void {
-    if (type === 'operated') return this.#rpc.answered(from, requestId, json)
-    const request = parsed(json)
+    if (type === 'operated') return this.#rpc.handleResponse(from, requestId, json)
+    const request = tryParseJson(json)
     if (!isRouterRequest(request)) return
     const { pairs, executor, halt } = this.#deps
     const answer = (given: OperationAnswer): void =>
@@ -88,17 +88,17 @@ export class OperationRouter {
 
   async #operate(operation: unknown): Promise<OperationAnswer> {
     if (!isRouterRequest(operation)) return refusal('BAD_REQUEST', 'unknown or malformed operation')
-    if (this.#underWay >= UNDER_WAY_MAX) return this.#overloaded('too many operations are in progress')
-    this.#underWay += 1
+    if (this.#inFlight >= IN_FLIGHT_MAX) return this.#overloaded('too many operations are in progress')
+    this.#inFlight += 1
     try {
-      const answer = await this.#passOn(operation)
+      const answer = await this.#route(operation)
       // The node that decides has only one reason for this code.
       return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
     } catch (error) {
       this.#deps.halt(asError(error))
       return refusal('UNKNOWN', 'the node halted')
     } finally {
-      this.#underWay -= 1
+      this.#inFlight -= 1
     }
   }
 
@@ -107,14 +107,14 @@ export class OperationRouter {
     return refusal('OVERLOADED', describeOverload('admin_limit', cause))
   }
 
-  async #passOn(operation: RouterRequest): Promise<OperationAnswer> {
+  async #route(operation: RouterRequest): Promise<OperationAnswer> {
     if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
     const group = groupOf(operation)
     const { executor } = this.#deps
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
     const attempts = operation.do === 'forecast' ? FORECAST_ATTEMPTS_MAX : ATTEMPTS_MAX
     for (let attempt = 0; attempt < attempts && !this.#waits.isClosed; attempt += 1) {
-      const leader = this.#leads(group) ? null : await this.#find(group)
+      const leader = this.#leads(group) ? null : await this.#findLeader(group)
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
@@ -139,7 +139,7 @@ export class OperationRouter {
   }
 
   /** Resolves with the node that leads the group; with undefined if none says so in time. */
-  async #find(group: GroupId): Promise<DirId | undefined> {
+  async #findLeader(group: GroupId): Promise<DirId | undefined> {
     const { self, map } = this.#deps
     // There may be none for a moment, after a start.
     const others = map.hostsOf(group).filter((node) => node !== self)
@@ -148,9 +148,9 @@ export class OperationRouter {
   }
 
   async #forwardToLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
-    const timeoutMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
+    const timeoutMs = operation.do === 'view' ? VIEW_TIMEOUT_MS : ANSWER_TIMEOUT_MS
     const reply = await this.#rpc.request([leader], timeoutMs, frameOf(operation))
-    const answer = reply === null ? null : answerIn(reply.answer)
+    const answer = reply === null ? null : parseAnswer(reply.answer)
     if (answer !== null) return answer
     if (operation.do === 'view') return refusal('NO_LEADER', 'the leader did not answer')
     return refusal(
@@ -168,7 +168,7 @@ const groupOf = (operation: Operation): GroupId =>
   operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
 
 /** Returns null for a text that is no JSON. */
-function parsed(json: string): unknown {
+function tryParseJson(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch {
@@ -177,8 +177,8 @@ function parsed(json: string): unknown {
 }
 
 /** Returns null for anything that is no answer: a peer's mistake must not end this node. */
-function answerIn(json: string): OperationAnswer | null {
-  const value = parsed(json)
+function parseAnswer(json: string): OperationAnswer | null {
+  const value = tryParseJson(json)
   const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
   return isAnswer ? (value as OperationAnswer) : null
 }

@@ -30,33 +30,33 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { NodeSettings } from '../settings.ts'
-import { Absence } from './absence.ts'
-import { Findings } from './findings.ts'
+import { FailureDetector } from './failure-detector.ts'
+import { FailureReportTable } from './failure-report-table.ts'
 import type { NodeViews } from './node-views.ts'
 import { SlotPlacement } from './slot-placement.ts'
 
 export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
-  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible' | 'eligibilityOf' | 'knows'>
+  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible' | 'eligibilityOf' | 'supportsLevel'>
 }
 
 export class Placement {
   readonly #deps: PlacementDeps
-  readonly #absence: Absence
-  readonly #findings = new Findings()
+  readonly #failureDetector: FailureDetector
+  readonly #failureReports = new FailureReportTable()
   readonly #slots: SlotPlacement
   #ticks = 0
   /** The tick at which each open change was first met. */
   readonly #seenAt = new Map<number, number>()
   /** What this node began the changes for that are under way. */
-  readonly #begun = new Map<number, BegunMove>()
+  readonly #started = new Map<number, BegunMove>()
   /** New nodes that get no copies yet, each with the tick up to which it may still tell its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   #proposed: (BegunMove & { readonly group: GroupId }) | null = null
   /** Moves that are to begin now, in order. */
-  #toBegin: PlannedMove[] = []
+  #toStart: PlannedMove[] = []
   /** Moves of the newest plan that come after these. They begin when others end: to plan anew each time would take a large cluster's leader too long. */
-  #later: readonly PlannedMove[] = []
+  #queued: readonly PlannedMove[] = []
   /** Who was heard when they were planned. */
   #activeNodes: readonly DirId[] = []
   #hasCapacity = false
@@ -67,7 +67,7 @@ export class Placement {
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
-    this.#absence = new Absence(deps.settings.replaceAfterMs)
+    this.#failureDetector = new FailureDetector(deps.settings.replaceAfterMs)
     this.#slots = new SlotPlacement(deps.settings.retireMs)
   }
 
@@ -77,10 +77,12 @@ export class Placement {
     this.#isDue ||= this.#ticks % PLAN_TICKS === 0
     for (const [node, tick] of this.#labelsDue)
       if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
-    this.#findings.tick()
+    this.#failureReports.tick()
     this.#slots.tick()
-    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isActive))
-    this.#absence.judge(map.nodes, (node) => this.#findings.isMissed(node, witnesses))
+    const observers = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isActive))
+    this.#failureDetector.tickAsLeader(map.nodes, (node) =>
+      this.#failureReports.isSuspectedByMajority(node, observers),
+    )
   }
 
   /**
@@ -93,46 +95,46 @@ export class Placement {
 
   /** Called when a change of the group's members was settled: the next one need not wait. */
   settled(group: GroupId): void {
-    this.#findings.membersChanged(group)
-    if (this.#later.length === 0) this.hurry()
+    this.#failureReports.membersChanged(group)
+    if (this.#queued.length === 0) this.replanSoon()
     else this.#hasCapacity = true
   }
 
   /** Called when something has ended for which the next step may have waited. */
-  hurry(): void {
+  replanSoon(): void {
     this.#isDue = true
-    this.#toBegin = []
-    this.#later = []
+    this.#toStart = []
+    this.#queued = []
   }
 
   /** Called at each tick while this node hosts the meta group and does not lead it. */
   follow(): void {
-    this.#absence.follow()
+    this.#failureDetector.tickAsFollower()
   }
 
   /** For how long nodes have been silent, ms; the next leader goes on from there. */
   get silences(): readonly (readonly [DirId, number])[] {
-    return this.#absence.silences
+    return this.#failureDetector.silences
   }
 
   downtimesReceived(silences: readonly (readonly [DirId, number])[]): void {
-    this.#absence.applyLeaderReport(silences)
+    this.#failureDetector.applyLeaderReport(silences)
   }
 
   /** This node has begun to lead, or does not any more: but for the silences it begins anew. */
   clear(): void {
-    this.#absence.roleChanged()
-    this.#findings.clear()
+    this.#failureDetector.roleChanged()
+    this.#failureReports.clear()
     this.#slots.clear()
     this.#seenAt.clear()
-    this.#begun.clear()
+    this.#started.clear()
     this.#proposed = null
-    this.#toBegin = []
-    this.#later = []
+    this.#toStart = []
+    this.#queued = []
   }
 
-  failureReportReceived(from: DirId, findings: Extract<PeerFrame, { type: 'findings' }>): void {
-    this.#findings.received(from, findings)
+  failureReportReceived(from: DirId, failureReports: Extract<PeerFrame, { type: 'findings' }>): void {
+    this.#failureReports.received(from, failureReports)
   }
 
   /** Called when the report of a shard's leader was applied. */
@@ -155,18 +157,19 @@ export class Placement {
       map,
       views,
       // Nobody knows who comes in a change that another leader began.
-      (node, change) => this.#begun.get(change)?.coming.includes(node) ?? true,
+      (node, change) => this.#started.get(change)?.coming.includes(node) ?? true,
       (change) => this.#isOpenFor(change, CANCEL_MS),
     )
     if (stopped !== null) return { type: 'cancel', ...stopped }
     const meta = planMetaMembers(map, plan.plan, views)
     // The size of the meta group depends on the number of machines, which is in doubt while labels are due.
-    const most = this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
-    if (meta !== null && meta.length <= most) return { type: 'assign', group: META_GROUP, nodes: meta }
+    const membersMax =
+      this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
+    if (meta !== null && meta.length <= membersMax) return { type: 'assign', group: META_GROUP, nodes: meta }
     // Without such a node, a move that was planned may take a copy that is needed now.
-    if (this.#toBegin.length + this.#later.length > 0 && !this.#activeNodes.every(views.isReachable))
-      this.hurry()
-    const next = this.#toBegin.shift()
+    if (this.#toStart.length + this.#queued.length > 0 && !this.#activeNodes.every(views.isReachable))
+      this.replanSoon()
+    const next = this.#toStart.shift()
     if (next !== undefined) return this.#assign(map, next)
     if (!this.#isDue && !this.#hasCapacity) return null
     const isNew = this.#isDue
@@ -176,16 +179,16 @@ export class Placement {
     if (isNew) {
       this.#forgetEnded(state)
       this.#activeNodes = map.nodes.map(({ dirId }) => dirId).filter(views.isReachable)
-      this.#later = planPlacement(map, plan.plan, views, replaceAfterMs > 0).moves
+      this.#queued = planPlacement(map, plan.plan, views, replaceAfterMs > 0).moves
     }
     const isOverdue = (change: number): boolean =>
       replaceAfterMs > 0 && this.#isOpenFor(change, replaceAfterMs)
-    const begun = movesToBegin(map, plan.plan, this.#later, isOverdue)
-    this.#later = this.#later.filter((move) => !begun.includes(move))
-    const [first, ...others] = begun
-    this.#toBegin = others
+    const started = movesToBegin(map, plan.plan, this.#queued, isOverdue)
+    this.#queued = this.#queued.filter((move) => !started.includes(move))
+    const [first, ...others] = started
+    this.#toStart = others
     if (first !== undefined) return this.#assign(map, first)
-    return isNew ? this.#tidy(state, views) : null
+    return isNew ? this.#cleanUp(state, views) : null
   }
 
   /** Called when the newest command of `next` was applied. */
@@ -194,13 +197,13 @@ export class Placement {
     const proposed = this.#proposed
     this.#proposed = null
     const change = map.groups.find(({ group }) => group === proposed?.group)?.change
-    if (proposed !== null && change != null) this.#begun.set(change.id, proposed)
+    if (proposed !== null && change != null) this.#started.set(change.id, proposed)
   }
 
   /** Returns false if this node began the change by its own plan: undone, it would only begin again. */
-  mayBeOrdered(change: number): boolean {
-    const begun = this.#begun.get(change)
-    return begun === undefined || begun.why === 'ordered'
+  mayBeManual(change: number): boolean {
+    const started = this.#started.get(change)
+    return started === undefined || started.why === 'ordered'
   }
 
   /** Returns what operators see; with another `record` than the state's, what they would see after such a change of the plan. */
@@ -213,17 +216,17 @@ export class Placement {
       decidedBy: self,
       replaceAfterMs,
       stateOf: (node) => {
-        if (this.#absence.isLost(node)) return 'lost'
+        if (this.#failureDetector.isLost(node)) return 'lost'
         if (!nodes.isActive(node)) return 'silent'
         const fitness = nodes.eligibilityOf(node)
         return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
       },
       placement,
       possible: replaceAfterMs > 0 ? [] : planPlacement(map, record.plan, views, true).moves,
-      begunAs: (change) => this.#begun.get(change) ?? null,
+      begunAs: (change) => this.#started.get(change) ?? null,
     })
     if (record.plan.level < levels.slotMoves) return view
-    const waits = this.#slots.waits({ map, slots, plan: record }, views)
+    const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
     return { ...view, slots: slotsView(map, slots, record.plan.slots, waits) }
   }
 
@@ -238,17 +241,17 @@ export class Placement {
     return {
       isReachable: nodes.isActive,
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
-      isLost: (node) => this.#absence.isLost(node),
-      isQuarantined: (group, node) => this.#findings.isQuarantined(group, node),
+      isLost: (node) => this.#failureDetector.isLost(node),
+      isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
       // An older node does not spread copies over the machines that addresses tell.
       spreadOverMachines: map.nodes.every(
-        ({ dirId }) => !nodes.isActive(dirId) || nodes.knows(dirId, levels.machines),
+        ({ dirId }) => !nodes.isActive(dirId) || nodes.supportsLevel(dirId, levels.machines),
       ),
     }
   }
 
   /** Removes what is in the way: old directories of wiped nodes, and orders that were carried out. */
-  #tidy({ map, plan }: MetaState, { isLost }: PlacementViews): MetaCommand | null {
+  #cleanUp({ map, plan }: MetaState, { isLost }: PlacementViews): MetaCommand | null {
     const dirId = planRemoval(map, isLost)
     if (dirId !== null) return { type: 'removeNode', dirId }
     const moves = unfulfilledMoves(map, plan.plan)
@@ -259,7 +262,7 @@ export class Placement {
 
   #forgetEnded({ map }: MetaState): void {
     const open = new Set(map.groups.flatMap(({ change }) => (change === null ? [] : [change.id])))
-    for (const kept of [this.#seenAt, this.#begun])
+    for (const kept of [this.#seenAt, this.#started])
       for (const change of kept.keys()) if (!open.has(change)) kept.delete(change)
   }
 

@@ -16,9 +16,9 @@ export interface PlanBroadcastDeps {
 }
 
 /** Ticks after which the plan is sent again to everybody: a node that has just started, or missed it, knows it then. */
-const PLAN_AGAIN_TICKS = 100
+const PLAN_RESEND_TICKS = 100
 /** The same while slots move: a node that has just started may lead a shard whose slots stand still. */
-const MOVES_AGAIN_TICKS = 10
+const MOVES_RESEND_TICKS = 10
 
 export class PlanBroadcast {
   readonly #deps: PlanBroadcastDeps
@@ -31,13 +31,13 @@ export class PlanBroadcast {
   tick(): void {
     this.#ticks += 1
     const isMoving = this.#deps.slotMoves.moves.length > 0
-    if (this.#ticks % (isMoving ? MOVES_AGAIN_TICKS : PLAN_AGAIN_TICKS) !== 0) return
+    if (this.#ticks % (isMoving ? MOVES_RESEND_TICKS : PLAN_RESEND_TICKS) !== 0) return
     this.sendPlan()
     this.sendSlotMoves()
   }
 
   /** Called when a peer is connected, in either direction. It may have just started: until it knows the plan, it lets nobody in by a token. */
-  met(peer: DirId): void {
+  peerConnected(peer: DirId): void {
     const { epoch, text } = this.#deps.plan.record
     if (epoch > 0 && this.#leadsWithNewestPlan()) this.#deps.pairs.send(peer, { type: 'plan', epoch, text })
   }

@@ -3,7 +3,7 @@
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
 import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type StateFileDeps } from './kept-file.ts'
+import { StateFile, type StateFileDeps } from './state-file.ts'
 
 /** Name of the file in the data directory. */
 const PLAN_FILE = 'plan'
@@ -15,13 +15,13 @@ const PLAN_FILE = 'plan'
 export class PlanHolder {
   #record: PlanRecord = noPlan
   readonly #listeners: ((record: PlanRecord) => void)[] = []
-  readonly #file: KeptFile
+  readonly #file: StateFile
   /** There is a file, which must not say anything else than this node has heard. */
-  #isKept = false
+  #isPersisted = false
   #isFromDisk = false
 
   constructor(deps: StateFileDeps) {
-    this.#file = new KeptFile(deps, PLAN_FILE)
+    this.#file = new StateFile(deps, PLAN_FILE)
   }
 
   onChange(listener: (record: PlanRecord) => void): void {
@@ -33,7 +33,7 @@ export class PlanHolder {
     try {
       const bytes = this.#file.read()
       if (bytes === null) return
-      this.#isKept = true
+      this.#isPersisted = true
       this.#record = decodePlanRecord(bytes)
       this.#isFromDisk = true
     } catch (error) {
@@ -65,8 +65,8 @@ export class PlanHolder {
     if (record.epoch <= this.#record.epoch && !(isNewest && this.#isFromDisk)) return
     this.#isFromDisk = false
     this.#record = record
-    this.#isKept ||= record.plan.tokens.length > 0 || record.plan.level > levels.plan
-    if (this.#isKept) this.#file.write(() => encodePlanRecord(record))
+    this.#isPersisted ||= record.plan.tokens.length > 0 || record.plan.level > levels.plan
+    if (this.#isPersisted) this.#file.write(() => encodePlanRecord(record))
     for (const listener of this.#listeners) listener(record)
   }
 }

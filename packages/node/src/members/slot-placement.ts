@@ -18,15 +18,15 @@ import {
 import { type GroupId, limits, levels, planText } from '@quorate/protocol'
 
 /** After slots came back, others of the same two shards wait for so long, and twice as long each time. */
-const AGAIN_MS = 10_000
-const AGAIN_MS_MAX = 600_000
+const BACKOFF_MS = 10_000
+const BACKOFF_MS_MAX = 600_000
 /** Ticks between two looks while nothing changes. */
 const CHECK_INTERVAL_TICKS = 1_000 / limits.heartbeatMs
 
 /** The fields of a state that decisions are made from. */
 type SlotState = Pick<MetaState, 'map' | 'plan' | 'slots'>
 
-interface Pause {
+interface Backoff {
   ms: number
   /** Ticks of this leader. */
   until: number
@@ -40,7 +40,7 @@ export class SlotPlacement {
   /** When each shard that is to be retired was first met without slots. */
   readonly #emptySince = new Map<GroupId, number>()
   /** Pairs of shards between which slots came back, by both ids. */
-  readonly #pauses = new Map<string, Pause>()
+  readonly #backoffs = new Map<string, Backoff>()
 
   /** `retireMs`: how long a shard that is to go stays without slots. */
   constructor(retireMs: number) {
@@ -55,7 +55,7 @@ export class SlotPlacement {
   clear(): void {
     this.#idle = { index: -1, ticks: 0 }
     this.#emptySince.clear()
-    this.#pauses.clear()
+    this.#backoffs.clear()
   }
 
   /** Called when a report was applied. Slots that came back although they were to go had stood still for too long. */
@@ -64,15 +64,15 @@ export class SlotPlacement {
     const move = slots.moves.find(({ id }) => id === report.move)
     if (move === undefined || move.back) return
     const pair = pairOf(move.from, move.to)
-    const before = this.#pauses.get(pair)
+    const before = this.#backoffs.get(pair)
     if (report.returned.length === 0) {
-      if (before !== undefined && before.until <= this.#ticks) this.#pauses.delete(pair)
+      if (before !== undefined && before.until <= this.#ticks) this.#backoffs.delete(pair)
       return
     }
     // Several reports of one move count once.
     if (before !== undefined && before.until > this.#ticks) return
-    const ms = Math.min(AGAIN_MS_MAX, before === undefined ? AGAIN_MS : before.ms * 2)
-    this.#pauses.set(pair, { ms, until: this.#ticks + ms / limits.heartbeatMs })
+    const ms = Math.min(BACKOFF_MS_MAX, before === undefined ? BACKOFF_MS : before.ms * 2)
+    this.#backoffs.set(pair, { ms, until: this.#ticks + ms / limits.heartbeatMs })
   }
 
   /** Returns the next command for the meta group; null if there is nothing to do now. */
@@ -89,13 +89,13 @@ export class SlotPlacement {
   }
 
   /** Says why slots wait that could move; null if nothing is in the way. */
-  waits(state: SlotState, views: PlacementViews): string | null {
+  waitReason(state: SlotState, views: PlacementViews): string | null {
     const { plan } = state.plan
     if (state.slots.reconciliation !== null) return describeReconciliation(state.slots.reconciliation)
     if (plan.paused) return 'paused: no more slots move until rebalancing is resumed'
     if (lastGroupOf(state) < plan.slots.lastShard && placeShard(state.map, plan, views) === null)
       return `shard ${lastGroupOf(state) + 1} cannot be opened: not enough nodes are available for its replicas`
-    for (const [pair, { until }] of this.#pauses)
+    for (const [pair, { until }] of this.#backoffs)
       if (until > this.#ticks) {
         const seconds = Math.ceil(((until - this.#ticks) * limits.heartbeatMs) / 1_000)
         return `moving slots ${pair} blocked them for too long and was rolled back: retrying in ${seconds} s`
@@ -126,7 +126,7 @@ export class SlotPlacement {
   }
 
   #isPaused(from: GroupId, to: GroupId): boolean {
-    return (this.#pauses.get(pairOf(from, to))?.until ?? 0) > this.#ticks
+    return (this.#backoffs.get(pairOf(from, to))?.until ?? 0) > this.#ticks
   }
 
   /** Returns a shard that has been empty for long enough. */

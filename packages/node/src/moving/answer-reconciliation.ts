@@ -10,11 +10,11 @@ import {
 import { awaitsReconciliation } from '@quorate/state-machine'
 import type { NodeEvent } from '../event.ts'
 import { moveSection, type MovingShard } from '../shard/moving-shard.ts'
-import { VERSIONS_PER_MS } from '../shard/version-raises.ts'
-import { deleteRows, isLeft } from './delete-rows.ts'
+import { VERSIONS_PER_MS } from '../shard/version-bumps.ts'
+import { deleteRows, hasLeftoverRows } from './delete-rows.ts'
 import { refused } from './source.ts'
 
-type Own = Extract<ReconciliationRequest, { type: 'own' }>
+type OwnRequest = Extract<ReconciliationRequest, { type: 'own' }>
 
 const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
@@ -31,17 +31,17 @@ export async function answerReconciliation(
   event: (event: NodeEvent) => void,
 ): Promise<SlotAnswer> {
   if (!shard.leads) return refused('NOT_LEADER')
-  if (request.type === 'own') return (await own(shard, request, event)) ?? refused('OVERLOADED')
+  if (request.type === 'own') return (await takeOwnership(shard, request, event)) ?? refused('OVERLOADED')
   const doubt = recoveryIdOf(shard)
   // This may be a census from before the newest recovery, as the one who asks does not know that.
   if (doubt !== 0 && doubt !== request.recoveryId) return refused('NOT_HERE')
   const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
-  return { type: 'told', reported: slotsHere(shard) }
+  return { type: 'told', reported: localSlots(shard) }
 }
 
 /** Returns the slots that are served, and those that have rows which were, by when they came. */
-function slotsHere({ state }: MovingShard): ReportedSlots[] {
+function localSlots({ state }: MovingShard): ReportedSlots[] {
   const reported = new Map<string, { isServed: boolean; epoch: number; slots: number[] }>()
   for (const slot of allSlots) {
     const { state: now, epoch } = state.slotOwner(slot)
@@ -56,16 +56,18 @@ function slotsHere({ state }: MovingShard): ReportedSlots[] {
 }
 
 /** Resolves with null if it is to be tried again. */
-async function own(
+async function takeOwnership(
   shard: MovingShard,
-  { move, slots, isAll }: Own,
+  { move, slots, isAll }: OwnRequest,
   event: (event: NodeEvent) => void,
 ): Promise<SlotAnswer | null> {
   const { group, state } = shard
   const isOwned = (slot: number): boolean => state.slotOwner(slot).state === 'owned'
   const coming = slots.filter((slot) => !isOwned(slot))
   // Rows of slots that were on their way here: some may be missing, and others be old.
-  const halfCopied = coming.filter((slot) => isLeft(shard, slot, move) && state.slotOwner(slot).epoch === 0)
+  const halfCopied = coming.filter(
+    (slot) => hasLeftoverRows(shard, slot, move) && state.slotOwner(slot).epoch === 0,
+  )
   if (!(await purged(shard, move, halfCopied))) return null
   const lost = coming.filter((slot) => state.slotOwner(slot).state === 'none')
   if (coming.length > 0) {
@@ -73,7 +75,7 @@ async function own(
     event({ code: 'slots_recovered', group, slots: coming.length })
     if (lost.length > 0) event({ code: 'slots_lost', group, slots: lost.length, which: rangesOf(lost) })
   }
-  const others = isAll ? allSlots.filter((slot) => isLeft(shard, slot, move)) : []
+  const others = isAll ? allSlots.filter((slot) => hasLeftoverRows(shard, slot, move)) : []
   if (!(await purged(shard, move, others))) return null
   return { type: 'holds', slots, seals: [], lastVersion: 0, clock: 0 }
 }

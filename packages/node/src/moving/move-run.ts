@@ -12,18 +12,18 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import { moveSection, type MovingShard, noKey } from '../shard/moving-shard.ts'
-import type { Waits } from '../waits.ts'
+import type { CancellableTimeouts } from '../timeouts.ts'
 import { type CopyDeps, copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
-import { decidedSlots, type MoveTask, type MoveView, nextTask, Progress } from './next-task.ts'
+import { decidedSlots, type MoveTask, type MoveView, nextTask, SlotMoveProgress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** Pause before a step is tried again, or the record is looked at again. */
-const AGAIN_MS = 25
+const RETRY_MS = 25
 /** Longest time for an answer of the source, and for an entry of the target. */
 const TIMEOUT_MS = 500
 /** Pause while the clocks of both shards differ too much. */
-const CLOCKS_AGAIN_MS = 1_000
+const CLOCK_SKEW_RETRY_MS = 1_000
 /** How often the source is asked whether it serves the slots still, while the target has no space for them. */
 const SERVED_POLL_MS = 500
 
@@ -36,10 +36,10 @@ interface MoveStart {
   readonly move: SlotMove
   readonly target: MovingShard
   readonly rpc: SlotRpcClient
-  readonly waits: Waits
+  readonly waits: CancellableTimeouts
 }
 
-type Held = Extract<SlotAnswer, { type: 'holds' }>
+type HoldsAnswer = Extract<SlotAnswer, { type: 'holds' }>
 type TaskResult = 'done' | 'again'
 
 export class MoveRun {
@@ -50,8 +50,8 @@ export class MoveRun {
   /** The term in which this node leads the target. The run ends with it. */
   readonly #term: number
   readonly #rpc: SlotRpcClient
-  readonly #waits: Waits
-  readonly #progress = new Progress()
+  readonly #waits: CancellableTimeouts
+  readonly #progress = new SlotMoveProgress()
   /** The version counter and log clock of the source, as its last freeze answered. */
   #source = { lastVersion: 0, clock: 0 }
   /** All slots of the move, ascending. Its record only ever loses some. */
@@ -59,7 +59,7 @@ export class MoveRun {
   #hasEnded = false
   #hasLoggedClockSkew = false
   /** What has come under this leader: how many slots, and the longest time for which some of them stood still, ms. */
-  #came = { slots: 0, pauseMs: 0 }
+  #moved = { slots: 0, pauseMs: 0 }
   /** The last rows that were asked for are of slots that the source does not hold in the state that was expected. */
   #isElsewhere = false
   /** Whether the last rows that were staged while slots stand still have arrived. */
@@ -81,7 +81,7 @@ export class MoveRun {
     for (let view = this.#view(); view !== null; view = this.#view()) {
       this.#forgetDecided(view)
       if ((await this.#execute(nextTask(view, this.#progress), view)) === 'again')
-        await this.#waits.pause(AGAIN_MS)
+        await this.#waits.pause(RETRY_MS)
     }
   }
 
@@ -126,7 +126,7 @@ export class MoveRun {
   }
 
   /** Returns what the meta group has to hear of the move; null if there is nothing new. `isAll`: nothing else of it is open. */
-  news():
+  pendingReport():
     | {
         readonly type: 'decided'
         readonly accepted: readonly number[]
@@ -196,7 +196,7 @@ export class MoveRun {
       case 'purge':
         return this.#requestStep(task.do, move, task.slots)
       case 'clean': {
-        const left = await this.#inTime(deleteRows(this.#target, task.move, task.slots))
+        const left = await this.#withTimeout(deleteRows(this.#target, task.move, task.slots))
         return left === null ? 'again' : 'done'
       }
       case 'end':
@@ -213,7 +213,7 @@ export class MoveRun {
    */
   async #isAllGone(): Promise<boolean> {
     const target = this.#target
-    const answer = await this.#inTime(target.propose({ kind: 'tick', group: target.group }))
+    const answer = await this.#withTimeout(target.propose({ kind: 'tick', group: target.group }))
     if (answer?.type !== 'applied') return false
     this.#slots = null
     const view = this.#view()
@@ -226,7 +226,7 @@ export class MoveRun {
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#logClockSkew(answer.clock)
-      await this.#waits.pause(CLOCKS_AGAIN_MS)
+      await this.#waits.pause(CLOCK_SKEW_RETRY_MS)
       return 'again'
     }
     for (const [at, slot] of slots.entries()) this.#progress.bytes.set(slot, answer.bytes[at] ?? 0)
@@ -247,7 +247,7 @@ export class MoveRun {
     if (answer?.type !== 'holds' || answer.seals.length !== answer.slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#logClockSkew(answer.clock)
-      this.#progress.givesBack = 'clocks differ'
+      this.#progress.rollbackReason = 'clocks differ'
     }
     this.#sealed(answer)
     return answer.slots.length > 0 ? 'done' : 'again'
@@ -271,7 +271,7 @@ export class MoveRun {
     this.#deps.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })
   }
 
-  #sealed({ slots, seals, lastVersion, clock }: Held): void {
+  #sealed({ slots, seals, lastVersion, clock }: HoldsAnswer): void {
     for (const [at, slot] of slots.entries()) {
       const seal = seals[at]
       if (seal !== undefined) this.#progress.seals.set(slot, seal)
@@ -281,15 +281,15 @@ export class MoveRun {
   }
 
   async #copy({ id: move }: SlotMove, slots: readonly number[], isFrozen: boolean): Promise<TaskResult> {
-    const { copied, halfCopied } = this.#progress
+    const { copied, preCopied } = this.#progress
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
-    const isWhole = await copySlots(this.#copyDeps(move, isFrozen), slots)
+    const isComplete = await copySlots(this.#copyDeps(move, isFrozen), slots)
     // The slots do not stand still as far as this leader knows, but a late command of an earlier one may have come: it finds out next.
-    if (isWhole || (!isFrozen && this.#isElsewhere))
-      for (const slot of slots) (isFrozen ? copied : halfCopied).add(slot)
+    if (isComplete || (!isFrozen && this.#isElsewhere))
+      for (const slot of slots) (isFrozen ? copied : preCopied).add(slot)
     this.#isElsewhere = false
-    return isWhole ? 'done' : 'again'
+    return isComplete ? 'done' : 'again'
   }
 
   #copyDeps(move: number, isFrozen: boolean): CopyDeps {
@@ -317,7 +317,7 @@ export class MoveRun {
         if (!(await hasSpace)) return false
         const section = { kind: 'stage', group: target.group, move, entries, absent } as const
         if (isFrozen && !(await this.#lastStaged)) return false
-        const staged = this.#inTime(target.propose(section)).then((answer) => answer?.type === 'applied')
+        const staged = this.#withTimeout(target.propose(section)).then((answer) => answer?.type === 'applied')
         if (!isFrozen) return staged
         // `accept` may follow in the log at once: it holds only for slots that these rows have made equal.
         this.#lastStaged = staged
@@ -328,16 +328,16 @@ export class MoveRun {
     }
   }
 
-  get #goesOn(): boolean {
-    return this.#leftMs() > 0 && this.#target.leads && this.#record()?.back === false
+  get #shouldContinue(): boolean {
+    return this.#remainingMs() > 0 && this.#target.leads && this.#record()?.back === false
   }
 
   /** Resolves with true once the target can take more rows; with false if it cannot in time, or the copy is over before that. */
   async #waitForSpace(timeoutMs: number = Infinity): Promise<boolean> {
     const { now } = this.#deps
     const until = now() + timeoutMs
-    while (this.#goesOn && !this.#target.mayStage && now() < until) await this.#waits.pause(AGAIN_MS)
-    return this.#goesOn && this.#target.mayStage
+    while (this.#shouldContinue && !this.#target.mayStage && now() < until) await this.#waits.pause(RETRY_MS)
+    return this.#shouldContinue && this.#target.mayStage
   }
 
   /**
@@ -351,7 +351,8 @@ export class MoveRun {
     const bytes = entries.reduce((sum, entry) => sum + stagedEntryBytes(entry), 0)
     const delayMs = entries.length === 0 ? 0 : this.#target.throttle(bytes)
     if (delayMs > 0) await this.#waits.pause(delayMs)
-    while (!(await this.#waitForSpace(SERVED_POLL_MS))) if (!this.#goesOn || !(await isServed())) return false
+    while (!(await this.#waitForSpace(SERVED_POLL_MS)))
+      if (!this.#shouldContinue || !(await isServed())) return false
     return true
   }
 
@@ -362,15 +363,15 @@ export class MoveRun {
     const known = slots.flatMap((slot) => seals.get(slot) ?? [])
     if (known.length !== slots.length) return 'again'
     const section = { ...moveSection(target, 'accept', move, slots), seals: known, ...this.#source }
-    const answer = await this.#inTime(target.propose(section))
+    const answer = await this.#withTimeout(target.propose(section))
     if (answer?.type !== 'applied') return 'again'
-    const unfit = slots.filter((slot) => this.#isArriving(slot, move))
-    const { slots: before, pauseMs } = this.#came
-    const stoodStillMs = now() - (this.#progress.frozenAt ?? now())
-    this.#came = { slots: before + slots.length - unfit.length, pauseMs: Math.max(pauseMs, stoodStillMs) }
-    if (unfit.length === 0) this.#endBatch()
-    else this.#progress.misfits += 1
-    for (const slot of unfit) {
+    const mismatched = slots.filter((slot) => this.#isArriving(slot, move))
+    const { slots: before, pauseMs } = this.#moved
+    const frozenMs = now() - (this.#progress.frozenAt ?? now())
+    this.#moved = { slots: before + slots.length - mismatched.length, pauseMs: Math.max(pauseMs, frozenMs) }
+    if (mismatched.length === 0) this.#endBatch()
+    else this.#progress.mismatches += 1
+    for (const slot of mismatched) {
       seals.delete(slot)
       copied.delete(slot)
     }
@@ -378,21 +379,21 @@ export class MoveRun {
   }
 
   async #drop({ move, now }: MoveView, slots: readonly number[]): Promise<TaskResult> {
-    const { frozenAt, misfits } = this.#progress
-    const standsStill = frozenAt !== null && now - frozenAt >= move.maxPauseMs
-    const why = move.back
+    const { frozenAt, mismatches } = this.#progress
+    const isFrozenTooLong = frozenAt !== null && now - frozenAt >= move.maxPauseMs
+    const cause = move.back
       ? 'undone'
-      : standsStill
+      : isFrozenTooLong
         ? 'slots were frozen for too long'
-        : `the copy differed from the source ${misfits} times`
-    if (this.#progress.givesBack === null) {
+        : `the copy differed from the source ${mismatches} times`
+    if (this.#progress.rollbackReason === null) {
       // What is left of the move goes back too: whoever planned it decides when to try again.
-      this.#progress.givesBack = why
+      this.#progress.rollbackReason = cause
     }
     const held = await this.#propose('drop', move.id, slots)
     if (held === null) return 'again'
     const { event } = this.#deps
-    const { givesBack: reason } = this.#progress
+    const { rollbackReason: reason } = this.#progress
     event({
       code: 'slots_given_back',
       move: move.id,
@@ -408,16 +409,16 @@ export class MoveRun {
   #end({ id: move, from }: SlotMove): void {
     this.#hasEnded = true
     const { event } = this.#deps
-    const { slots, pauseMs } = this.#came
+    const { slots, pauseMs } = this.#moved
     if (slots > 0)
       event({ code: 'slots_moved', move, from, to: this.#target.group, slots, pauseMs: Math.ceil(pauseMs) })
   }
 
   #endBatch(): void {
-    const { bytes, copied, halfCopied, seals } = this.#progress
-    for (const one of [bytes, copied, halfCopied, seals]) one.clear()
+    const { bytes, copied, preCopied, seals } = this.#progress
+    for (const one of [bytes, copied, preCopied, seals]) one.clear()
     this.#progress.frozenAt = null
-    this.#progress.misfits = 0
+    this.#progress.mismatches = 0
   }
 
   async #requestStep(
@@ -435,26 +436,26 @@ export class MoveRun {
   /** Does a step to the slots in the target's log. Resolves with the number of slots for which it holds; null if that is none, or unknown. */
   async #propose(step: MoveStep, move: number, slots: readonly number[]): Promise<number | null> {
     const target = this.#target
-    const answer = await this.#inTime(target.propose(moveSection(target, step, move, slots)))
+    const answer = await this.#withTimeout(target.propose(moveSection(target, step, move, slots)))
     if (answer?.type !== 'applied' || answer.result.type !== 'slots') return null
     return answer.result.holds.length === 0 ? null : answer.result.holds.length
   }
 
   /** Asks the source. Resolves with null if no answer comes in time. After a copy that did not fit, rows come from another replica. */
   async #querySource(request: SlotRequest): Promise<SlotAnswer | null> {
-    return this.#rpc.request(this.#from, request, Math.max(1, this.#leftMs()), this.#progress.misfits)
+    return this.#rpc.request(this.#from, request, Math.max(1, this.#remainingMs()), this.#progress.mismatches)
   }
 
   /** Returns how long a step may take: not beyond the time for which slots may stand still, as they then have to be given back. */
-  #leftMs(): number {
-    const { frozenAt, givesBack } = this.#progress
+  #remainingMs(): number {
+    const { frozenAt, rollbackReason } = this.#progress
     const move = this.#record()
-    if (frozenAt === null || givesBack !== null || move === null) return TIMEOUT_MS
+    if (frozenAt === null || rollbackReason !== null || move === null) return TIMEOUT_MS
     return Math.min(TIMEOUT_MS, frozenAt + move.maxPauseMs - this.#deps.now())
   }
 
   /** Resolves with null if the entry is not applied in time. It may still be, and then the next look at the slots shows it. */
-  #inTime<Result>(result: Promise<Result | null>): Promise<Result | null> {
-    return this.#waits.within(Math.max(1, this.#leftMs()), result)
+  #withTimeout<Result>(result: Promise<Result | null>): Promise<Result | null> {
+    return this.#waits.withTimeout(Math.max(1, this.#remainingMs()), result)
   }
 }

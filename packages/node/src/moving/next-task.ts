@@ -8,7 +8,7 @@ const BATCH_BYTES = 1_048_576
 /** Slots of one batch, however little they hold. */
 const BATCH_SLOTS = 4_096
 /** Copies of a batch that do not equal the source before the batch is given back. */
-const MISFITS_MAX = 3
+const MISMATCHES_MAX = 3
 /** Slots whose size is asked for at a time. */
 const SIZE_QUERY_SLOTS = 1_024
 
@@ -16,7 +16,7 @@ const SIZE_QUERY_SLOTS = 1_024
  * What this leader has heard of the source and done so far. All of it can be found out again: the next leader begins with nothing, and
  * relies on the two logs.
  */
-export class Progress {
+export class SlotMoveProgress {
   /** Bytes of slots at the source, while it still served them. */
   readonly bytes: Map<number, number> = new Map()
   /** Seals of slots that the source has frozen. They hold as long as the slot is `arriving` here, as nothing thaws it before. */
@@ -24,16 +24,16 @@ export class Progress {
   /** Slots that were copied since they were frozen. */
   readonly copied: Set<number> = new Set()
   /** Slots that were copied while the source still served them. */
-  readonly halfCopied: Set<number> = new Set()
+  readonly preCopied: Set<number> = new Set()
   /** Slots that the source serves again. */
   readonly thawed: Set<number> = new Set()
   /** Slots of which the source holds nothing any more. */
   readonly purged: Set<number> = new Set()
   /** Since when slots of the batch may stand still; null while none does. */
   frozenAt: number | null = null
-  misfits = 0
+  mismatches = 0
   /** Why all that is still open is given back; null if it is not. */
-  givesBack: string | null = null
+  rollbackReason: string | null = null
 }
 
 export interface MoveView {
@@ -92,7 +92,7 @@ export function phaseOf(owner: SlotOwner, move: number): Phase {
   return lastMove === move ? 'clean' : 'new'
 }
 
-export function nextTask(view: MoveView, progress: Progress): MoveTask {
+export function nextTask(view: MoveView, progress: SlotMoveProgress): MoveTask {
   const { move, slots, ownerOf } = view
   const open = new Set(move.slots)
   const inPhase = (phase: Phase): number[] =>
@@ -109,15 +109,15 @@ export function nextTask(view: MoveView, progress: Progress): MoveTask {
   // Until the meta group knows of it, a recovery of this shard may give the slot back to its source, which has to have all of it then.
   const unpurged = inPhase('accepted').filter((slot) => !open.has(slot) && !progress.purged.has(slot))
   if (unpurged.length > 0) return { do: 'purge', slots: unpurged }
-  const [littered] = inPhase('littered')
-  if (littered !== undefined) {
+  const [withLeftovers] = inPhase('littered')
+  if (withLeftovers !== undefined) {
     // A later move of a slot proves that the earlier one has ended, and that the rows it left here are nobody's.
-    const earlier = ownerOf(littered).move
+    const earlier = ownerOf(withLeftovers).move
     return { do: 'clean', move: earlier, slots: slots.filter((slot) => isLeftBy(ownerOf(slot), earlier)) }
   }
   const fresh = inPhase('new').filter((slot) => open.has(slot))
   if (fresh.length === 0) return { do: move.slots.length === 0 ? 'end' : 'wait' }
-  if (move.back || progress.givesBack !== null) return { do: 'drop', slots: fresh }
+  if (move.back || progress.rollbackReason !== null) return { do: 'drop', slots: fresh }
   const [first] = fresh
   if (first === undefined || !progress.bytes.has(first))
     return { do: 'look', slots: fresh.slice(0, SIZE_QUERY_SLOTS) }
@@ -129,16 +129,21 @@ const isLeftBy = ({ state, move }: SlotOwner, earlier: number): boolean =>
 
 function taskForBatch(
   { move, now, sealOf }: MoveView,
-  progress: Progress,
+  progress: SlotMoveProgress,
   arriving: readonly number[],
 ): MoveTask {
-  const { frozenAt, seals, bytes, copied, halfCopied } = progress
-  const standsStill = frozenAt !== null && now - frozenAt >= move.maxPauseMs
-  if (move.back || progress.givesBack !== null || standsStill || progress.misfits >= MISFITS_MAX)
+  const { frozenAt, seals, bytes, copied, preCopied } = progress
+  const isFrozenTooLong = frozenAt !== null && now - frozenAt >= move.maxPauseMs
+  if (
+    move.back ||
+    progress.rollbackReason !== null ||
+    isFrozenTooLong ||
+    progress.mismatches >= MISMATCHES_MAX
+  )
     return { do: 'drop', slots: arriving }
   const unsealed = arriving.filter((slot) => !seals.has(slot))
   // What is there before the freeze need not be copied while clients wait.
-  const early = arriving.filter((slot) => (bytes.get(slot) ?? 0) > 0 && !halfCopied.has(slot))
+  const early = arriving.filter((slot) => (bytes.get(slot) ?? 0) > 0 && !preCopied.has(slot))
   if (frozenAt === null && early.length > 0) return { do: 'copy', slots: early, isFrozen: false }
   if (unsealed.length > 0) return { do: 'freeze', slots: unsealed }
   const uncopied = arriving.filter((slot) => !copied.has(slot) && !isEqual(seals.get(slot), sealOf(slot)))
@@ -166,7 +171,7 @@ function batchOf(slots: readonly number[], bytes: ReadonlyMap<number, number>): 
 /** Returns the open slots of the record that are decided; null if there are none. A slot is given back once the source serves it again. */
 export function decidedSlots(
   { move, ownerOf }: Pick<MoveView, 'move' | 'ownerOf'>,
-  { thawed }: Progress,
+  { thawed }: SlotMoveProgress,
 ): { readonly accepted: readonly number[]; readonly returned: readonly number[] } | null {
   const phase = (slot: number): Phase => phaseOf(ownerOf(slot), move.id)
   const accepted = move.slots.filter((slot) => phase(slot) === 'accepted')

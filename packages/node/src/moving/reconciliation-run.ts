@@ -8,11 +8,11 @@ import {
   type SlotReport,
 } from '@quorate/cluster'
 import type { GroupId, ReportedSlots } from '@quorate/protocol'
-import type { Waits } from '../waits.ts'
+import type { CancellableTimeouts } from '../timeouts.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** Pause between two rounds. */
-const AGAIN_MS = 50
+const RETRY_MS = 50
 /** Longest time for an answer: a shard that has no majority does not hold up the others for longer. */
 const TIMEOUT_MS = 500
 
@@ -29,14 +29,14 @@ export interface MetaAccess {
 export class ReconciliationRun {
   readonly #meta: MetaAccess
   readonly #rpc: SlotRpcClient
-  readonly #waits: Waits
+  readonly #waits: CancellableTimeouts
   /** What shards have said. Nothing of it changes before they are told what is their own. */
   readonly #reported = new Map<
     GroupId,
     { readonly doubt: number; readonly slots: readonly ReportedSlots[] }
   >()
 
-  constructor(meta: MetaAccess, rpc: SlotRpcClient, waits: Waits) {
+  constructor(meta: MetaAccess, rpc: SlotRpcClient, waits: CancellableTimeouts) {
     this.#meta = meta
     this.#rpc = rpc
     this.#waits = waits
@@ -49,7 +49,7 @@ export class ReconciliationRun {
       const { reconciliation } = now.slots
       if (reconciliation === null || reconciliation.number !== number) return
       await this.#round(now, reconciliation)
-      await this.#waits.pause(AGAIN_MS)
+      await this.#waits.pause(RETRY_MS)
     }
   }
 

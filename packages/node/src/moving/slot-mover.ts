@@ -12,7 +12,7 @@ import {
 import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { MovingShard } from '../shard/moving-shard.ts'
-import { Waits } from '../waits.ts'
+import { CancellableTimeouts } from '../timeouts.ts'
 import { answerReconciliation, recoveryIdOf } from './answer-reconciliation.ts'
 import { ReconciliationRun, type MetaAccess } from './reconciliation-run.ts'
 import { MoveRun, type MoveRunDeps } from './move-run.ts'
@@ -20,11 +20,11 @@ import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
 
 /** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
-const ANSWERING_MAX = 32
+const IN_FLIGHT_MAX = 32
 /** A report is repeated after so long, until the record shows that it arrived. */
 const REPORT_MS = 250
 /** Clients are told of new owners at most once a second, so that more than one report meanwhile is of no use. */
-const REPORT_SOME_MS = 1_000
+const PARTIAL_REPORT_MS = 1_000
 /** Slots in one report: it has to fit a command of the meta group. */
 const REPORTED_SLOTS = 1_000
 
@@ -51,16 +51,16 @@ interface Running {
 
 export class SlotMover {
   readonly #deps: SlotMoverDeps
-  readonly #waits: Waits
+  readonly #waits: CancellableTimeouts
   readonly #rpc: SlotRpcClient
   readonly #running = new Map<number, Running>()
   #reconciliation: ReconciliationRun | null = null
   #recoveriesReportedAt = -Infinity
-  #answering = 0
+  #inFlight = 0
 
   constructor(deps: SlotMoverDeps) {
     this.#deps = deps
-    this.#waits = new Waits(deps.timers)
+    this.#waits = new CancellableTimeouts(deps.timers)
     this.#rpc = new SlotRpcClient(deps, this.#waits, (group, request) => this.#answer(group, request))
   }
 
@@ -84,12 +84,12 @@ export class SlotMover {
     const { requestId, group, request } = frame
     const answer = (given: SlotAnswer): void =>
       this.#deps.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
-    if (this.#answering >= ANSWERING_MAX) return answer(refused('OVERLOADED'))
-    this.#answering += 1
+    if (this.#inFlight >= IN_FLIGHT_MAX) return answer(refused('OVERLOADED'))
+    this.#inFlight += 1
     this.#answer(group, request)
       .then(answer)
       .finally(() => {
-        this.#answering -= 1
+        this.#inFlight -= 1
       })
       .catch((error: unknown) => this.#deps.halt(asError(error)))
   }
@@ -106,8 +106,8 @@ export class SlotMover {
         : request.type === 'fence' || request.type === 'own'
           ? await answerReconciliation(shard, request, this.#deps.event)
           : await answerTarget(shard, request)
-    const isElsewhere = answer.type === 'refused' && answer.code === 'NOT_LEADER'
-    return isElsewhere ? { ...answer, leader: this.#deps.replicas.leaderOf(group) } : answer
+    const isRedirect = answer.type === 'refused' && answer.code === 'NOT_LEADER'
+    return isRedirect ? { ...answer, leader: this.#deps.replicas.leaderOf(group) } : answer
   }
 
   #shard(group: GroupId): MovingShard | null {
@@ -153,15 +153,15 @@ export class SlotMover {
   #report({ id: move }: SlotMove, running: Running): void {
     const { now, meta } = this.#deps
     const sinceMs = now() - running.reportedAt
-    const news = running.run.news()
-    if (news === null) return
-    const isEnded = news.type === 'ended'
+    const update = running.run.pendingReport()
+    if (update === null) return
+    const isEnded = update.type === 'ended'
     if (sinceMs < REPORT_MS && running.reportedEnded === isEnded) return
     if (isEnded) meta.report({ type: 'moveEnded', move })
-    else if (!news.isAll && sinceMs < REPORT_SOME_MS) return
+    else if (!update.isAll && sinceMs < PARTIAL_REPORT_MS) return
     else {
-      const accepted = news.accepted.slice(0, REPORTED_SLOTS)
-      const returned = news.returned.slice(0, REPORTED_SLOTS - accepted.length)
+      const accepted = update.accepted.slice(0, REPORTED_SLOTS)
+      const returned = update.returned.slice(0, REPORTED_SLOTS - accepted.length)
       meta.report({ type: 'slotsMoved', move, accepted, returned })
     }
     running.reportedAt = now()

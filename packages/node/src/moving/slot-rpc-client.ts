@@ -2,7 +2,7 @@
 import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotRequest } from '@quorate/protocol'
 import { RpcClient, type FrameSender } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
-import type { Waits } from '../waits.ts'
+import type { CancellableTimeouts } from '../timeouts.ts'
 
 export interface SlotRpcClientDeps extends Pick<NodeContext, 'self' | 'boot' | 'now'> {
   readonly map: { hostsOf(group: GroupId): readonly DirId[] }
@@ -14,13 +14,13 @@ type LocalHandler = (group: GroupId, request: SlotRequest) => Promise<SlotAnswer
 
 export class SlotRpcClient {
   readonly #deps: SlotRpcClientDeps
-  readonly #waits: Waits
+  readonly #waits: CancellableTimeouts
   readonly #handleLocally: LocalHandler
   readonly #rpc: RpcClient<SlotAnswer>
   /** The node that led the group when it was last asked. */
   readonly #leaders = new Map<GroupId, DirId>()
 
-  constructor(deps: SlotRpcClientDeps, waits: Waits, handleLocally: LocalHandler) {
+  constructor(deps: SlotRpcClientDeps, waits: CancellableTimeouts, handleLocally: LocalHandler) {
     this.#deps = deps
     this.#waits = waits
     this.#handleLocally = handleLocally
@@ -51,12 +51,12 @@ export class SlotRpcClient {
       const node = hosts[at]
       if (node === undefined) return null
       const answer = await this.#queryNode(node, group, request, until - now())
-      const isElsewhere = answer?.type === 'refused' && answer.code === 'NOT_LEADER'
-      if (answer !== null && !isElsewhere) {
+      const isRedirect = answer?.type === 'refused' && answer.code === 'NOT_LEADER'
+      if (answer !== null && !isRedirect) {
         this.#leaders.set(group, node)
         return answer
       }
-      const hinted = isElsewhere ? hosts.indexOf(answer.leader ?? '') : -1
+      const hinted = isRedirect ? hosts.indexOf(answer.leader ?? '') : -1
       at = hinted >= 0 && hinted !== at ? hinted : (at + 1) % hosts.length
       const next = hosts[at]
       if (next !== undefined) this.#leaders.set(group, next)
@@ -65,7 +65,7 @@ export class SlotRpcClient {
   }
 
   answered(from: DirId, { requestId, answer }: Extract<PeerFrame, { type: 'slotAnswer' }>): void {
-    this.#rpc.answered(from, requestId, answer)
+    this.#rpc.handleResponse(from, requestId, answer)
   }
 
   async #queryNode(
@@ -74,7 +74,8 @@ export class SlotRpcClient {
     request: SlotRequest,
     timeoutMs: number,
   ): Promise<SlotAnswer | null> {
-    if (node === this.#deps.self) return this.#waits.within(timeoutMs, this.#handleLocally(group, request))
+    if (node === this.#deps.self)
+      return this.#waits.withTimeout(timeoutMs, this.#handleLocally(group, request))
     const reply = await this.#rpc.request([node], timeoutMs, (requestId) => ({
       type: 'slotRequest',
       requestId,

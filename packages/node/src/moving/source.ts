@@ -10,7 +10,7 @@ import {
 import { moveSection, type MovingShard, PAGE_BYTES } from '../shard/moving-shard.ts'
 import { deleteRows } from './delete-rows.ts'
 
-type Rows = Extract<SlotRequest, { readonly isFrozen: boolean }>
+type RowsRequest = Extract<SlotRequest, { readonly isFrozen: boolean }>
 
 export async function answerTarget(
   shard: MovingShard,
@@ -20,7 +20,7 @@ export async function answerTarget(
     case 'versions':
     case 'entries':
     case 'pick':
-      return isAt(shard, request) ? answerRows(shard, request) : refused('NOT_HERE')
+      return hasRows(shard, request) ? answerRows(shard, request) : refused('NOT_HERE')
     case 'sizes': {
       if (!shard.leads) return refused('NOT_LEADER')
       const bytes = request.slots.map((slot) => shard.state.slotContent(slot).bytes)
@@ -39,7 +39,7 @@ export async function answerTarget(
 }
 
 /** Returns true if this replica has the rows that are asked for. A follower may not have applied the freeze yet. */
-function isAt({ state }: MovingShard, request: Rows): boolean {
+function hasRows({ state }: MovingShard, request: RowsRequest): boolean {
   const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
   return slots.every((slot) => {
     const { state: now, move } = state.slotOwner(slot)
@@ -47,7 +47,7 @@ function isAt({ state }: MovingShard, request: Rows): boolean {
   })
 }
 
-async function answerRows(shard: MovingShard, request: Rows): Promise<SlotAnswer> {
+async function answerRows(shard: MovingShard, request: RowsRequest): Promise<SlotAnswer> {
   if (request.type === 'pick') return pick(shard, request.cursors)
   const page = request.type === 'versions' ? await shard.versions(request) : await shard.entries(request)
   return page === null ? refused('NOT_HERE') : ({ type: request.type, ...page } as SlotAnswer)
@@ -55,7 +55,7 @@ async function answerRows(shard: MovingShard, request: Rows): Promise<SlotAnswer
 
 async function pick(
   shard: MovingShard,
-  places: Extract<Rows, { readonly type: 'pick' }>['cursors'],
+  places: Extract<RowsRequest, { readonly type: 'pick' }>['cursors'],
 ): Promise<SlotAnswer> {
   const entries: StagedEntry[] = []
   let bytes = 0

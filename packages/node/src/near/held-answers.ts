@@ -5,7 +5,7 @@ import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 /** Exactly one of the two functions is called, once. */
 export interface HeldAnswer {
   /** All recalls have ended. */
-  leave(): void
+  release(): void
   /** The leader has lost its lead. It cannot know any more when the recalls end, so the answer must never leave. */
   abandon(): void
 }
@@ -14,7 +14,7 @@ export interface HeldAnswer {
  * Returns the recalls that an answer to this client has to wait for. Recalls of the client itself are not among them: they travel on the
  * same connection ahead of the answer, so the client has forgotten the key when it reads the answer.
  */
-export const ofOthers = (
+export const ofOtherClients = (
   invalidations: readonly Invalidation[],
   client: InvalidationTarget | null,
 ): Invalidation[] =>
@@ -36,17 +36,17 @@ export class HeldAnswers {
   /** Lets the answer leave when these recalls have ended, which may be at once. Recalls that begin later do not hold it. */
   hold(invalidations: readonly Invalidation[], answer: HeldAnswer): void {
     const open = new Set(invalidations.filter(({ isOpen }) => isOpen))
-    if (open.size === 0) return answer.leave()
+    if (open.size === 0) return answer.release()
     const since = this.#now()
     let left = open.size
     this.#held.add(answer)
     for (const invalidation of open) {
-      this.#blame(invalidation, since)
+      this.#attributeDelay(invalidation, since)
       invalidation.whenEnded(() => {
         left -= 1
         if (left > 0 || !this.#held.delete(answer)) return
         this.#waits.add(this.#now() - since)
-        answer.leave()
+        answer.release()
       })
     }
   }
@@ -58,7 +58,7 @@ export class HeldAnswers {
   }
 
   /** Tells the client of a recall, when it ends, how long the first answer has waited for it. */
-  #blame(invalidation: Invalidation, since: number): void {
+  #attributeDelay(invalidation: Invalidation, since: number): void {
     if (invalidation.isAwaited) return
     invalidation.isAwaited = true
     invalidation.whenEnded(() => invalidation.client?.delayed(this.#now() - since))

@@ -14,9 +14,9 @@ import type { Removal, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
-import { type HeldAnswer, HeldAnswers, ofOthers } from './held-answers.ts'
+import { type HeldAnswer, HeldAnswers, ofOtherClients } from './held-answers.ts'
 import type { Holder } from './holder.ts'
-import { Mark } from './mark.ts'
+import { TrackingFlag } from './tracking-flag.ts'
 import type { NearClient } from './near-client.ts'
 import type { NearClients } from './near-clients.ts'
 import { Invalidation, InvalidationTimer } from './invalidation.ts'
@@ -30,7 +30,7 @@ const TABLE_BYTES_MIN = 1_048_576
 const HELD_READ_BYTES = 33_554_432
 /** A holder ends when it has not been renewed for so long. The mark is cleared when, besides, nobody has asked to remember for so long. */
 const IDLE_MS = 10_000
-const TIDY_MS = 1_000
+const CLEANUP_MS = 1_000
 /** How long a hand-over waits for recalls. The other half of the 400 ms that a stopping node has is for the election. */
 const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
@@ -52,7 +52,7 @@ export class InvalidationBarrier {
   readonly term: number
   readonly #deps: BarrierDeps
   readonly #electedAt: number
-  readonly #mark: Mark
+  readonly #trackingFlag: TrackingFlag
   readonly #keys = new TrackingTable()
   readonly #timer: InvalidationTimer
   readonly #held: HeldAnswers
@@ -61,11 +61,11 @@ export class InvalidationBarrier {
   /** Stands for the holders of earlier leaders; empty if the shard had no mark, and once their time is over. */
   #inherited: readonly Invalidation[] = []
   /** Hand-overs and moves of slots that are under way. Nothing is granted meanwhile. */
-  #closings = 0
+  #grantSuspensions = 0
   #heldReadBytes = 0
   /** When a read last asked to remember, monotonic ms. */
-  #wantedAt: number
-  #tidying: Timer | null = null
+  #lastRequestedAt: number
+  #cleanupTimer: Timer | null = null
   #hasEnded = false
 
   constructor(deps: BarrierDeps) {
@@ -73,15 +73,15 @@ export class InvalidationBarrier {
     this.#deps = deps
     this.term = replica.raft.currentTerm
     this.#electedAt = host.now()
-    this.#wantedAt = this.#electedAt
-    this.#mark = new Mark(replica)
+    this.#lastRequestedAt = this.#electedAt
+    this.#trackingFlag = new TrackingFlag(replica)
     this.#timer = new InvalidationTimer(host)
     this.#held = new HeldAnswers(clients.now, clients.waits)
   }
 
   /** Called after each log entry, with the entries that expiry and eviction have removed in it. */
   applied(removals: readonly Removal[]): void {
-    this.#findMark()
+    this.#loadTrackingFlag()
     if (!this.#keys.isEmpty) for (const { key } of removals) this.#keys.invalidate(key)
   }
 
@@ -92,7 +92,7 @@ export class InvalidationBarrier {
   /** Ends the term. Clients stop trusting their keys by themselves, as nobody renews them; the recalls only let them know sooner. */
   end(): void {
     this.#hasEnded = true
-    this.#tidying?.cancel()
+    this.#cleanupTimer?.cancel()
     this.#timer.stop()
     this.#held.abandonAll()
     for (const holder of this.#holders) {
@@ -102,17 +102,17 @@ export class InvalidationBarrier {
   }
 
   /** Learns the mark as soon as an entry of this term is applied: that is before the first answer of the term is made. */
-  #findMark(): void {
+  #loadTrackingFlag(): void {
     const { state } = this.#deps.replica
-    if (this.#mark.phase !== 'unknown' || state.appliedTerm !== this.term) return
-    this.#mark.found(state.isTracked)
+    if (this.#trackingFlag.phase !== 'unknown' || state.appliedTerm !== this.term) return
+    this.#trackingFlag.initialize(state.isTracked)
     if (!state.isTracked) return
     // Earlier leaders confirmed their last grants and renewals before this election.
     const inherited = new Invalidation(null, this.#electedAt + limits.nearWaitMs)
     this.#inherited = [inherited]
     inherited.whenEnded(() => (this.#inherited = []))
     this.#timer.watch(inherited)
-    this.#tidyLater()
+    this.#scheduleCleanup()
   }
 
   // Writes.
@@ -125,16 +125,16 @@ export class InvalidationBarrier {
     client: NearClient | null,
   ): Requester {
     // The section will be in the log ahead of the entry that sets the mark, and so it is applied before the first grant.
-    if (this.#mark.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
+    if (this.#trackingFlag.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
       return requester
     const commands = keysByCommand(bytes)
     const written = this.#keys.writeBegins(commands.flat())
     return {
       answers: (answers) => {
         this.#keys.writeEnded(written)
-        this.#findMark()
-        this.#held.hold(ofOthers([...this.#invalidateKeysOf(commands), ...this.#inherited], client), {
-          leave: () => requester.answers(answers),
+        this.#loadTrackingFlag()
+        this.#held.hold(ofOtherClients([...this.#invalidateKeysOf(commands), ...this.#inherited], client), {
+          release: () => requester.answers(answers),
           abandon: () => requester.open('LEADERSHIP_LOST'),
         })
       },
@@ -144,8 +144,8 @@ export class InvalidationBarrier {
   }
 
   /** Holds news of the log entry that was just applied, until no near cache has an old value of the keys that its commands have changed. */
-  pass(commands: readonly (readonly Uint8Array[])[], news: HeldAnswer): void {
-    this.#held.hold([...this.#invalidateKeysOf(commands), ...this.#inherited], news)
+  pass(commands: readonly (readonly Uint8Array[])[], notification: HeldAnswer): void {
+    this.#held.hold([...this.#invalidateKeysOf(commands), ...this.#inherited], notification)
   }
 
   /**
@@ -169,7 +169,7 @@ export class InvalidationBarrier {
       for (const [at, invalidations] of awaited.entries()) {
         const slot = slots[at] ?? ALL_SLOTS
         if (invalidations.length > 0 && slots.indexOf(slot) !== slots.lastIndexOf(slot))
-          this.#keys.tie(slot, invalidations)
+          this.#keys.blockSlot(slot, invalidations)
       }
     }
     return awaited.flat()
@@ -183,9 +183,10 @@ export class InvalidationBarrier {
     if (caller === null)
       return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, null) }
     const { client } = caller
-    const { endings } = client
+    const { resetCount } = client
     // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
-    const current = (): NearCaller => (client.endings === endings ? caller : { client, wantsTracking: false })
+    const current = (): NearCaller =>
+      client.resetCount === resetCount ? caller : { client, wantsTracking: false }
     return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
@@ -194,12 +195,13 @@ export class InvalidationBarrier {
     // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
     if (this.#hasEnded)
       return this.#deps.replica.state.isTracked ? read.refused('NOT_LEADER') : read.answers(answers)
-    if (this.#mark.phase === 'clear' && caller === null) return read.answers(answers)
-    const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
+    if (this.#trackingFlag.phase === 'clear' && caller === null) return read.answers(answers)
+    const inherited = this.#inherited.length > 0 && answers.some(this.#isRecent) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
     // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
-    if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('not_ready')
-    const invalidations = ofOthers([...awaited, ...inherited], caller?.client ?? null)
+    if (read.scan !== undefined && awaited.length > 0 && this.#grantSuspensions > 0)
+      return read.refused('not_ready')
+    const invalidations = ofOtherClients([...awaited, ...inherited], caller?.client ?? null)
     if (invalidations.length > 0) return this.#holdRead(read, answers, invalidations)
     if (caller?.wantsTracking !== true) return read.answers(answers)
     read.answers(answers, undefined, this.#grant(read.keys, answers, caller.client))
@@ -208,7 +210,7 @@ export class InvalidationBarrier {
   }
 
   /** Whether a holder of an earlier leader may contradict this answer. The reason for a miss has left no version, so each miss counts. */
-  readonly #isYoung = (answer: Answer): boolean => {
+  readonly #isRecent = (answer: Answer): boolean => {
     if (answer.type === 'refused') return false
     const { host, recent } = this.#deps
     return answer.result.type !== 'entry' || answer.result.version > recent.settledVersion(host.now())
@@ -219,7 +221,7 @@ export class InvalidationBarrier {
     if (scan === undefined) return this.#awaitedFor(keys)
     const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
     // A page shows many slots at one moment. A write that comes after the page must not be answered before it.
-    this.#keys.tie(ALL_SLOTS, invalidations)
+    this.#keys.blockSlot(ALL_SLOTS, invalidations)
     return invalidations
   }
 
@@ -229,7 +231,7 @@ export class InvalidationBarrier {
     this.#heldReadBytes += bytes
     this.#held.hold(invalidations, {
       // Nothing is granted: the keys may have changed meanwhile.
-      leave: () => {
+      release: () => {
         this.#heldReadBytes -= bytes
         read.answers(answers)
       },
@@ -243,10 +245,10 @@ export class InvalidationBarrier {
    */
   #grant(keys: readonly Uint8Array[], answers: readonly Answer[], client: NearClient): NearGrant | undefined {
     const { host, replica, clients } = this.#deps
-    this.#wantedAt = host.now()
-    if (this.#closings > 0 || !client.takesGrants) return undefined
-    if (this.#mark.phase === 'clear') this.#setMark()
-    if (this.#mark.phase !== 'set') return undefined
+    this.#lastRequestedAt = host.now()
+    if (this.#grantSuspensions > 0 || !client.acceptsGrants) return undefined
+    if (this.#trackingFlag.phase === 'clear') this.#setTrackingFlag()
+    if (this.#trackingFlag.phase !== 'set') return undefined
     const holder = client.holderAt(replica.group, this.#timer)
     this.#holders.add(holder)
     holder.renew(host.now())
@@ -265,13 +267,13 @@ export class InvalidationBarrier {
 
   // Watches.
 
-  /** Calls `leave` when no near cache contradicts any change that is applied by now; never, if the term ends first. */
-  passAll(leave: () => void): void {
+  /** Calls `release` when no near cache contradicts any change that is applied by now; never, if the term ends first. */
+  passAll(release: () => void): void {
     if (this.#hasEnded) return
     const invalidations = this.#keys.isEmpty
       ? this.#inherited
       : [...this.#keys.awaitedForAll(), ...this.#inherited]
-    this.#held.hold(invalidations, { leave, abandon: () => {} })
+    this.#held.hold(invalidations, { release, abandon: () => {} })
   }
 
   // Slots and the lead go elsewhere.
@@ -280,13 +282,13 @@ export class InvalidationBarrier {
    * Calls `propose` when no near cache has a key of these slots any more: the shard that gets them could not recall one. Nothing is granted
    * until the proposal has ended. The slots are served while the recalls are open.
    */
-  vacate(slots: readonly number[], requester: Requester, propose: (requester: Requester) => void): void {
-    if (this.#mark.phase === 'unknown') return requester.refused('NOT_LEADER')
-    if (this.#mark.phase === 'clear') return propose(requester)
-    this.#closings += 1
-    const reopen = (): void => void (this.#closings -= 1)
+  drainSlots(slots: readonly number[], requester: Requester, propose: (requester: Requester) => void): void {
+    if (this.#trackingFlag.phase === 'unknown') return requester.refused('NOT_LEADER')
+    if (this.#trackingFlag.phase === 'clear') return propose(requester)
+    this.#grantSuspensions += 1
+    const reopen = (): void => void (this.#grantSuspensions -= 1)
     this.#held.hold([...this.#keys.invalidateSlots(slots), ...this.#inherited], {
-      leave: () =>
+      release: () =>
         propose({
           answers: (answers) => (reopen(), requester.answers(answers)),
           refused: (code) => (reopen(), requester.refused(code)),
@@ -300,47 +302,47 @@ export class InvalidationBarrier {
    * Recalls everything and clears the mark, so that the next leader need not wait; then calls `transfer`. If a holder is silent, the mark
    * stays, and `transfer` is called all the same. It is not called if the term ends first.
    */
-  handOver(transfer: () => void): void {
-    if (this.#mark.phase !== 'set' || this.#inherited.length > 0) return transfer()
-    this.#closings += 1
+  prepareTransfer(transfer: () => void): void {
+    if (this.#trackingFlag.phase !== 'set' || this.#inherited.length > 0) return transfer()
+    this.#grantSuspensions += 1
     let isOver = false
-    const finish = (isForgotten: boolean): void => {
+    const finish = (isInvalidated: boolean): void => {
       if (isOver) return
       isOver = true
       timeout.cancel()
       if (this.#hasEnded) return
-      if (isForgotten && this.#mark.phase === 'set') {
+      if (isInvalidated && this.#trackingFlag.phase === 'set') {
         // The entry need not be committed: the next leader gets the whole log before it campaigns, and commits it.
-        this.#mark.change('clear')
+        this.#trackingFlag.change('clear')
         this.#deps.replica.proposeQueued()
       }
       transfer()
-      this.#closings -= 1
+      this.#grantSuspensions -= 1
     }
     const timeout = this.#deps.host.timers.after(TRANSFER_INVALIDATION_TIMEOUT_MS, () => finish(false))
     const invalidations = [...this.#holders].map((holder) => holder.end())
-    this.#held.hold(invalidations, { leave: () => finish(true), abandon: () => finish(false) })
+    this.#held.hold(invalidations, { release: () => finish(true), abandon: () => finish(false) })
   }
 
   // The mark.
 
-  #setMark(): void {
+  #setTrackingFlag(): void {
     const { host, replica } = this.#deps
-    this.#mark.change('set')
+    this.#trackingFlag.change('set')
     host.turn.at('propose', replica.proposeQueued)
-    this.#tidyLater()
+    this.#scheduleCleanup()
   }
 
-  #tidyLater(): void {
-    this.#tidying ??= this.#deps.host.timers.after(TIDY_MS, () => {
-      this.#tidying = null
-      this.#tidy()
-      if (this.#mark.phase !== 'clear') this.#tidyLater()
+  #scheduleCleanup(): void {
+    this.#cleanupTimer ??= this.#deps.host.timers.after(CLEANUP_MS, () => {
+      this.#cleanupTimer = null
+      this.#cleanUp()
+      if (this.#trackingFlag.phase !== 'clear') this.#scheduleCleanup()
     })
   }
 
   /** Ends idle holders, frees what gone ones have left in the table, and clears the mark when nobody needs it. */
-  #tidy(): void {
+  #cleanUp(): void {
     const { host, replica } = this.#deps
     const idleSince = host.now() - IDLE_MS
     const before = this.#holders.size
@@ -349,9 +351,9 @@ export class InvalidationBarrier {
       if (holder.isGone) this.#holders.delete(holder)
     }
     if (this.#holders.size < before) this.#keys.dropGone()
-    if (this.#holders.size > 0 || this.#inherited.length > 0 || this.#wantedAt >= idleSince) return
-    if (this.#mark.phase !== 'set') return
-    this.#mark.change('clear')
+    if (this.#holders.size > 0 || this.#inherited.length > 0 || this.#lastRequestedAt >= idleSince) return
+    if (this.#trackingFlag.phase !== 'set') return
+    this.#trackingFlag.change('clear')
     host.turn.at('propose', replica.proposeQueued)
   }
 }

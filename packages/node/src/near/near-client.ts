@@ -21,7 +21,7 @@ export interface NearConnection {
 export class NearClient implements HolderClient {
   readonly connection: NearConnection
   /** How often `endHolders` was called. A read that arrived before a call gets no grant after it. */
-  endings = 0
+  resetCount = 0
   readonly #all: NearClients
   /** The holders that have not ended. */
   readonly #holders = new Map<GroupId, Holder>()
@@ -48,7 +48,7 @@ export class NearClient implements HolderClient {
     return !this.#isClosed && (oldest === undefined || oldest.invalidation.dueAt > this.#all.now())
   }
 
-  get takesGrants(): boolean {
+  get acceptsGrants(): boolean {
     return this.isTrusted && this.connection.wire.bufferedBytes <= UNSENT_BYTES_MAX
   }
 
@@ -56,9 +56,9 @@ export class NearClient implements HolderClient {
   holderAt(group: GroupId, timer: InvalidationTimer): Holder {
     const known = this.#holders.get(group)
     if (known !== undefined) return known
-    const holder = new Holder(this.#all.drawId(), group, this, timer)
+    const holder = new Holder(this.#all.randomId(), group, this, timer)
     this.#holders.set(group, holder)
-    this.#all.began(holder, this)
+    this.#all.register(holder, this)
     return holder
   }
 
@@ -92,7 +92,7 @@ export class NearClient implements HolderClient {
 
   /** Recalls everything, for example because the rights of the client's token have changed. */
   endHolders(): void {
-    this.endings += 1
+    this.resetCount += 1
     for (const holder of this.#holders.values()) holder.end()
   }
 

@@ -35,12 +35,12 @@ export class NearClients {
   }
 
   /** Numbers of holders are drawn and not counted: a client may name one that it got from an earlier process of this node. */
-  drawId(): number {
+  randomId(): number {
     const id = 1 + Buffer.from(this.#deps.random.bytes(ID_BYTES)).readUIntLE(0, ID_BYTES)
-    return this.#holders.has(id) ? this.drawId() : id
+    return this.#holders.has(id) ? this.randomId() : id
   }
 
-  began(holder: Holder, client: ReleasingClient): void {
+  register(holder: Holder, client: ReleasingClient): void {
     this.#holders.set(holder.id, { holder, client })
   }
 

@@ -5,7 +5,7 @@ import { limits } from '@quorate/protocol'
 /** Notes within so many ms become one, so that a busy shard has a dozen of them. */
 const STEP_MS = 50
 
-interface Note {
+interface VersionSample {
   readonly since: number
   /** At this moment, monotonic ms, all versions up to `version` were applied here. */
   at: number
@@ -14,21 +14,21 @@ interface Note {
 
 export class RecentChanges {
   /** Oldest first. Only the first may be older than `limits.nearWaitMs`. */
-  readonly #notes: Note[] = []
+  readonly #samples: VersionSample[] = []
 
   applied(version: number, now: number): void {
-    const last = this.#notes.at(-1)
+    const last = this.#samples.at(-1)
     if (last !== undefined && now - last.since < STEP_MS) {
       last.at = now
       last.version = version
       return
     }
-    this.#notes.push({ since: now, at: now, version })
-    while ((this.#notes[1]?.at ?? now) <= now - limits.nearWaitMs) this.#notes.shift()
+    this.#samples.push({ since: now, at: now, version })
+    while ((this.#samples[1]?.at ?? now) <= now - limits.nearWaitMs) this.#samples.shift()
   }
 
   /** Returns the highest version that was applied so long ago that no near cache can still have what it replaced; 0 if none is known. */
   settledVersion(now: number): number {
-    return this.#notes.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
+    return this.#samples.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
   }
 }

@@ -8,7 +8,7 @@ import type { Invalidation } from './invalidation.ts'
 const KEY_OVERHEAD_BYTES = 400
 const HOLDER_BYTES = 40
 
-/** Stands for every slot in `tie`. */
+/** Stands for every slot in `blockSlot`. */
 export const ALL_SLOTS = -1
 
 /** A key that is remembered, recalled or about to be written. Invariant: a key that is none of these is not in the table. */
@@ -34,14 +34,14 @@ export class TrackingTable {
   /** The keys that have open recalls. */
   readonly #invalidating = new Set<TrackedKey>()
   /** By slot: open recalls that every answer about a key of the slot waits for. */
-  readonly #ties = new Map<number, Set<Invalidation>>()
+  readonly #slotBlockers = new Map<number, Set<Invalidation>>()
   /** No remembered entry expires before this log time. It may be too low. */
   #earliestDeadline = Infinity
   /** The sum of `bytesOf`. */
   #bytes = 0
 
   get isEmpty(): boolean {
-    return this.#keys.size === 0 && this.#ties.size === 0
+    return this.#keys.size === 0 && this.#slotBlockers.size === 0
   }
 
   isTracked(key: Uint8Array): boolean {
@@ -99,8 +99,12 @@ export class TrackingTable {
     const known = this.#keys.get(keyName(key))
     if (known !== undefined && hasExpired(known, clock)) this.#invalidate(known)
     const own = known === undefined ? [] : [...known.invalidations]
-    if (this.#ties.size === 0) return own
-    return [...own, ...(this.#ties.get(slotOf(key)) ?? []), ...(this.#ties.get(ALL_SLOTS) ?? [])]
+    if (this.#slotBlockers.size === 0) return own
+    return [
+      ...own,
+      ...(this.#slotBlockers.get(slotOf(key)) ?? []),
+      ...(this.#slotBlockers.get(ALL_SLOTS) ?? []),
+    ]
   }
 
   /** Does the same for all keys that a page of this scan can show. */
@@ -126,14 +130,14 @@ export class TrackingTable {
    * Makes answers about every key of the slot wait for these recalls, as if the slot were one key. An operation on several keys needs that:
    * after a `transact` of a and b, nobody may see the new b while a near cache still has the old a.
    */
-  tie(slot: number, invalidations: readonly Invalidation[]): void {
+  blockSlot(slot: number, invalidations: readonly Invalidation[]): void {
     for (const invalidation of invalidations) {
-      const tied = this.#ties.get(slot) ?? new Set()
-      if (tied.has(invalidation)) continue
-      this.#ties.set(slot, tied.add(invalidation))
+      const blockers = this.#slotBlockers.get(slot) ?? new Set()
+      if (blockers.has(invalidation)) continue
+      this.#slotBlockers.set(slot, blockers.add(invalidation))
       invalidation.whenEnded(() => {
-        tied.delete(invalidation)
-        if (tied.size === 0) this.#ties.delete(slot)
+        blockers.delete(invalidation)
+        if (blockers.size === 0) this.#slotBlockers.delete(slot)
       })
     }
   }
@@ -158,10 +162,10 @@ export class TrackingTable {
 
   #awaitedIn(hasSlot: (slot: number) => boolean, prefix: string): Invalidation[] {
     const keys = [...this.#invalidating].filter(({ slot, name }) => hasSlot(slot) && name.startsWith(prefix))
-    const ties = [...this.#ties].filter(([slot]) => slot === ALL_SLOTS || hasSlot(slot))
+    const slotBlockers = [...this.#slotBlockers].filter(([slot]) => slot === ALL_SLOTS || hasSlot(slot))
     return [
       ...keys.flatMap(({ invalidations }) => [...invalidations]),
-      ...ties.flatMap(([, invalidations]) => [...invalidations]),
+      ...slotBlockers.flatMap(([, invalidations]) => [...invalidations]),
     ]
   }
 

@@ -12,8 +12,8 @@ import {
   topicKinds,
   type TopicScope,
 } from '@quorate/protocol'
-import type { Access } from '../access/access.ts'
-import { type Caller, readsAlike } from '../access/caller.ts'
+import type { AccessControl } from '../access/access.ts'
+import { type Caller, haveSameReadAccess } from '../access/caller.ts'
 import type { Broker } from './broker.ts'
 import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from './channel-rights.ts'
 import type { Job } from './jobs.ts'
@@ -24,7 +24,7 @@ import { idOf, type Receiver, type Topic } from './topics.ts'
 const NAMES_MAX = 50_000
 
 /** Stands for a token that the node does not know, or no longer knows. */
-const nobody: Caller = { name: null, sealKey: null, rights: new Set(), prefixes: [] }
+const unauthenticated: Caller = { name: null, signingKey: null, rights: new Set(), prefixes: [] }
 
 const noTopics = (): Readonly<Record<TopicKind, Map<string, Topic>>> => ({
   channel: new Map(),
@@ -48,18 +48,18 @@ function checkName(name: Uint8Array): void {
 
 export class BrokerClient implements MessageClient {
   readonly #broker: Broker
-  readonly #access: Pick<Access, 'callerOf'>
+  readonly #access: Pick<AccessControl, 'callerOf'>
   readonly #listener: MessageListener
   #own = noTopics()
   /** Stands for this client in the topics of `#own`. `unsubscribeAll` replaces it; the old receiver ignores messages until a job removes it. */
   #receiver = this.#newReceiver()
   #token: string | undefined
   /** The rights by which messages are delivered. Invariant: current while the client has subscriptions. */
-  #reader = nobody
+  #reader = unauthenticated
 
   constructor(
     broker: Broker,
-    access: Pick<Access, 'callerOf'>,
+    access: Pick<AccessControl, 'callerOf'>,
     token: string | undefined,
     listener: MessageListener,
   ) {
@@ -85,7 +85,7 @@ export class BrokerClient implements MessageClient {
     for (const name of names) checkName(name)
     const added = names.filter((name) => !own.has(idOf(name)))
     checkCount(this.#broker, own.size + added.length)
-    const limit = topics.limitAgainst(kind, added)
+    const limit = topics.exceededLimit(kind, added)
     if (limit !== null) throw this.#broker.overloaded(limit)
     if (!added.every((name) => maySubscribe(caller, kind, name))) throw notAllowed('read this channel')
     this.#reader = caller
@@ -139,14 +139,14 @@ export class BrokerClient implements MessageClient {
   async prepare(message: ChannelMessage): Promise<PreparedMessage> {
     const broker = this.#broker
     this.#admit(message)
-    await broker.informed()
+    await broker.peersSynced()
     const topics = await broker.run(broker.topics.matching(message))
     return { receivers: broker.subscribersOf(topics, 'cluster'), send: () => broker.publish(message) }
   }
 
   async topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]> {
     if (pattern !== null) checkName(pattern)
-    await this.#broker.informed()
+    await this.#broker.peersSynced()
     return this.#broker.run(this.#list(kind, pattern === null ? null : new Glob(pattern), scope))
   }
 
@@ -155,7 +155,7 @@ export class BrokerClient implements MessageClient {
     const caller = this.#caller()
     checkCount(this.#broker, names.length)
     if (!names.every((name) => mayList(caller, name))) throw notAllowed('read this channel')
-    await broker.informed()
+    await broker.peersSynced()
     return names.map((name) => {
       const topic = broker.topics.find(kind, name)
       return topic === undefined ? 0 : broker.subscribersOf([topic], scope)
@@ -163,7 +163,7 @@ export class BrokerClient implements MessageClient {
   }
 
   async events(): Promise<number> {
-    await this.#broker.informed()
+    await this.#broker.peersSynced()
     return this.#broker.events
   }
 
@@ -184,7 +184,7 @@ export class BrokerClient implements MessageClient {
     const caller = this.#caller()
     const before = this.#reader
     this.#reader = caller
-    if (readsAlike(caller, before)) return
+    if (haveSameReadAccess(caller, before)) return
     const isAllowed = (kind: TopicKind): boolean =>
       this.names(kind).every((name) => maySubscribe(caller, kind, name))
     if (topicKinds.every(isAllowed)) return
@@ -241,6 +241,6 @@ export class BrokerClient implements MessageClient {
 
   #caller(): Caller {
     const caller = this.#access.callerOf({ remote: '', token: this.#token })
-    return 'code' in caller ? nobody : caller
+    return 'code' in caller ? unauthenticated : caller
   }
 }

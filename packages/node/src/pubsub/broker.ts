@@ -10,8 +10,8 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { PubSubMeasures } from '../status.ts'
-import { EventSetting } from './event-setting.ts'
-import { type Job, Jobs } from './jobs.ts'
+import { KeyspaceEventConfig } from './keyspace-event-config.ts'
+import { type Job, PubSubJobQueue } from './jobs.ts'
 import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'
 import type { BusPeer } from './bus-peer.ts'
 import { busMessageBytes } from './bus-stream.ts'
@@ -38,20 +38,20 @@ interface Delivery {
   readonly here: number
 }
 
-interface Spread extends Delivery {
+interface FanOut extends Delivery {
   /** The message went to a peer whose topics were not known. */
-  readonly isBlind: boolean
+  readonly hasUnsyncedPeer: boolean
   readonly confirmed: Promise<BusPeer[]>
 }
 
 const bytesOf = (message: ChannelMessage): number => busMessageBytes({ type: 'message', message })
 const isLarge = ({ payload }: ChannelMessage): boolean => payload.length > limits.valueBytes
-const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node is stopping')
+const stoppingError = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node is stopping')
 
 export class Broker implements BusTargets {
   readonly topics: Topics = new Topics()
-  readonly jobs: Jobs
-  readonly setting: EventSetting
+  readonly jobs: PubSubJobQueue
+  readonly setting: KeyspaceEventConfig
   readonly bus: ClusterBus
   readonly counts: Record<Exclude<keyof PubSubMeasures, 'subscriptions' | 'waitingBytes'>, number> = {
     published: 0,
@@ -64,8 +64,8 @@ export class Broker implements BusTargets {
   readonly subscribers: Set<{ checkRights(): void }> = new Set()
   readonly #deps: BrokerDeps
   /** The work of clients that waits for the links of a node that has just started; null afterwards. */
-  #early: [job: Job, bytes: number][] | null = []
-  #earlyBytes = 0
+  #startupQueue: [job: Job, bytes: number][] | null = []
+  #startupBytes = 0
   #ticks = 0
   /** For each call whose job has not finished, the function that rejects the call when the node stops. */
   readonly #unfinished = new Set<(error: Error) => void>()
@@ -74,8 +74,8 @@ export class Broker implements BusTargets {
   /** `events`: the keyspace events of this node's own setting. */
   constructor(deps: BrokerDeps, events: number) {
     this.#deps = deps
-    this.jobs = new Jobs(deps)
-    this.setting = new EventSetting(events)
+    this.jobs = new PubSubJobQueue(deps)
+    this.setting = new KeyspaceEventConfig(events)
     this.bus = new ClusterBus(deps, this)
     if (events !== 0) this.bus.open()
   }
@@ -90,18 +90,18 @@ export class Broker implements BusTargets {
   }
 
   get #waitingBytes(): number {
-    return this.#earlyBytes + this.jobs.bytes + this.bus.bytes
+    return this.#startupBytes + this.jobs.bytes + this.bus.bytes
   }
 
   tick(): void {
     this.#ticks += 1
     this.bus.tick()
-    this.#endStart()
+    this.#finishStartup()
   }
 
   linksChanged(): void {
-    this.bus.followLinks()
-    this.#endStart()
+    this.bus.syncStreams()
+    this.#finishStartup()
   }
 
   /** Called when tokens may have changed. */
@@ -112,7 +112,7 @@ export class Broker implements BusTargets {
   close(): void {
     this.#isClosed = true
     this.bus.close()
-    for (const reject of this.#unfinished) reject(stops())
+    for (const reject of this.#unfinished) reject(stoppingError())
   }
 
   /** @throws QuorateError `OVERLOADED` */
@@ -137,11 +137,15 @@ export class Broker implements BusTargets {
   /** Resolves with the number of receivers, when the peers with receivers have confirmed the message or are out of reach. */
   async publish(message: ChannelMessage): Promise<number> {
     this.counts.published += 1
-    const { here, confirmed, ...sent } = await this.run(this.#spread(message), bytesOf(message))
+    const {
+      here: localReceivers,
+      confirmed,
+      ...sent
+    } = await this.run(this.#fanOut(message), bytesOf(message))
     const peers = await confirmed
     // A peer that was not current has sent its topics before its confirmation.
-    const topics = sent.isBlind ? await this.run(this.topics.matching(message)) : sent.topics
-    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), here)
+    const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
+    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
   /** Publishes a keyspace notification. Nobody waits for it, so the shard never slows down. */
@@ -153,38 +157,38 @@ export class Broker implements BusTargets {
 
   *deliver(message: ChannelMessage): Job<Delivery> {
     const topics = yield* this.topics.matching(message)
-    let here = 0
+    let localReceivers = 0
     for (const { receivers, glob, name } of topics) {
       // A copy: a client that has got the message and subscribes anew between two steps would come up again.
       const present = [...receivers]
       for (const receiver of present) {
         if (!receivers.has(receiver)) continue
         receiver.receive(message, glob === null ? null : name)
-        here += 1
-        if (here % RECEIVERS_PER_STEP === 0) yield
+        localReceivers += 1
+        if (localReceivers % RECEIVERS_PER_STEP === 0) yield
       }
     }
-    return { topics, here }
+    return { topics, here: localReceivers }
   }
 
   subscribersOf(topics: readonly Topic[], scope: TopicScope): number {
-    const here = topics.reduce((sum, { receivers }) => sum + receivers.size, 0)
-    const peers = scope === 'node' ? [] : this.bus.reached
-    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), here)
+    const localReceivers = topics.reduce((sum, { receivers }) => sum + receivers.size, 0)
+    const peers = scope === 'node' ? [] : this.bus.reachable
+    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
   /** Resolves when every peer within reach has carried out this node's posts so far. */
   async settled(): Promise<void> {
-    await this.run(nothing())
-    await this.bus.confirmedBy(this.bus.reached)
+    await this.run(noopJob())
+    await this.bus.confirmedBy(this.bus.reachable)
   }
 
   /** Resolves when the peers that have just come within reach have told their topics and their setting. */
-  async informed(): Promise<void> {
-    await this.run(nothing())
-    const peers = await this.bus.confirmedBy(this.bus.reached.filter(({ isCurrent }) => !isCurrent))
+  async peersSynced(): Promise<void> {
+    await this.run(noopJob())
+    const peers = await this.bus.confirmedBy(this.bus.reachable.filter(({ isSynced }) => !isSynced))
     // Their posts have arrived before their confirmations, and wait among the jobs.
-    if (peers.length > 0) await this.run(nothing())
+    if (peers.length > 0) await this.run(noopJob())
   }
 
   async setEvents(events: number): Promise<void> {
@@ -201,7 +205,7 @@ export class Broker implements BusTargets {
 
   /** Runs a client's job after all jobs before it. */
   run<Result>(job: Job<Result>, bytes = 0): Promise<Result> {
-    if (this.#isClosed) return Promise.reject(stops())
+    if (this.#isClosed) return Promise.reject(stoppingError())
     this.bus.open()
     const unfinished = this.#unfinished
     return new Promise((resolve, reject) => {
@@ -210,20 +214,20 @@ export class Broker implements BusTargets {
         unfinished.delete(reject)
       }
       unfinished.add(reject)
-      if (this.#early === null) this.jobs.add(answer(), bytes)
+      if (this.#startupQueue === null) this.jobs.add(answer(), bytes)
       else {
-        this.#early.push([answer(), bytes])
-        this.#earlyBytes += bytes
+        this.#startupQueue.push([answer(), bytes])
+        this.#startupBytes += bytes
       }
-      this.#endStart()
+      this.#finishStartup()
     })
   }
 
-  *#spread(message: ChannelMessage): Job<Spread> {
-    const { topics, here } = yield* this.deliver(message)
+  *#fanOut(message: ChannelMessage): Job<FanOut> {
+    const { topics, here: localReceivers } = yield* this.deliver(message)
     const peers = this.#forward(message, topics)
-    const isBlind = peers.some(({ isCurrent }) => !isCurrent)
-    return { topics, here, isBlind, confirmed: this.bus.confirmedBy(peers) }
+    const hasUnsyncedPeer = peers.some(({ isSynced }) => !isSynced)
+    return { topics, here: localReceivers, hasUnsyncedPeer, confirmed: this.bus.confirmedBy(peers) }
   }
 
   *#notify(message: ChannelMessage): Job {
@@ -232,12 +236,12 @@ export class Broker implements BusTargets {
 
   /** Posts the message to the peers that may have subscribers, and returns these peers. */
   #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
-    const wanting = this.bus.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
+    const wanting = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
     // An older peer may have connected since the message was admitted. It would end the link.
     const peers = isLarge(message)
       ? wanting.filter(({ dirId, boot }) => this.#deps.pairs.linkedBoot(dirId, levels.largeMessages) === boot)
       : wanting
-    for (const peer of peers) this.bus.put(peer, { type: 'message', message })
+    for (const peer of peers) this.bus.enqueue(peer, { type: 'message', message })
     return peers
   }
 
@@ -245,18 +249,18 @@ export class Broker implements BusTargets {
     return this.bus.members.some((peer) => (this.#deps.pairs.levelOf(peer) ?? level) < level)
   }
 
-  #endStart(): void {
-    if (this.#early === null) return
+  #finishStartup(): void {
+    if (this.#startupQueue === null) return
     const { map, pairs } = this.#deps
     const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer, 0) !== null
     if (this.#ticks < START_TICKS && (map.map === null || !this.bus.members.every(isLinked))) return
-    for (const [job, bytes] of this.#early) this.jobs.add(job, bytes)
-    this.#early = null
-    this.#earlyBytes = 0
+    for (const [job, bytes] of this.#startupQueue) this.jobs.add(job, bytes)
+    this.#startupQueue = null
+    this.#startupBytes = 0
   }
 }
 
 /** A job that only waits for its turn. */
-function* nothing(): Job {
+function* noopJob(): Job {
   yield
 }

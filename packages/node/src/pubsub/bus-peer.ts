@@ -12,11 +12,11 @@ export class BusPeer {
   /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was carried out. */
   readonly in = { stream: 0, accepted: 0, done: 0 }
   /** The peer waits for a `posted`. */
-  isOwed = false
+  needsAck = false
   /** The keyspace events that the peer's own setting switches on. */
   events = 0
   /** The stream of this node that the peer's last `current` named. */
-  currentFor = 0
+  syncedStream = 0
   readonly #topics: Topics
   readonly #counts = new Map<Topic, number>()
 
@@ -27,8 +27,8 @@ export class BusPeer {
   }
 
   /** False while the peer may have topics that it has not told, after a start or a broken link. Such a peer gets every message. */
-  get isCurrent(): boolean {
-    return this.currentFor === this.out?.number
+  get isSynced(): boolean {
+    return this.syncedStream === this.out?.number
   }
 
   subscribersOf(topics: readonly Topic[]): number {
@@ -56,7 +56,7 @@ export class BusPeer {
 
   /** A job, because a peer may have 200,000 topics. */
   *forgetTopics(): Job {
-    this.currentFor = 0
+    this.syncedStream = 0
     for (const topic of this.#counts.keys()) {
       this.#counts.delete(topic)
       this.#topics.peerLeft(topic)

@@ -9,17 +9,17 @@ const FRAME_BYTES = 131_072
 /** What a post costs besides its names and its payload, in memory and in work. */
 const MESSAGE_OVERHEAD_BYTES = 128
 /** Frames are repeated after 250 ms without a confirmation. */
-const REPEAT_TICKS = 250 / limits.heartbeatMs
+const RETRANSMIT_TICKS = 250 / limits.heartbeatMs
 /** The stream is given up after 5 s without any answer. */
 const SILENT_TICKS = limits.operationTimeoutMsDefault / limits.heartbeatMs
 
 /** Called once: with true when the peer has carried the posts out, with false if the stream ends before. */
-export type Receipt = (isConfirmed: boolean) => void
+export type AckCallback = (isConfirmed: boolean) => void
 
 interface Batch {
   readonly sequence: number
   readonly messages: BusMessage[]
-  readonly receipts: Receipt[]
+  readonly ackCallbacks: AckCallback[]
   bytes: number
 }
 
@@ -56,11 +56,11 @@ export class BusStream {
     return this.#silentTicks >= SILENT_TICKS
   }
 
-  put(message: BusMessage): void {
+  enqueue(message: BusMessage): void {
     let batch = this.#batches.at(-1)
     if (batch === undefined || batch.sequence <= this.#sealed || batch.bytes >= FRAME_BYTES) {
       this.#lastSequence += 1
-      batch = { sequence: this.#lastSequence, messages: [], receipts: [], bytes: 0 }
+      batch = { sequence: this.#lastSequence, messages: [], ackCallbacks: [], bytes: 0 }
       this.#batches.push(batch)
     }
     const bytes = busMessageBytes(message)
@@ -70,19 +70,19 @@ export class BusStream {
   }
 
   /** Asks for a receipt for all posts so far. */
-  whenConfirmed(receipt: Receipt): void {
+  whenConfirmed(onAck: AckCallback): void {
     const last = this.#batches.at(-1)
-    if (last === undefined) receipt(true)
-    else last.receipts.push(receipt)
+    if (last === undefined) onAck(true)
+    else last.ackCallbacks.push(onAck)
   }
 
   /** Returns the frames that may leave now, and counts them as sent. */
   take(): BusFrame[] {
     const frames: BusFrame[] = []
-    let flying = 0
+    let inFlightBytes = 0
     for (const { sequence, messages, bytes } of this.#batches) {
-      if (flying >= WINDOW_BYTES) break
-      flying += bytes
+      if (inFlightBytes >= WINDOW_BYTES) break
+      inFlightBytes += bytes
       if (sequence <= this.#sent) continue
       frames.push({ type: 'posts', stream: this.number, sequence, busMessages: messages })
       this.#sent = sequence
@@ -103,7 +103,7 @@ export class BusStream {
       this.#batches.shift()
       this.#bytes -= first.bytes
       this.#stuckTicks = 0
-      for (const receipt of first.receipts) receipt(true)
+      for (const onAck of first.ackCallbacks) onAck(true)
     }
   }
 
@@ -112,7 +112,7 @@ export class BusStream {
     if (this.#batches.length === 0) return false
     this.#silentTicks += 1
     this.#stuckTicks += 1
-    if (this.#stuckTicks % REPEAT_TICKS !== 0) return false
+    if (this.#stuckTicks % RETRANSMIT_TICKS !== 0) return false
     this.#sent = 0
     return true
   }
@@ -121,7 +121,7 @@ export class BusStream {
   end(): number {
     const batches = this.#batches.splice(0)
     this.#bytes = 0
-    for (const { receipts } of batches) for (const receipt of receipts) receipt(false)
+    for (const { ackCallbacks } of batches) for (const onAck of ackCallbacks) onAck(false)
     return batches.flatMap(({ messages }) => messages).filter(({ type }) => type === 'message').length
   }
 }

@@ -10,8 +10,8 @@ import {
   topicKinds,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { EventSetting } from './event-setting.ts'
-import type { Job, Jobs } from './jobs.ts'
+import type { KeyspaceEventConfig } from './keyspace-event-config.ts'
+import type { Job, PubSubJobQueue } from './jobs.ts'
 import { BusPeer } from './bus-peer.ts'
 import { busMessageBytes, BusStream } from './bus-stream.ts'
 import type { Topic, Topics } from './topics.ts'
@@ -28,8 +28,8 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
 /** The other parts of pub/sub that the streams feed. */
 export interface BusTargets {
   readonly topics: Topics
-  readonly jobs: Jobs
-  readonly setting: EventSetting
+  readonly jobs: PubSubJobQueue
+  readonly setting: KeyspaceEventConfig
   readonly counts: { dropped: number }
   /** Gives a message to the subscribers on this node. */
   deliver(message: ChannelMessage): Job<unknown>
@@ -59,15 +59,15 @@ export class ClusterBus {
     return this.#peers.values()
   }
 
-  get reached(): BusPeer[] {
+  get reachable(): BusPeer[] {
     return [...this.peers].filter(({ out }) => out !== null)
   }
 
   /** Bytes that wait for the slowest peer. The streams share their messages. */
   get bytes(): number {
-    let most = 0
-    for (const { out } of this.peers) most = Math.max(most, out?.bytes ?? 0)
-    return most
+    let max = 0
+    for (const { out } of this.peers) max = Math.max(max, out?.bytes ?? 0)
+    return max
   }
 
   /** The other members of the cluster. */
@@ -80,7 +80,7 @@ export class ClusterBus {
   open(): void {
     if (this.#phase !== 'unused') return
     this.#phase = 'open'
-    this.followLinks()
+    this.syncStreams()
   }
 
   close(): void {
@@ -88,13 +88,13 @@ export class ClusterBus {
     for (const peer of this.peers) this.#endStream(peer)
   }
 
-  put(peer: BusPeer, message: BusMessage): void {
-    peer.out?.put(message)
+  enqueue(peer: BusPeer, message: BusMessage): void {
+    peer.out?.enqueue(message)
     this.#deps.turn.at('peers', this.#flush)
   }
 
   broadcast(message: BusMessage): void {
-    for (const peer of this.peers) this.put(peer, message)
+    for (const peer of this.peers) this.enqueue(peer, message)
   }
 
   /** Waits until each peer has confirmed all posts so far or is out of reach. Resolves with the peers that have confirmed. */
@@ -104,13 +104,13 @@ export class ClusterBus {
       let left = peers.length
       if (left === 0) resolve(confirmed)
       for (const peer of peers) {
-        const receipt = (isConfirmed: boolean): void => {
+        const onAck = (isConfirmed: boolean): void => {
           if (isConfirmed) confirmed.push(peer)
           left -= 1
           if (left === 0) resolve(confirmed)
         }
-        if (peer.out === null) receipt(false)
-        else peer.out.whenConfirmed(receipt)
+        if (peer.out === null) onAck(false)
+        else peer.out.whenConfirmed(onAck)
       }
     })
   }
@@ -120,11 +120,11 @@ export class ClusterBus {
       if (peer.out?.tick() === true) this.#deps.turn.at('peers', this.#flush)
       if (peer.out?.isSilent === true) this.#endStream(peer)
     }
-    this.followLinks()
+    this.syncStreams()
   }
 
   /** Begins a stream to each peer that has come within reach, and ends the streams to the others. */
-  followLinks(): void {
+  syncStreams(): void {
     if (this.#phase !== 'open') return
     const members = new Set(this.members)
     for (const peer of this.peers) if (!members.has(peer.dirId)) this.#forget(peer)
@@ -145,25 +145,25 @@ export class ClusterBus {
       if (frame.stream === peer.out?.number) peer.out.confirmed(frame.sequence)
     } else if (peer.accepts(frame)) {
       const bytes = frame.busMessages.reduce((sum, message) => sum + busMessageBytes(message), 0)
-      return this.#targets.jobs.add(this.#carryOut(peer, frame), bytes)
-    } else if (frame.stream === peer.in.stream) peer.isOwed = true
+      return this.#targets.jobs.add(this.#execute(peer, frame), bytes)
+    } else if (frame.stream === peer.in.stream) peer.needsAck = true
     this.#deps.turn.at('peers', this.#flush)
   }
 
-  *#carryOut(
+  *#execute(
     peer: BusPeer,
     { stream, sequence, busMessages: messages }: Extract<BusFrame, { type: 'posts' }>,
   ): Job {
     if (sequence === 1) {
       yield* peer.forgetTopics()
-      this.put(peer, { type: 'current', stream })
+      this.enqueue(peer, { type: 'current', stream })
     }
     for (const message of messages) {
       // The peer has restarted or left. Its remaining posts are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
       if (message.type === 'message') yield* this.#targets.deliver(message.message)
       else if (message.type === 'topic') peer.updateTopic(message)
-      else if (message.type === 'current') peer.currentFor = message.stream
+      else if (message.type === 'current') peer.syncedStream = message.stream
       else if (message.stamp === 0) peer.events = message.events
       // A `CONFIG SET` is passed on, because its sender may not reach every node.
       else if (this.#targets.setting.offer(message)) this.broadcast(message)
@@ -171,7 +171,7 @@ export class ClusterBus {
     }
     if (stream !== peer.in.stream) return
     peer.in.done = sequence
-    peer.isOwed = true
+    peer.needsAck = true
     this.#deps.turn.at('peers', this.#flush)
   }
 
@@ -195,10 +195,10 @@ export class ClusterBus {
     this.#lastStream += 1
     const out = new BusStream(this.#lastStream)
     peer.out = out
-    for (const message of setting.initialMessages) this.put(peer, message)
+    for (const message of setting.initialMessages) this.enqueue(peer, message)
     for (const kind of topicKinds)
-      for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.put(topicMessage(topic))
-    if (peer.in.stream > 0) out.put({ type: 'current', stream: peer.in.stream })
+      for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.enqueue(topicMessage(topic))
+    if (peer.in.stream > 0) out.enqueue({ type: 'current', stream: peer.in.stream })
   }
 
   /** Messages that the peer may have got are never sent in another stream: it would deliver them twice. */
@@ -211,13 +211,13 @@ export class ClusterBus {
   readonly #flush = (): void => {
     const { pairs } = this.#deps
     for (const peer of this.peers) {
-      const { dirId, boot, out, isOwed } = peer
+      const { dirId, boot, out, needsAck } = peer
       // The frames are only for this process of the peer: a new process numbers its streams anew, and an older release would end the link.
       if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
       // The confirmation follows the posts, so that the peer has this node's topics when its first frame is confirmed.
-      if (isOwed) pairs.send(dirId, { type: 'posted', stream: peer.in.stream, sequence: peer.in.done })
-      peer.isOwed = false
+      if (needsAck) pairs.send(dirId, { type: 'posted', stream: peer.in.stream, sequence: peer.in.done })
+      peer.needsAck = false
     }
   }
 }

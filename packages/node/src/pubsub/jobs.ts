@@ -7,7 +7,7 @@ const SLICE_MS = 4
 /** Work that may be interrupted at each `yield`. */
 export type Job<Result = void> = Generator<void, Result, void>
 
-export class Jobs {
+export class PubSubJobQueue {
   readonly #deps: Pick<NodeContext, 'turn' | 'now'>
   /** The jobs, oldest first, with the bytes that each keeps in memory. */
   readonly #queue = new Map<Job, number>()

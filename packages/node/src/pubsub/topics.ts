@@ -63,7 +63,7 @@ export class Topics {
   }
 
   /** Describes the limit that subscriptions to all these names would exceed. Returns null if there is room. */
-  limitAgainst(kind: TopicKind, names: readonly Uint8Array[]): string | null {
+  exceededLimit(kind: TopicKind, names: readonly Uint8Array[]): string | null {
     const family = familyOf(kind)
     const [used, { count, bytes }] = [this.#used[family], bounds[family]]
     const wanted = names.reduce((sum, { length }) => sum + length, 0)

@@ -53,12 +53,12 @@ export function lostGroups(
       const { lastIndex } = replica
       const lastTerm = replica.terms.at(-1)?.term ?? replica.compacted?.term ?? 0
       return [
-        { group, incarnation, obstacle: obstacleOf(replica, configuration), lastTerm, lastIndex, others },
+        { group, incarnation, obstacle: blockerOf(replica, configuration), lastTerm, lastIndex, others },
       ]
     })
 }
 
-function obstacleOf(
+function blockerOf(
   { state, reason, incarnation }: RecoveredReplica,
   configuration: Configuration,
 ): string | null {

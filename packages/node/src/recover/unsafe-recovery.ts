@@ -58,14 +58,14 @@ export class RecoveryRefusedError extends Error {
  * Terms that are left out, so that no node that was taken for lost can ever have led in the term of the recovery: two leaders of one term
  * would write different entries that count as the same.
  */
-const TERMS_LEFT_OUT = 1_048_576
+const TERM_BUMP = 1_048_576
 /** More versions than a shard can have given to writes that are lost with its other copies. */
-const VERSIONS_LEFT_OUT = 4_294_967_296
+const VERSION_BUMP = 4_294_967_296
 /** Epochs above that of the newest known map, which a map may have had that only lost nodes have heard of. */
-const EPOCHS_LEFT_OUT = 1_048_576
+const EPOCH_BUMP = 1_048_576
 
 /** What a recovery needs to open the directory. */
-type Place = Omit<StorageOptions, 'onSynced' | 'onFailure'>
+type DirectoryOptions = Omit<StorageOptions, 'onSynced' | 'onFailure'>
 
 /**
  * Revives shards that have lost their majority for good, as `quorate recover` does. Acknowledged writes may be lost. Nothing in the
@@ -76,23 +76,23 @@ export class UnsafeRecovery {
   readonly groups: readonly LostGroup[]
   /** The newest shard map that this directory and the nodes that were asked know of. */
   readonly map: ShardMap
-  readonly #place: Place
+  readonly #storageOptions: DirectoryOptions
   readonly #self: DirId
   readonly #lost: ReadonlySet<DirId>
   /** Above `limits.moveMax`; null if no slot can ever have moved. */
-  readonly #doubt: number | null
+  readonly #recoveryId: number | null
 
   private constructor(
-    place: Place,
+    storageOptions: DirectoryOptions,
     { identity, replicas }: InspectedStorage,
     map: ShardMap,
     lost: ReadonlySet<DirId>,
-    doubt: number | null,
+    recoveryId: number | null,
   ) {
-    this.#place = place
+    this.#storageOptions = storageOptions
     this.#lost = lost
     this.#self = identity.dirId
-    this.#doubt = doubt
+    this.#recoveryId = recoveryId
     this.map = map
     this.groups = lostGroups(replicas, map, lost, this.#self)
   }
@@ -104,14 +104,14 @@ export class UnsafeRecovery {
       options.runtime ?? createRealRuntime({ network: createWebSocketNetwork() })
     if (!disk.exists(directory)) throw new RecoveryRefusedError(`there is no directory ${directory}`)
     const size = segmentBytes === undefined ? {} : { segmentBytes }
-    const place = { disk, clock, timers, random, directory, name, openStateStore, ...size }
-    const found = await inspectStorage(place)
+    const storageOptions = { disk, clock, timers, random, directory, name, openStateStore, ...size }
+    const found = await inspectStorage(storageOptions)
     if (found === null) throw new RecoveryRefusedError(`${directory} is not a Quorate data directory`)
     const map = await newestMap(found, options.askOthers)
     // Drawn, so that no answer to an earlier recovery of the same shard is taken for one to this.
-    const doubt = limits.moveMax + 1 + Math.floor(random.next() * (limits.moveMax - 2))
+    const recoveryId = limits.moveMax + 1 + Math.floor(random.next() * (limits.moveMax - 2))
     const lost = lostIds(map, options.lost, found.identity.dirId)
-    return new UnsafeRecovery(place, found, map, lost, doubt)
+    return new UnsafeRecovery(storageOptions, found, map, lost, recoveryId)
   }
 
   /** Lets these groups go on with their replica here as the only one. Durable when it resolves. */
@@ -121,10 +121,10 @@ export class UnsafeRecovery {
     if (blocked?.obstacle != null)
       throw new RecoveryRefusedError(`group ${blocked.group} cannot be recovered here: ${blocked.obstacle}`)
     // The lost nodes may have let clients remember keys until a moment ago, under a mark that never reached this replica.
-    await new Promise<void>((resolve) => void this.#place.timers.after(limits.nearWaitMs, resolve))
+    await new Promise<void>((resolve) => void this.#storageOptions.timers.after(limits.nearWaitMs, resolve))
     let failure: Error | null = null
     const storage = await openStorage({
-      ...this.#place,
+      ...this.#storageOptions,
       onSynced: () => {},
       onFailure: (error) => {
         failure = error
@@ -143,18 +143,18 @@ export class UnsafeRecovery {
     const replicas = storage.replicas.map((one) => one.log)
     // The directory was free between the look and this.
     const now = lostGroups(replicas, this.map, this.#lost, this.#self)
-    const isAsSeen = (one: LostGroup): boolean =>
+    const isUnchanged = (one: LostGroup): boolean =>
       now.some((other) => JSON.stringify(other) === JSON.stringify(one))
-    if (!chosen.every(isAsSeen))
+    if (!chosen.every(isUnchanged))
       throw new RecoveryRefusedError(
         'the node has run since its directory was inspected: start the recovery again',
       )
     const ban = this.#ban(chosen)
-    await this.#keepMap(storage, ban)
+    await this.#persistMap(storage, ban)
     for (const { group, incarnation, lastTerm, lastIndex } of chosen) {
       const found = replicas.find((one) => one.group === group)
       if (found === undefined) throw new Error(`group ${group} has no log`)
-      const term = Math.max(lastTerm, found.hardState.currentTerm) + TERMS_LEFT_OUT
+      const term = Math.max(lastTerm, found.hardState.currentTerm) + TERM_BUMP
       const stamp = found.lastStamp
       const alone = { voters: [incarnation], outgoing: [], learners: [], learnersNext: [] }
       const payloads: Pick<LogEntry, 'type' | 'payload'>[] = [
@@ -162,8 +162,8 @@ export class UnsafeRecovery {
       ]
       const payload = group === META_GROUP ? encodeMetaCommand(ban) : raiseVersions(group)
       payloads.push({ type: 'commands', payload })
-      if (group !== META_GROUP && this.#doubt !== null)
-        payloads.push({ type: 'commands', payload: doubtSlots(group, this.#doubt) })
+      if (group !== META_GROUP && this.#recoveryId !== null)
+        payloads.push({ type: 'commands', payload: fenceAllSlots(group, this.#recoveryId) })
       const entries = payloads.map((entry, at) => ({ index: lastIndex + 1 + at, term, stamp, ...entry }))
       log.append({
         group,
@@ -184,7 +184,7 @@ export class UnsafeRecovery {
       type: 'banNodes',
       nodes: [...this.#lost],
       survivors: survivors.map(({ group, incarnation }) => ({ group, incarnation })),
-      ...(this.#doubt === null ? {} : { needsReconciliation: true }),
+      ...(this.#recoveryId === null ? {} : { needsReconciliation: true }),
       ...(meta === undefined ? {} : { map: withMember(this.map, meta.incarnation, this.#self) }),
     }
   }
@@ -193,19 +193,19 @@ export class UnsafeRecovery {
    * Gives this directory a map that is newer than all others, and in which the recovered copy of the meta group stands. Else a node that
    * knows of another member in its place could say so before the copy has said anything, and it would be deleted.
    */
-  async #keepMap(storage: Storage, ban: BanCommand): Promise<void> {
+  async #persistMap(storage: Storage, ban: BanCommand): Promise<void> {
     if (ban.map === undefined) return
-    const struck = banNodes(ban.map, ban)
-    const map = 'refused' in struck ? ban.map : struck.map
-    await storage.writeFile(MAP_FILE, encodeShardMap({ ...map, epoch: ban.map.epoch + EPOCHS_LEFT_OUT }))
+    const banned = banNodes(ban.map, ban)
+    const map = 'refused' in banned ? ban.map : banned.map
+    await storage.writeFile(MAP_FILE, encodeShardMap({ ...map, epoch: ban.map.epoch + EPOCH_BUMP }))
   }
 }
 
 const raiseVersions = (group: GroupId): Uint8Array =>
-  encodeSection({ kind: 'raise', group, versions: VERSIONS_LEFT_OUT })
+  encodeSection({ kind: 'raise', group, versions: VERSION_BUMP })
 
 /** The last copy may not know that slots have gone, or come: the shard serves none until the meta group has said which are its own. */
-const doubtSlots = (group: GroupId, move: number): Uint8Array =>
+const fenceAllSlots = (group: GroupId, move: number): Uint8Array =>
   encodeSection({
     kind: 'move',
     group,

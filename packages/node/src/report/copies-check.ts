@@ -1,13 +1,13 @@
 // Says whether a new node may be counted on: whoever replaces nodes one by one must not take the next one while copies are missing that will come.
 import { isSuperseded, type MissingCopy } from '@quorate/cluster'
 import { type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
-import { isWaitedFor } from '../members/copy-watch.ts'
+import { isWaitedFor } from '../members/replication-monitor.ts'
 import type { ReadinessCheck } from '../status.ts'
 
 /** Groups that are named. Where all shards lack a copy, a few of them say as much. */
 const NAMED_GROUPS = 5
 
-const whyNot: Readonly<Record<MissingCopy['prospect'], string>> = {
+const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
   coming: 'a new copy is pending or in progress',
   noMajority: 'copying cannot start until a majority of their nodes is back',
   outage: 'replacement is suspended because more than a third of the nodes are unreachable',
@@ -32,7 +32,7 @@ export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): Rea
   const absent = [...new Set(shown.flatMap((one) => one.absent))].map((node) => nameOf(map, node))
   const away =
     absent.length === 0 ? '' : ` while ${absent.join(', ')} ${absent.length === 1 ? 'is' : 'are'} unreachable`
-  const detail = `${named}${more} ${groups.length === 1 ? 'has' : 'have'} too few copies${away}: ${whyNot[first.prospect]}`
+  const detail = `${named}${more} ${groups.length === 1 ? 'has' : 'have'} too few copies${away}: ${explanations[first.prospect]}`
   return { name: 'copies', ok: waits.length === 0, detail }
 }
 

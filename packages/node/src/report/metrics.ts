@@ -3,7 +3,7 @@ import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeDeps } from '../life/node-deps.ts'
-import type { Hosted } from '../hosting/host-replica.ts'
+import type { HostedReplica } from '../hosting/host-replica.ts'
 import type { LockFigures, NodeMeasures, ShardMeasures } from '../status.ts'
 
 export interface ClientCounts {
@@ -22,7 +22,7 @@ export function collectNodeMetrics(
   const hosted = [...deps.replicas.all()].map((one) =>
     collectShardMetrics(one, deps.checkpointer.durableIndex(one.replica.group)),
   )
-  const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...nothing, group }))
+  const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...quarantinedMetrics, group }))
   return {
     mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
@@ -43,7 +43,7 @@ export function collectNodeMetrics(
     overloads: deps.overloads.byReason,
     near: deps.nearClients.metrics,
     shares: deps.fairQueuing.metrics,
-    locks: lockFigures(deps),
+    locks: lockStats(deps),
     pubsub: deps.broker.metrics,
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,
@@ -70,7 +70,7 @@ function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing']
   })
 }
 
-function collectShardMetrics({ replica, shard }: Hosted, checkpointIndex: number): ShardMeasures {
+function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex: number): ShardMeasures {
   const { raft, state } = replica
   const { slots = 0, keys = 0, bytes = 0, sessions = 0 } = shard?.state.stats ?? {}
   return {
@@ -97,7 +97,7 @@ function collectShardMetrics({ replica, shard }: Hosted, checkpointIndex: number
 const noDurations = new RequestCounts().durations
 
 /** For a replica that was condemned before this start or by recovery: it has no core. */
-const nothing: ShardMeasures = {
+const quarantinedMetrics: ShardMeasures = {
   group: 0,
   state: 'condemned',
   role: 'follower',
@@ -117,9 +117,9 @@ const nothing: ShardMeasures = {
   snapshotsInstalled: 0,
 }
 
-function lockFigures({ replicas }: NodeDeps): LockFigures {
-  const all = [...replicas.all()].flatMap(({ shard }) => shard?.locks.figures ?? [])
-  const sum = (name: keyof LockFigures): number => all.reduce((total, figures) => total + figures[name], 0)
+function lockStats({ replicas }: NodeDeps): LockFigures {
+  const all = [...replicas.all()].flatMap(({ shard }) => shard?.locks.stats ?? [])
+  const sum = (name: keyof LockFigures): number => all.reduce((total, stats) => total + stats[name], 0)
   return {
     held: sum('held'),
     waiters: sum('waiters'),

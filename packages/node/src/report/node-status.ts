@@ -4,14 +4,14 @@ import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../members/map-holder.ts'
-import type { Hosted } from '../hosting/host-replica.ts'
+import type { HostedReplica } from '../hosting/host-replica.ts'
 import type { NodeDeps } from '../life/node-deps.ts'
 import type { ClientCounts } from './metrics.ts'
 import { memoryStatus } from './memory-status.ts'
 import { RequestCounts } from './request-counts.ts'
 import type { NodeStatus, ShardStatus } from '../status.ts'
 
-export function shardStatus(hosted: Hosted, map: MapHolder, durableIndex: number): ShardStatus {
+export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex: number): ShardStatus {
   const { replica, shard } = hosted
   const { raft, state } = replica
   const { voters, outgoing, learners } = raft.configuration
@@ -53,7 +53,7 @@ const noContent = {
   lastVersion: 0,
 }
 
-function contentStatus({ state, bytesMax }: NonNullable<Hosted['shard']>): typeof noContent {
+function contentStatus({ state, bytesMax }: NonNullable<HostedReplica['shard']>): typeof noContent {
   const { bytes, pinnedBytes } = state.stats
   const { lastVersion } = state
   return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
@@ -147,7 +147,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     ...(info.certificates.length > 0 && { certificates: info.certificates }),
     clients: clientsStatus(info.clients),
     near: deps.nearClients.status,
-    heldClients: deps.fairQueuing.held,
+    heldClients: deps.fairQueuing.throttled,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
       return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }

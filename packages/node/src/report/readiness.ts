@@ -101,17 +101,17 @@ function groupCheck(
   isArriving: boolean,
 ): ReadinessCheck {
   const replica = replicaOf(group)
-  const buried = quarantined.find((one) => one.group === group)
-  const found = replicaCheck(group, replica === undefined ? undefined : standingOf(replica))
+  const quarantinedReplica = quarantined.find((one) => one.group === group)
+  const found = replicaCheck(group, replica === undefined ? undefined : replicaStateOf(replica))
   const { name } = found
   if (isArriving) return healthCheck(name, true, 'being copied to this node')
-  if (replica === undefined && buried !== undefined)
-    return healthCheck(name, false, `condemned: ${buried.reason ?? 'unknown reason'}`)
+  if (replica === undefined && quarantinedReplica !== undefined)
+    return healthCheck(name, false, `condemned: ${quarantinedReplica.reason ?? 'unknown reason'}`)
   // If the next node were restarted now, this replica might have to lead, and would answer nothing until it has applied its log.
   if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'still applying its log')
   return found
 }
 
-function standingOf({ condition, reason, raft }: HostedReplica): ReplicaStanding {
+function replicaStateOf({ condition, reason, raft }: HostedReplica): ReplicaStanding {
   return { state: condition, reason, role: raft.role, leader: raft.leader, servesReads: raft.servesReads }
 }

@@ -23,7 +23,7 @@ export class RequestCounts {
   }
 
   /** Called with the time from the arrival of a request to its reply, unless it was refused. */
-  took(type: ClientRequest['type'], durationMs: number): void {
+  recordDuration(type: ClientRequest['type'], durationMs: number): void {
     this.#durations[type].add(durationMs)
   }
 

@@ -17,9 +17,9 @@ import type { ReplicaHost } from '../group/host.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { Requester } from '../requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
-import { removedAtOnce } from './sweeper.ts'
+import { removalBatchSize } from './expiry-sweeper.ts'
 import type { Replica } from '../group/replica.ts'
-import { PINNED_FRACTION, Shrinking } from './shrinking.ts'
+import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
 import { VictimSource } from './victim-source.ts'
 
 /** Pause before the next search for victims, if there is more to look at: it may first have to take the mark off every entry. */
@@ -64,14 +64,14 @@ export class Evictor {
   /** New locks among these sections. */
   #pendingLocks = 0
   /** Bytes of the largest section that was refused for want of room, which evictions now make. */
-  #wanted = 0
+  #neededBytes = 0
   /**
    * Last log index when this leader was elected. What earlier leaders admitted is in this state's bytes only once it is applied up to here.
    */
   #termStart = Number.POSITIVE_INFINITY
   #busy = false
   #timer: Timer | null = null
-  readonly #shrinking = new Shrinking()
+  readonly #shrinkThrottle = new ShrinkThrottle()
 
   constructor(
     host: ReplicaHost,
@@ -92,8 +92,8 @@ export class Evictor {
     const { isLeader, raft } = this.#replica
     if (!isLeader) {
       this.#termStart = Number.POSITIVE_INFINITY
-      this.#wanted = 0
-      this.#shrinking.end()
+      this.#neededBytes = 0
+      this.#shrinkThrottle.end()
     } else if (this.#termStart === Number.POSITIVE_INFINITY) this.#termStart = raft.lastIndex
     this.maybeEvict()
   }
@@ -106,18 +106,18 @@ export class Evictor {
     const limit = this.#limit
     if (limit === 0) return requester
     // Entries that an earlier leader admitted may not be in the bytes of this state yet.
-    if (!this.#knowsAll) return 'not_ready'
+    if (!this.#hasAppliedEarlierTerms) return 'not_ready'
     const growth = bytes + count * COMMAND_GROWTH + changes * CHANGE_GROWTH
     const { bytes: held, pinnedBytes } = this.#state.stats
     const locks = kind === 'lock' ? 1 : 0
-    const isReserved = locks > 0 && this.#reserveHolds(this.#pendingLocks + locks)
+    const isReserved = locks > 0 && this.#fitsLockReserve(this.#pendingLocks + locks)
     const pinnedFraction =
       pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
     if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction) return 'protected_entries'
-    const ceiling = this.#shrinking.ceiling(limit, this.#state.stats)
+    const ceiling = this.#shrinkThrottle.ceiling(limit, this.#state.stats)
     if (held + this.#pending + growth > ceiling) {
       // No room is made for a section that would not fit into an empty shard either.
-      if (growth <= ceiling - limit * PINNED_FRACTION) this.#wanted = Math.max(this.#wanted, growth)
+      if (growth <= ceiling - limit * PINNED_FRACTION) this.#neededBytes = Math.max(this.#neededBytes, growth)
       this.maybeEvict()
       return 'eviction'
     }
@@ -140,13 +140,13 @@ export class Evictor {
   /** Returns false if `admit` will refuse a lock with so many bytes of key and value until other pinned entries have gone. */
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
-    if (limit === 0 || this.#reserveHolds(1)) return true
+    if (limit === 0 || this.#fitsLockReserve(1)) return true
     return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
   }
 
   /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */
   maybeEvict(): void {
-    if (this.#limit === 0) return this.#shrinking.end()
+    if (this.#limit === 0) return this.#shrinkThrottle.end()
     if (!this.#leads) return this.stop()
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
@@ -156,10 +156,10 @@ export class Evictor {
     this.#busy = true
     const averageBytes = this.#state.stats.bytes / Math.max(1, this.#state.stats.keys)
     const count = Math.min(
-      removedAtOnce(this.#state.stats, fixed.evictEntries),
+      removalBatchSize(this.#state.stats, fixed.evictEntries),
       Math.ceil(excess / averageBytes),
     )
-    this.#victims.choose(excess, count, (victims) => this.#chosen(victims && this.#skipTracked(victims)))
+    this.#victims.choose(excess, count, (victims) => this.#evict(victims && this.#skipTracked(victims)))
   }
 
   stop(): void {
@@ -175,15 +175,15 @@ export class Evictor {
     return byteLimitOf(this.#host, this.#state)
   }
 
-  get #knowsAll(): boolean {
+  get #hasAppliedEarlierTerms(): boolean {
     return this.#replica.state.appliedIndex >= this.#termStart
   }
 
   get #leads(): boolean {
-    return this.#replica.isLeader && this.#replica.raft.servesReads && this.#knowsAll
+    return this.#replica.isLeader && this.#replica.raft.servesReads && this.#hasAppliedEarlierTerms
   }
 
-  #reserveHolds(newLocks: number): boolean {
+  #fitsLockReserve(newLocks: number): boolean {
     return (this.#lockCount() + newLocks) * LOCK_BYTES_MAX <= this.#limit * LOCK_RESERVE_FRACTION
   }
 
@@ -191,9 +191,9 @@ export class Evictor {
   #excess(): number {
     const limit = this.#limit
     const { bytes, pinnedBytes } = this.#state.stats
-    const ceiling = this.#shrinking.ceiling(limit, this.#state.stats)
-    const refused = this.#wanted === 0 ? 0 : bytes + this.#pending + this.#wanted - ceiling
-    if (refused <= 0) this.#wanted = 0
+    const ceiling = this.#shrinkThrottle.ceiling(limit, this.#state.stats)
+    const refused = this.#neededBytes === 0 ? 0 : bytes + this.#pending + this.#neededBytes - ceiling
+    if (refused <= 0) this.#neededBytes = 0
     const above = Math.max(bytes - limit, refused)
     if (above <= 0) return 0
     return Math.min(above + limit * SLACK, bytes - pinnedBytes)
@@ -207,7 +207,7 @@ export class Evictor {
     return this.#skipped > Math.min(SKIPPED_MAX, this.#state.stats.keys) ? victims : others
   }
 
-  #chosen(victims: readonly Victim[] | null): void {
+  #evict(victims: readonly Victim[] | null): void {
     this.#busy = false
     if (!this.#leads) return
     if (victims === null) return this.#scheduleCheck(EVICT_IDLE_MS)
@@ -223,7 +223,7 @@ export class Evictor {
       bytes: encodeSection({ kind: 'evict', group, victims }),
       requester: {
         // Writes that were refused do not wait for a shard that shrinks.
-        answers: () => ended(this.#wanted === 0 ? this.#shrinking.pauseMs(this.#state.stats) : 0),
+        answers: () => ended(this.#neededBytes === 0 ? this.#shrinkThrottle.pauseMs(this.#state.stats) : 0),
         refused: () => ended(EVICT_IDLE_MS),
         open: () => ended(EVICT_IDLE_MS),
       },

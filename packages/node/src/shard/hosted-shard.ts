@@ -75,12 +75,16 @@ export class HostedShard implements MovingShard {
         open: unknown,
       }
       const propose = (wrapped: Requester): void => {
-        this.#replica.proposals.enqueue({ bytes: encodeSection(section), requester: wrapped, isAlone: true })
+        this.#replica.proposals.enqueue({
+          bytes: encodeSection(section),
+          requester: wrapped,
+          needsOwnEntry: true,
+        })
         this.#host.turn.at('propose', this.#replica.proposeQueued)
       }
       // After these two steps another shard may come to serve the slots.
       if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
-        barrier.vacate(section.slots, requester, propose)
+        barrier.drainSlots(section.slots, requester, propose)
       else propose(requester)
     })
   }

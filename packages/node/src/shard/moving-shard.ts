@@ -16,7 +16,7 @@ export interface RowVersion {
 }
 
 /** Where the next page begins. */
-export interface NextRow {
+export interface RowCursor {
   readonly slot: number
   readonly after: Uint8Array
 }
@@ -24,7 +24,7 @@ export interface NextRow {
 /** Rows in the order of (slot, key); `next` is null if nothing is left. A page has one row at least, if there is any. */
 export interface RowPage<Row> {
   readonly entries: readonly Row[]
-  readonly next: NextRow | null
+  readonly next: RowCursor | null
 }
 
 export interface MovingShard {

@@ -14,7 +14,7 @@ import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
 import { Evictor } from './evictor.ts'
-import { followRead, type ReadEnd } from './follow-read.ts'
+import { executeRead, type ReadCallbacks } from './execute-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import { ShardLocks } from '../locks/shard-locks.ts'
@@ -24,16 +24,16 @@ import type { NearClient } from '../near/near-client.ts'
 import type { NearClients } from '../near/near-clients.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { MovingShard } from './moving-shard.ts'
-import { Notifier } from './notifier.ts'
-import { relief } from './relieve-answers.ts'
+import { KeyspaceNotifier } from './keyspace-notifier.ts'
+import { admitUnderBackpressure } from './answer-backpressure.ts'
 import { ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReplicaBehaviour } from '../group/replica-deps.ts'
 import { ScanQueue } from './scan-queue.ts'
 import { readStale } from './stale-read.ts'
 import type { StateHashes } from '../group/state-hashes.ts'
-import { forecast } from './shrinking.ts'
-import { Sweeper } from './sweeper.ts'
+import { forecast } from './shrink-throttle.ts'
+import { ExpirySweeper } from './expiry-sweeper.ts'
 import { ShardWatch } from '../watch/shard-watch.ts'
 import type { Watches } from '../watch/watches.ts'
 import type { Rejection } from '../overloads.ts'
@@ -66,10 +66,10 @@ export class Shard implements ReplicaBehaviour {
   #isTicking = false
   readonly #scans = new ScanQueue()
   readonly #hashes: StateHashes
-  readonly #sweeper: Sweeper
+  readonly #sweeper: ExpirySweeper
   readonly #evictor: Evictor
   readonly #barriers: ShardBarriers
-  readonly #notifier: Notifier
+  readonly #notifier: KeyspaceNotifier
   #isBootstrapping = false
   /** The shard has had slots, now or earlier. */
   #isBootstrapped = false
@@ -91,10 +91,10 @@ export class Shard implements ReplicaBehaviour {
       () => this.#pendingBootstrapEpoch(host.map.map) !== null,
     )
     this.locks = new ShardLocks(host, this, this.moving)
-    this.#notifier = new Notifier(host, this.#barriers)
+    this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
-    this.#sweeper = new Sweeper(host, replica, this.#propose)
+    this.#sweeper = new ExpirySweeper(host, replica, this.#propose)
     this.#evictor = new Evictor(host, replica, this.#propose, this.#barriers, () => this.locks.count)
   }
 
@@ -143,7 +143,7 @@ export class Shard implements ReplicaBehaviour {
     const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
-    if (this.state.goneSlots > 0 && this.#haveGone(keysOf(bytes, header))) return requester.refused('MOVED')
+    if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
     // An older replica could not read it in its log.
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
@@ -153,9 +153,9 @@ export class Shard implements ReplicaBehaviour {
     if (replica.proposals.queuedBytes + headroomFor(bytes.length) > QUEUED_BYTES)
       return requester.refused('write_queue')
     if (this.state.storedAnswerBytes > limits.storedAnswersBytesPerShard) {
-      const admitted = relief(bytes)
+      const admitted = admitUnderBackpressure(bytes)
       if (admitted?.type === 'acknowledgement')
-        replica.proposals.enqueue({ bytes: admitted.bytes, requester: nobody })
+        replica.proposals.enqueue({ bytes: admitted.bytes, requester: noopRequester })
       if (admitted !== null) this.#host.turn.at('propose', this.#propose)
       if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
@@ -214,7 +214,7 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
     else if (barrier === null) read.refused('NOT_LEADER')
     else if (waiting >= READS_WAITING_MAX) read.refused('node_requests')
-    else if (this.state.goneSlots > 0 && this.#haveGone(read.keys)) read.refused('MOVED')
+    else if (this.state.goneSlots > 0 && this.#haveMoved(read.keys)) read.refused('MOVED')
     else return barrier.read(read, nearRequester)
     return null
   }
@@ -223,7 +223,7 @@ export class Shard implements ReplicaBehaviour {
    * Returns true if the slots of all these keys have left this shard. The log, or a round, would say the same only later, and the client waits
    * meanwhile. If they have come back by now, another leader knows it, and the client finds out where it goes on.
    */
-  #haveGone(keys: readonly Uint8Array[]): boolean {
+  #haveMoved(keys: readonly Uint8Array[]): boolean {
     return (
       keys.length > 0 &&
       this.moving.leads &&
@@ -234,7 +234,7 @@ export class Shard implements ReplicaBehaviour {
   prepareTransfer(transfer: () => void): void {
     const barrier = this.#barriers.current
     if (barrier === null) transfer()
-    else barrier.handOver(transfer)
+    else barrier.prepareTransfer(transfer)
   }
 
   roleChanged(): void {
@@ -270,7 +270,7 @@ export class Shard implements ReplicaBehaviour {
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)
-      this.#hashes.reached(entry.index, this.state.stateHash())
+      this.#hashes.publish(entry.index, this.state.stateHash())
   }
 
   appliedUpTo(): void {
@@ -338,10 +338,10 @@ export class Shard implements ReplicaBehaviour {
 
   readonly #beginReads = (): void => {
     const round = this.#host.rounds.next
-    const begun = this.#reads.begin(round)
-    if (begun === null) return
-    this.#host.rounds.wait(round, begun.count)
-    this.replica.step({ type: 'read', round, tag: begun.tag })
+    const started = this.#reads.begin(round)
+    if (started === null) return
+    this.#host.rounds.wait(round, started.count)
+    this.replica.step({ type: 'read', round, tag: started.tag })
   }
 
   #evaluate(): void {
@@ -359,7 +359,7 @@ export class Shard implements ReplicaBehaviour {
 
   #begin(read: ReadRequest, t: number): void {
     const { keys, scan, answers, refused } = read
-    const end: ReadEnd = {
+    const end: ReadCallbacks = {
       answers,
       refused,
       tick: (at) => {
@@ -369,10 +369,10 @@ export class Shard implements ReplicaBehaviour {
         this.#proposeTick()
       },
     }
-    if (scan === undefined) return followRead(this.#host, this.replica, { keys, t }, end)
-    this.#scans.take(end, (whole) => {
-      if (this.replica.condition !== 'live') return whole.refused('REPLICA_STOPPED')
-      followRead(this.#host, this.replica, { keys, scan, t }, whole)
+    if (scan === undefined) return executeRead(this.#host, this.replica, { keys, t }, end)
+    this.#scans.enqueue(end, (callbacks) => {
+      if (this.replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
+      executeRead(this.#host, this.replica, { keys, scan, t }, callbacks)
     })
   }
 
@@ -429,4 +429,4 @@ function keysOf(bytes: Uint8Array, { kind, settles }: SectionHeader): readonly U
 }
 
 /** Requester of an acknowledgement that the leader proposes on its own; nobody waits for the outcome. */
-const nobody: Requester = { answers: () => {}, refused: () => {}, open: () => {} }
+const noopRequester: Requester = { answers: () => {}, refused: () => {}, open: () => {} }

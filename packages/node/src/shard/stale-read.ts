@@ -1,7 +1,7 @@
 // Stale reads: any replica answers from what it has applied, and says how old that may be (docs/internals/time.md, "The age of a stale
 // read").
 import type { ShardState } from '@quorate/state-machine'
-import { followRead } from './follow-read.ts'
+import { executeRead } from './execute-read.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import type { ReadRequest } from '../requests.ts'
 import type { Replica } from '../group/replica.ts'
@@ -22,12 +22,12 @@ export function readStale(
   const ageNow = (): number | null => host.quiet.staleAge(replica, replica.state.appliedIndex)
   const isTooOld = (age: number | null): boolean => maxAge !== null && (age === null || age > maxAge)
   // Applied before the read begins: what is applied between the read and its answer would make the answer seem younger than it is.
-  replica.apply.now()
+  replica.apply.flush()
   // Applying may have ended the replica.
   if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
   if (!host.quiet.hasCaughtUp(replica, replica.state.appliedIndex) || isTooOld(ageNow())) return tooOld()
   const t = replica.state.clock
-  followRead(
+  executeRead(
     host,
     replica,
     { keys: read.keys, t },

@@ -23,7 +23,7 @@ export class VictimSource {
   /** Victims per row read last. Starts at 1, so that a new leader begins with the store. */
   #yield = 1
   #calls = 0
-  #memoryIsDry = false
+  #isMemoryExhausted = false
 
   constructor(host: ReplicaHost, replica: Replica<ShardState>) {
     this.#host = host
@@ -37,7 +37,7 @@ export class VictimSource {
   choose(bytes: number, count: number, then: (victims: readonly Victim[] | null) => void): void {
     this.#calls += 1
     const fromStore =
-      this.#yield >= YIELD_MIN || this.#memoryIsDry || this.#calls % STORE_RETRY_INTERVAL === 0
+      this.#yield >= YIELD_MIN || this.#isMemoryExhausted || this.#calls % STORE_RETRY_INTERVAL === 0
     if (fromStore) {
       this.#fromStore(count)
         .then(then)
@@ -45,7 +45,7 @@ export class VictimSource {
       return
     }
     const victims = this.#state.chooseVictims(bytes, count)
-    this.#memoryIsDry = victims === null
+    this.#isMemoryExhausted = victims === null
     // If memory has no victims (null), an empty list makes the evictor ask again, and then the store is asked.
     then(victims ?? [])
   }
@@ -70,8 +70,8 @@ export class VictimSource {
       victims.push(...scan.victims)
     }
     this.#yield = rowsSeen === 0 ? 0 : victims.length / rowsSeen
-    const nothing = this.#memoryIsDry && victims.length === 0
-    this.#memoryIsDry = false
+    const nothing = this.#isMemoryExhausted && victims.length === 0
+    this.#isMemoryExhausted = false
     return nothing ? null : victims.slice(0, fixed.evictEntries)
   }
 }

@@ -5,7 +5,7 @@ import type { HeldClient, ShareMeasures } from '../status.ts'
 import { ThrottledClients } from './throttled-clients.ts'
 import { type Backlog, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'
-import { type Port, Flow } from './flow.ts'
+import { type PortQueue, Flow } from './flow.ts'
 
 /** The length of the scheduler's periods. A request counts for one to two of them. */
 export const PERIOD_MS = 250
@@ -15,33 +15,41 @@ export interface FairQueuingDeps extends Pick<NodeContext, 'now' | 'event'> {
 }
 
 export class FairQueuing {
-  readonly #held: ThrottledClients
+  readonly #throttled: ThrottledClients
   /** Each port has a scheduler of its own: a Redis command that is under way needs room at the other port. */
-  readonly #native: Port
-  readonly #redis: Port
+  readonly #native: PortQueue
+  readonly #redis: PortQueue
   readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
   #periodEndsAt = -Infinity
 
   constructor(deps: FairQueuingDeps) {
-    const held = new ThrottledClients(deps)
-    const portFor = (protocol: Port['protocol']): Port => {
+    const throttled = new ThrottledClients(deps)
+    const portFor = (protocol: PortQueue['protocol']): PortQueue => {
       const scheduler = new Scheduler()
       const serve = (): void => scheduler.serve()
       const serveSoon = (): void => deps.turn.at('admit', serve)
-      return { protocol, scheduler, held, waiting: new Set(), now: deps.now, serveSoon, isStopped: false }
+      return {
+        protocol,
+        scheduler,
+        throttled,
+        waiting: new Set(),
+        now: deps.now,
+        serveSoon,
+        isStopped: false,
+      }
     }
-    this.#held = held
+    this.#throttled = throttled
     this.#native = portFor('quorate')
     this.#redis = portFor('redis')
   }
 
-  get held(): HeldClient[] {
-    return this.#held.clients
+  get throttled(): HeldClient[] {
+    return this.#throttled.clients
   }
 
   get metrics(): ShareMeasures {
     // The Redis port does not read behind a command that waits.
-    return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#held.tokens }
+    return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#throttled.tokens }
   }
 
   open(address: string): RequestQueue {
@@ -51,7 +59,7 @@ export class FairQueuing {
   /** `nameOf` returns the name of a token, or null if the node does not know it. */
   openRedis(address: string, resume: () => void, nameOf: (token: string) => string | null): CommandFlow {
     const flow = new Flow(this.#redis, address, () => {
-      this.#held.countsOf(flow.token).waited += 1
+      this.#throttled.countsOf(flow.token).waited += 1
       resume()
     })
     // The next command has not been read yet, so it is expected to be like the last one.
@@ -77,7 +85,7 @@ export class FairQueuing {
     for (const queue of this.#backlog.queues) queue.expire(now)
     for (const { scheduler, waiting, serveSoon } of [this.#native, this.#redis]) {
       if (isNewPeriod) scheduler.nextPeriod()
-      for (const flow of waiting) flow.noteHeld(now)
+      for (const flow of waiting) flow.recordThrottled(now)
       if (scheduler.hasWaiting) serveSoon()
     }
   }

@@ -1,17 +1,17 @@
 // The share of one connection: its place in the scheduler of its port, and the time for which it was held back.
 import type { HeldClient } from '../status.ts'
 import type { ThrottledClients } from './throttled-clients.ts'
-import { Client, type Scheduler } from './scheduler.ts'
+import { FlowState, type Scheduler } from './scheduler.ts'
 
 /** A client is named to operators when it was held back for a second within two. A burst does not get it named. */
-const NAMED_HELD_MS = 1_000
-const NAMED_WITHIN_MS = 2_000
+const REPORT_THRESHOLD_MS = 1_000
+const REPORT_WINDOW_MS = 2_000
 
 /** What the connections of one port have in common. */
-export interface Port {
+export interface PortQueue {
   readonly protocol: HeldClient['protocol']
   readonly scheduler: Scheduler
-  readonly held: ThrottledClients
+  readonly throttled: ThrottledClients
   /** The connections that are held back. */
   readonly waiting: Set<Flow>
   /** Monotonic ms. */
@@ -25,19 +25,19 @@ export interface Port {
 export class Flow {
   /** For how long this connection was held back, ms. */
   heldMs = 0
-  readonly #port: Port
+  readonly #port: PortQueue
   readonly #address: string
-  readonly #client: Client
+  readonly #client: FlowState
   /** While it is held back, `heldMs` has the time up to this moment. */
-  #heldUntil = 0
-  /** The present span of `NAMED_WITHIN_MS`: when it began, and `heldMs` at that time. */
+  #accountedUntil = 0
+  /** The present span of `REPORT_WINDOW_MS`: when it began, and `heldMs` at that time. */
   #span = { since: -Infinity, heldMs: 0 }
 
   /** After `mayBegin` has returned false, `resume` is called once, unless `stopWaiting` comes first. */
-  constructor(port: Port, address: string, resume: () => void) {
+  constructor(port: PortQueue, address: string, resume: () => void) {
     this.#port = port
     this.#address = address
-    this.#client = new Client(() => {
+    this.#client = new FlowState(() => {
       this.stopWaiting()
       resume()
     })
@@ -62,7 +62,7 @@ export class Flow {
     if (this.#client.isWaiting) return false
     if (port.isStopped || port.scheduler.mayBegin(this.#client, cost)) return true
     port.waiting.add(this)
-    this.#heldUntil = port.now()
+    this.#accountedUntil = port.now()
     return false
   }
 
@@ -88,21 +88,21 @@ export class Flow {
   stopWaiting(): void {
     if (!this.#port.waiting.delete(this)) return
     this.#port.scheduler.stopWaiting(this.#client)
-    this.noteHeld(this.#port.now())
+    this.recordThrottled(this.#port.now())
   }
 
   /** Adds the time for which the connection has been held back since the last call. */
-  noteHeld(now: number): void {
-    const { held, protocol, scheduler } = this.#port
-    const from = this.#heldUntil
-    if (from - this.#span.since >= NAMED_WITHIN_MS) this.#span = { since: from, heldMs: this.heldMs }
-    this.#heldUntil = now
+  recordThrottled(now: number): void {
+    const { throttled, protocol, scheduler } = this.#port
+    const from = this.#accountedUntil
+    if (from - this.#span.since >= REPORT_WINDOW_MS) this.#span = { since: from, heldMs: this.heldMs }
+    this.#accountedUntil = now
     this.heldMs += now - from
-    held.countsOf(this.token).heldMs += now - from
+    throttled.countsOf(this.token).heldMs += now - from
     const spanMs = this.heldMs - this.#span.heldMs
     // A bulk job that is alone takes nothing from anybody, so operators need not hear of it.
-    if (spanMs < NAMED_HELD_MS || scheduler.isAlone) return
-    held.name({ address: this.#address, protocol, token: this.token }, spanMs)
+    if (spanMs < REPORT_THRESHOLD_MS || scheduler.isAlone) return
+    throttled.report({ address: this.#address, protocol, token: this.token }, spanMs)
     this.#span = { since: now, heldMs: this.heldMs }
   }
 }

@@ -1,6 +1,6 @@
 // The requests of one connection that wait for its share, in their order (rule 31).
 import { limits } from '@quorate/protocol'
-import { type Port, Flow } from './flow.ts'
+import { type PortQueue, Flow } from './flow.ts'
 
 /**
  * A request that has waited for so long is refused as OVERLOADED. After a third of its timeout the client would send the request again, and
@@ -38,13 +38,13 @@ interface Link {
 /** Invariant: between calls, the queue has requests exactly while its share is held back. */
 export class RequestQueue {
   readonly flow: Flow
-  readonly #port: Pick<Port, 'held'>
+  readonly #port: Pick<PortQueue, 'throttled'>
   readonly #backlog: Backlog
   #first: Link | null = null
   #last: Link | null = null
   #bytes = 0
 
-  constructor(port: Port, backlog: Backlog, address: string) {
+  constructor(port: PortQueue, backlog: Backlog, address: string) {
     this.flow = new Flow(port, address, () => this.#resume())
     this.#port = port
     this.#backlog = backlog
@@ -54,7 +54,7 @@ export class RequestQueue {
   admits(bytes: number): boolean {
     if (this.#backlog.bytes + bytes <= BACKLOG_BYTES) return true
     if (this.#bytes + bytes <= BACKLOG_BYTES * this.flow.fraction) return true
-    this.#port.held.countsOf(this.flow.token).refused += 1
+    this.#port.throttled.countsOf(this.flow.token).refused += 1
     if (this.#first === null) this.flow.stopWaiting()
     return false
   }
@@ -68,13 +68,13 @@ export class RequestQueue {
     } else this.#last.next = link
     this.#last = link
     this.#count(1, request.bytes)
-    this.#port.held.countsOf(this.flow.token).waited += 1
+    this.#port.throttled.countsOf(this.flow.token).waited += 1
   }
 
   /** Refuses the requests that have waited too long. */
   expire(now: number): void {
     while (this.#first !== null && now - this.#first.request.since >= WAIT_MS_MAX) {
-      this.#port.held.countsOf(this.flow.token).refused += 1
+      this.#port.throttled.countsOf(this.flow.token).refused += 1
       this.#take(this.#first).refuse()
     }
   }

@@ -10,7 +10,7 @@ export const CAPACITY_ALONE: number = 8 * CAPACITY
 export const QUANTUM = 64
 
 /** One connection. Only the scheduler changes it. */
-export class Client {
+export class FlowState {
   /** Lets the connection ask `mayBegin` again. */
   readonly resume: () => void
   /** The name of its token; empty without one. */
@@ -30,7 +30,7 @@ export class Client {
 }
 
 /** Connections by token, both in the order in which they were added. Invariant: no set is empty. */
-type ByToken = Map<string, Set<Client>>
+type ByToken = Map<string, Set<FlowState>>
 
 /**
  * A request counts in the period in which it begins, and in the next. By then it waits for something other than the node's time, for example
@@ -43,7 +43,7 @@ export class Scheduler {
   readonly #waiting: ByToken = new Map()
   #activeClients = 0
   /** Invariant: the sum of `current` and `previous` of the active connections. */
-  #underWay = 0
+  #inFlight = 0
   #period = 0
 
   get hasWaiting(): boolean {
@@ -56,12 +56,12 @@ export class Scheduler {
   }
 
   /** Returns the part of the port that an active connection is entitled to. Tokens get equal parts, and so do the connections of a token. */
-  fractionOf({ token }: Client): number {
+  fractionOf({ token }: FlowState): number {
     return 1 / this.#active.size / (this.#active.get(token)?.size ?? 1)
   }
 
   /** Returns false if the request has to wait. The connection is then resumed by a later `serve`, and must not ask before. */
-  mayBegin(client: Client, cost: number): boolean {
+  mayBegin(client: FlowState, cost: number): boolean {
     this.#activate(client)
     const isServed = !this.hasWaiting || client.credit > 0
     if (isServed && this.#hasCapacity) return true
@@ -72,19 +72,19 @@ export class Scheduler {
   }
 
   /** Counts a request, and returns the period that `end` needs. */
-  begin(client: Client, cost: number): number {
+  begin(client: FlowState, cost: number): number {
     this.#activate(client)
     client.current += cost
     if (client.credit > 0) client.credit -= cost
-    this.#underWay += cost
+    this.#inFlight += cost
     return this.#period
   }
 
-  end(client: Client, cost: number, period: number): void {
+  end(client: FlowState, cost: number, period: number): void {
     if (period < this.#period - 1) return
     if (period === this.#period) client.current -= cost
     else client.previous -= cost
-    this.#underWay -= cost
+    this.#inFlight -= cost
     assert(client.current >= 0 && client.previous >= 0, 'a request was completed twice')
   }
 
@@ -105,12 +105,12 @@ export class Scheduler {
   }
 
   /** Takes a connection out of the queue. Its requests under way go on counting. */
-  stopWaiting(client: Client): void {
+  stopWaiting(client: FlowState): void {
     client.isWaiting = false
     remove(this.#waiting, client)
   }
 
-  changeToken(client: Client, token: string): void {
+  changeToken(client: FlowState, token: string): void {
     if (token === client.token) return
     const indexes = [this.#active, this.#waiting].filter((index) => remove(index, client))
     client.token = token
@@ -120,7 +120,7 @@ export class Scheduler {
   nextPeriod(): void {
     for (const clients of this.#active.values())
       for (const client of clients) {
-        this.#underWay -= client.previous
+        this.#inFlight -= client.previous
         client.previous = client.current
         client.current = 0
         if (client.lastActivePeriod === this.#period || client.isWaiting) continue
@@ -132,10 +132,10 @@ export class Scheduler {
   }
 
   get #hasCapacity(): boolean {
-    return this.#underWay < (this.isAlone ? CAPACITY_ALONE : CAPACITY)
+    return this.#inFlight < (this.isAlone ? CAPACITY_ALONE : CAPACITY)
   }
 
-  #activate(client: Client): void {
+  #activate(client: FlowState): void {
     if (client.lastActivePeriod === null) {
       this.#activeClients += 1
       add(this.#active, client)
@@ -144,12 +144,12 @@ export class Scheduler {
   }
 }
 
-function add(index: ByToken, client: Client): void {
-  index.set(client.token, (index.get(client.token) ?? new Set<Client>()).add(client))
+function add(index: ByToken, client: FlowState): void {
+  index.set(client.token, (index.get(client.token) ?? new Set<FlowState>()).add(client))
 }
 
 /** Returns false if the connection was not there. */
-function remove(index: ByToken, client: Client): boolean {
+function remove(index: ByToken, client: FlowState): boolean {
   const clients = index.get(client.token)
   if (clients?.delete(client) !== true) return false
   if (clients.size === 0) index.delete(client.token)

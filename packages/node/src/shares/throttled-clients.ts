@@ -5,16 +5,16 @@ import { RecentClients, TokenCounts } from '../client-records.ts'
 
 export class ThrottledClients {
   readonly #event: NodeContext['event']
-  readonly #named: RecentClients<Omit<HeldClient, 'lastMsAgo'>>
+  readonly #recent: RecentClients<Omit<HeldClient, 'lastMsAgo'>>
   readonly #tokens = new TokenCounts((token) => ({ token, heldMs: 0, waited: 0, refused: 0 }))
 
   constructor({ now, event }: Pick<NodeContext, 'now' | 'event'>) {
     this.#event = event
-    this.#named = new RecentClients(now)
+    this.#recent = new RecentClients(now)
   }
 
   get clients(): HeldClient[] {
-    return this.#named.list()
+    return this.#recent.list()
   }
 
   get tokens(): HeldToken[] {
@@ -26,12 +26,12 @@ export class ThrottledClients {
     return this.#tokens.of(token)
   }
 
-  name(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {
+  report(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {
     const { address, protocol, token } = client
-    const known = this.#named.find(address)
+    const known = this.#recent.find(address)
     // A program with more connections than the list has places would otherwise fill the log.
-    if (!this.#named.list().some((one) => one.token === token))
+    if (!this.#recent.list().some((one) => one.token === token))
       this.#event({ code: 'client_held_back', by: token, from: address, protocol })
-    this.#named.note({ ...client, heldMs: (known?.heldMs ?? 0) + Math.round(heldMs) })
+    this.#recent.note({ ...client, heldMs: (known?.heldMs ?? 0) + Math.round(heldMs) })
   }
 }

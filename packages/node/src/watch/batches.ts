@@ -1,23 +1,23 @@
 // Cuts records into the batches that frames carry.
 import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
 import type { Batch } from './watcher.ts'
-import type { KeptRecord } from './history-window.ts'
+import type { HistoryRecord } from './history-window.ts'
 
 /** A batch ends with the change, or the `transact`, that reaches so many bytes. */
 const BATCH_BYTES = 65_536
 
-export const isSameTransact = (one: KeptRecord | undefined, other: KeptRecord | undefined): boolean =>
-  one?.type === 'change' && other?.type === 'change' && one.begunAt === other.begunAt
+export const isSameTransact = (one: HistoryRecord | undefined, other: HistoryRecord | undefined): boolean =>
+  one?.type === 'change' && other?.type === 'change' && one.transactionVersion === other.transactionVersion
 
 /**
  * Returns at least one batch; the last one reaches `upTo`. Returns null if a `transact` does not fit a frame, which takes several megabytes
  * of values whose time to live it has changed.
  */
 export function batchesOf(
-  records: readonly KeptRecord[],
+  records: readonly HistoryRecord[],
   upTo: WatchProgress,
   t: number,
-  encode: (kept: KeptRecord) => Uint8Array,
+  encode: (kept: HistoryRecord) => Uint8Array,
 ): Batch[] | null {
   const batches: Batch[] = []
   let encoded: Uint8Array[] = []

@@ -12,10 +12,10 @@ import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../group/replica.ts'
 import type { InvalidationBarrier } from '../near/invalidation-barrier.ts'
 import { batchesOf, isSameTransact } from './batches.ts'
-import { Topic, WatcherGroups } from './watcher-groups.ts'
+import { WatcherGroup, WatcherGroups } from './watcher-groups.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
-import type { KeptRecord, HistoryWindow } from './history-window.ts'
+import type { HistoryRecord, HistoryWindow } from './history-window.ts'
 
 /** One turn replays about so many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
 const REPLAY_STEPS = 20_000
@@ -30,7 +30,7 @@ export interface FeedDeps {
 }
 
 /** A watcher that is about to begin, with what the shard's state said when the head was taken. */
-interface Joiner {
+interface PendingWatcher {
   readonly watcher: Watcher
   readonly from: WatchPosition | WatchEnd
   readonly served: Uint8Array | null
@@ -105,9 +105,9 @@ export class Feed {
     })
   }
 
-  #takeJoiners(head: WatchProgress): Joiner[] {
+  #takeJoiners(head: WatchProgress): PendingWatcher[] {
     let served: Uint8Array | undefined
-    const joiners = [...this.#joining].map((watcher): Joiner => {
+    const joiners = [...this.#joining].map((watcher): PendingWatcher => {
       const slot = slotOfFilter(watcher.filter)
       const from = this.#startOf(watcher, slot, head)
       if (slot !== null || watcher.origin.type !== 'now') return { watcher, from, served: null }
@@ -118,7 +118,7 @@ export class Feed {
     return joiners
   }
 
-  #startOf({ origin }: Watcher, slot: number | null, head: WatchProgress): Joiner['from'] {
+  #startOf({ origin }: Watcher, slot: number | null, head: WatchProgress): PendingWatcher['from'] {
     const { window, replica } = this.deps
     switch (origin.type) {
       case 'now':
@@ -143,13 +143,13 @@ export class Feed {
     this.#delivered = head
     if (this.#watcherGroups.isEmpty) return
     if (window.hasAllAfter(from))
-      for (const [{ watchers }, records] of this.#watcherGroups.wanting(window.between(from, head)))
+      for (const [{ watchers }, records] of this.#watcherGroups.matchAll(window.between(from, head)))
         this.#send(watchers, records, head)
     else
       for (const { watchers } of this.#watcherGroups.all()) for (const watcher of watchers) watcher.end('gap')
   }
 
-  #begin(joiners: readonly Joiner[], head: WatchProgress): void {
+  #begin(joiners: readonly PendingWatcher[], head: WatchProgress): void {
     let steps = 0
     for (const { watcher, from, served } of joiners) {
       if (watcher.hasEnded) continue
@@ -165,10 +165,10 @@ export class Feed {
 
   /** Tells the watcher what it has missed, and adds it to its topic if that was all. Returns the steps that it took. */
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
-    const topic = new Topic(watcher.filter)
-    const records: KeptRecord[] = []
+    const watcherGroup = new WatcherGroup(watcher.filter)
+    const records: HistoryRecord[] = []
     let [scanned, bytes] = [0, 0]
-    let last: KeptRecord | undefined
+    let last: HistoryRecord | undefined
     let upTo = head
     for (const kept of this.deps.window.between(from, head)) {
       if (
@@ -181,7 +181,7 @@ export class Feed {
       }
       last = kept
       scanned += 1
-      if (!topic.wants(kept)) continue
+      if (!watcherGroup.matches(kept)) continue
       records.push(kept)
       if (kept.type === 'change') bytes += kept.bytes
     }
@@ -191,14 +191,14 @@ export class Feed {
     return scanned + bytes / STEP_BYTES
   }
 
-  #send(watchers: Iterable<Watcher>, records: readonly KeptRecord[], upTo: WatchProgress): void {
+  #send(watchers: Iterable<Watcher>, records: readonly HistoryRecord[], upTo: WatchProgress): void {
     const batches = batchesOf(records, upTo, this.deps.replica.leaderTime(), this.#encode)
     for (const watcher of watchers)
       if (batches === null) watcher.end('gap')
       else for (const batch of batches) watcher.deliver(batch)
   }
 
-  readonly #encode = (kept: KeptRecord): Uint8Array => {
+  readonly #encode = (kept: HistoryRecord): Uint8Array => {
     if (kept.type === 'change') return kept.encoded()
     const { record, isUndone } = kept
     const move = this.deps.watches.moveOf(record.move)

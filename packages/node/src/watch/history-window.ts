@@ -9,14 +9,14 @@ import {
   type WatchProgress,
 } from '@quorate/protocol'
 import type { EntryChange, ShardState, SlotChange } from '@quorate/state-machine'
-import { Chunks, KeptChange } from './kept-change.ts'
+import { ChunkAllocator, HistoryChange } from './history-change.ts'
 
 /** Memory that the record of a move takes, and each of its slots. */
 const MOVE_BYTES = 250
 const SLOT_BYTES = 40
 
 /** The other shard of the move is looked up when the record is sent: a follower may apply a step before its node hears of the move. */
-export interface KeptMove extends WatchProgress {
+export interface HistoryMove extends WatchProgress {
   readonly type: 'move'
   /** When it was applied here, monotonic ms. */
   readonly at: number
@@ -26,26 +26,26 @@ export interface KeptMove extends WatchProgress {
   readonly isUndone: boolean
 }
 
-export type KeptRecord = KeptChange | KeptMove
+export type HistoryRecord = HistoryChange | HistoryMove
 
 export type WindowState = Pick<
   ShardState,
   'appliedIndex' | 'lastVersion' | 'clock' | 'changes' | 'slotChange' | 'slotOwner' | 'stats'
 >
 
-const bytesOf = (kept: KeptRecord): number =>
+const bytesOf = (kept: HistoryRecord): number =>
   kept.type === 'change' ? kept.memoryBytes : MOVE_BYTES + SLOT_BYTES * kept.slots.size
 
 export class HistoryWindow {
   /** In the order of positions. The places before `#first` have been dropped, and are empty. */
-  #records: (KeptRecord | undefined)[] = []
+  #records: (HistoryRecord | undefined)[] = []
   #first = 0
   #bytes = 0
   /** Invariant: the window has every record after this position. */
   #floor: WatchPosition
   #head: WatchProgress
-  #isWhole: boolean
-  readonly #chunks = new Chunks()
+  #isComplete: boolean
+  readonly #chunks = new ChunkAllocator()
 
   /** Begins with the log entry that was just applied. Call `applied` for that entry, too. */
   constructor(state: WindowState) {
@@ -53,7 +53,7 @@ export class HistoryWindow {
     const version = first === undefined ? state.lastVersion : first.version - 1
     this.#floor = { version, index: state.appliedIndex - 1 }
     this.#head = { ...this.#floor, move: newestMove(state) }
-    this.#isWhole = state.lastVersion === 0 && state.stats.slots === 0
+    this.#isComplete = state.lastVersion === 0 && state.stats.slots === 0
   }
 
   /** Begins after the log entry that was just applied: no stream may go on from before it. */
@@ -61,7 +61,7 @@ export class HistoryWindow {
     const window = new HistoryWindow(state)
     window.#floor = { version: state.lastVersion, index: state.appliedIndex }
     window.#head = { ...window.#head, ...window.#floor }
-    window.#isWhole = false
+    window.#isComplete = false
     return window
   }
 
@@ -75,7 +75,7 @@ export class HistoryWindow {
 
   /** The position before the shard's first slot came; null if the window does not reach back so far. */
   get birth(): WatchPosition | null {
-    return this.#isWhole ? this.#floor : null
+    return this.#isComplete ? this.#floor : null
   }
 
   hasAllAfter(position: WatchPosition): boolean {
@@ -87,17 +87,18 @@ export class HistoryWindow {
     const { appliedIndex: index, lastVersion: version, slotChange } = state
     const stepped = slotChange === null || slotChange.move > limits.moveMax ? 0 : slotChange.move
     this.#head = { version, index, move: Math.max(this.#head.move, stepped) }
-    let begunAt = 0
+    let transactionVersion = 0
     for (const change of state.changes) {
-      if (!change.joinsPrevious) begunAt = change.version
-      this.#keepChange(change, begunAt, state.clock, now)
+      if (!change.joinsPrevious) transactionVersion = change.version
+      this.#appendChange(change, transactionVersion, state.clock, now)
     }
-    if (slotChange !== null) this.#keepMove(slotChange, now)
+    if (slotChange !== null) this.#appendMove(slotChange, now)
     // A watch that began while the shard was empty must not be told what happened here before.
-    if (slotChange !== null && slotChange.closed.length > 0 && state.stats.slots === 0) this.#isWhole = false
+    if (slotChange !== null && slotChange.closed.length > 0 && state.stats.slots === 0)
+      this.#isComplete = false
   }
 
-  #keepChange(change: EntryChange, begunAt: number, clock: number, at: number): void {
+  #appendChange(change: EntryChange, transactionVersion: number, clock: number, at: number): void {
     const { key, version, value, deadline, deadlineBefore } = change
     const isSet = value !== null && change.after === 'value'
     // Users have never seen a placeholder, so its end is no news.
@@ -108,24 +109,31 @@ export class HistoryWindow {
       : { type: 'gone', version, index, key, why: reasonOf(change, clock) }
     const isLonger = deadline === 0 || (deadlineBefore !== 0 && deadline > deadlineBefore)
     const isRenewal = change.kind === 'redated' && isLonger
-    this.#keep(new KeptChange(tagged, { move, at, isRenewal, begunAt }, this.#chunks))
+    this.#append(new HistoryChange(tagged, { move, at, isRenewal, transactionVersion }, this.#chunks))
   }
 
-  #keepMove({ step, move, opened, closed, sourceVersion }: SlotChange, at: number): void {
+  #appendMove({ step, move, opened, closed, sourceVersion }: SlotChange, at: number): void {
     const [type, slots] = opened.length > 0 ? (['arrived', opened] as const) : (['left', closed] as const)
     if (slots.length === 0) return
     const { version, index } = this.#head
     const record = { type, version, index, move, sourceVersion, slots }
-    this.#keep({ type: 'move', ...this.#head, at, record, slots: new Set(slots), isUndone: step === 'thaw' })
+    this.#append({
+      type: 'move',
+      ...this.#head,
+      at,
+      record,
+      slots: new Set(slots),
+      isUndone: step === 'thaw',
+    })
   }
 
-  #keep(kept: KeptRecord): void {
+  #append(kept: HistoryRecord): void {
     this.#records.push(kept)
     this.#bytes += bytesOf(kept)
   }
 
   /** Yields the records after `from`, up to and with `to`. */
-  *between(from: WatchPosition, to: WatchPosition): Generator<KeptRecord> {
+  *between(from: WatchPosition, to: WatchPosition): Generator<HistoryRecord> {
     let [low, high] = [this.#first, this.#records.length]
     while (low < high) {
       const middle = (low + high) >>> 1
@@ -149,11 +157,11 @@ export class HistoryWindow {
   }
 
   /** Drops the oldest record again and again, while `isDue` says so. */
-  trim(isDue: (oldest: KeptRecord) => boolean): void {
+  trim(isDue: (oldest: HistoryRecord) => boolean): void {
     for (let kept = this.#records[this.#first]; kept !== undefined && isDue(kept);) {
       this.#bytes -= bytesOf(kept)
       this.#floor = { version: kept.version, index: kept.index }
-      this.#isWhole = false
+      this.#isComplete = false
       this.#records[this.#first] = undefined
       this.#first += 1
       kept = this.#records[this.#first]

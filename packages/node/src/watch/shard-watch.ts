@@ -124,7 +124,7 @@ export class ShardWatch {
     this.#endFeed('gap')
     this.#window = window
     this.#count(0)
-    this.#deps.watches.keeps(this, window !== null)
+    this.#deps.watches.trackReplica(this, window !== null)
   }
 
   #endFeed(why: WatchEnd): void {
@@ -141,7 +141,7 @@ export class ShardWatch {
       bytes: encodeSection({ kind: 'watched', group: replica.group, isWatched }),
       requester: { answers: done, refused: done, open: done },
       // Apply reports nothing of the entry that sets the bit, so that entry must change nothing else.
-      isAlone: true,
+      needsOwnEntry: true,
     })
     host.turn.at('propose', replica.proposeQueued)
   }

@@ -25,9 +25,9 @@ export class WatchThrottle {
   readonly #waiting = new Set<() => void>()
   #timer: Timer | null = null
   /** When the last wave ended, and the time of the waves that no pause had made up for by then; monotonic ms, and ms. */
-  #debt = { since: -Infinity, wavesMs: 0 }
+  #debt = { since: -Infinity, fanOutMs: 0 }
   /** When the present sample began, how long the thread had been busy by then, and the time of the waves since, all in ms. */
-  #sample = { at: -Infinity, busyMs: 0, wavesMs: 0 }
+  #sample = { at: -Infinity, busyMs: 0, fanOutMs: 0 }
   #factor = PAUSE_FACTOR_IDLE
 
   constructor(deps: WatchThrottleDeps) {
@@ -47,8 +47,8 @@ export class WatchThrottle {
     const owedMs = this.#pauseLeft(beganAt) / this.#factor
     send()
     const endedAt = now()
-    this.#sample.wavesMs += endedAt - beganAt
-    this.#debt = { since: endedAt, wavesMs: owedMs + endedAt - beganAt }
+    this.#sample.fanOutMs += endedAt - beganAt
+    this.#debt = { since: endedAt, fanOutMs: owedMs + endedAt - beganAt }
   }
 
   /** Drops the work that waits. */
@@ -73,17 +73,17 @@ export class WatchThrottle {
 
   #pauseLeft(now: number): number {
     this.#takeSample(now)
-    const { since, wavesMs } = this.#debt
-    return Math.max(0, since + Math.min(PAUSE_MS_MAX, wavesMs * this.#factor) - now)
+    const { since, fanOutMs } = this.#debt
+    return Math.max(0, since + Math.min(PAUSE_MS_MAX, fanOutMs * this.#factor) - now)
   }
 
   #takeSample(now: number): void {
-    const { at, busyMs: before, wavesMs } = this.#sample
-    const betweenWavesMs = now - at - wavesMs
-    if (betweenWavesMs < SAMPLE_MS) return
+    const { at, busyMs: before, fanOutMs } = this.#sample
+    const betweenFanOutsMs = now - at - fanOutMs
+    if (betweenFanOutsMs < SAMPLE_MS) return
     const busyMs = this.#deps.effort?.busyMs() ?? 0
-    const isBusy = busyMs - before - wavesMs > BUSY_FRACTION * betweenWavesMs
+    const isBusy = busyMs - before - fanOutMs > BUSY_FRACTION * betweenFanOutsMs
     this.#factor = isBusy ? PAUSE_FACTOR_BUSY : PAUSE_FACTOR_IDLE
-    this.#sample = { at: now, busyMs, wavesMs: 0 }
+    this.#sample = { at: now, busyMs, fanOutMs: 0 }
   }
 }

@@ -2,10 +2,10 @@
 import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'
-import type { KeptRecord } from './history-window.ts'
+import type { HistoryRecord } from './history-window.ts'
 
 /** All watchers with the same filter. */
-export class Topic {
+export class WatcherGroup {
   readonly watchers: Set<Watcher> = new Set()
   /** One character for each byte of the key or prefix. */
   readonly name: string
@@ -18,7 +18,7 @@ export class Topic {
     this.#filter = filter
   }
 
-  wants(kept: KeptRecord): boolean {
+  matches(kept: HistoryRecord): boolean {
     if (kept.type === 'move') return this.slot === null || kept.slots.has(this.slot)
     if (kept.isRenewal && !this.#filter.renewals) return false
     return this.#filter.isPrefix ? kept.name().startsWith(this.name) : kept.name() === this.name
@@ -31,7 +31,7 @@ export class Topic {
 
 export class WatcherGroups {
   /** By the length of the name, then by the name. Invariant: no map, list or topic in here is empty. */
-  readonly #byLength = new Map<number, Map<string, Topic[]>>()
+  readonly #byLength = new Map<number, Map<string, WatcherGroup[]>>()
 
   get isEmpty(): boolean {
     return this.#byLength.size === 0
@@ -40,11 +40,11 @@ export class WatcherGroups {
   add(watcher: Watcher): void {
     const { filter } = watcher
     const name = keyName(filter.key)
-    const named = this.#byLength.get(name.length) ?? new Map<string, Topic[]>()
+    const named = this.#byLength.get(name.length) ?? new Map<string, WatcherGroup[]>()
     const groups = named.get(name) ?? []
-    const topic = groups.find((one) => one.has(filter)) ?? new Topic(filter)
-    if (topic.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...groups, topic]))
-    topic.watchers.add(watcher)
+    const group = groups.find((one) => one.has(filter)) ?? new WatcherGroup(filter)
+    if (group.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...groups, group]))
+    group.watchers.add(watcher)
   }
 
   remove(watcher: Watcher): void {
@@ -59,18 +59,18 @@ export class WatcherGroups {
     if (named.size === 0) this.#byLength.delete(name.length)
   }
 
-  all(): Topic[] {
+  all(): WatcherGroup[] {
     return [...this.#byLength.values()].flatMap((named) => [...named.values()].flat())
   }
 
   /** Returns the records that each topic wants, in their order. Topics that want none are left out. */
-  wanting(records: Iterable<KeptRecord>): Map<Topic, KeptRecord[]> {
-    const sorted = new Map<Topic, KeptRecord[]>()
-    const offer = (groups: readonly Topic[], kept: KeptRecord): void => {
-      for (const topic of groups) {
-        if (!topic.wants(kept)) continue
-        const wanted = sorted.get(topic)
-        if (wanted === undefined) sorted.set(topic, [kept])
+  matchAll(records: Iterable<HistoryRecord>): Map<WatcherGroup, HistoryRecord[]> {
+    const sorted = new Map<WatcherGroup, HistoryRecord[]>()
+    const offer = (groups: readonly WatcherGroup[], kept: HistoryRecord): void => {
+      for (const group of groups) {
+        if (!group.matches(kept)) continue
+        const wanted = sorted.get(group)
+        if (wanted === undefined) sorted.set(group, [kept])
         else wanted.push(kept)
       }
     }
@@ -86,4 +86,4 @@ export class WatcherGroups {
   }
 }
 
-const none: readonly Topic[] = []
+const none: readonly WatcherGroup[] = []

@@ -15,7 +15,7 @@ export interface WatchesDeps extends WatchThrottleDeps {
   readonly plan: { readonly record: { readonly plan: { readonly level: number } } }
 }
 
-interface Ticked {
+interface Tickable {
   tick(now: number): void
 }
 
@@ -29,8 +29,8 @@ export class Watches {
   readonly throttle: WatchThrottle
   readonly #deps: WatchesDeps
   /** The replicas that have a window, and the connections that have streams. */
-  readonly #replicas = new Set<Ticked>()
-  readonly #connections = new Set<Ticked>()
+  readonly #replicas = new Set<Tickable>()
+  readonly #connections = new Set<Tickable>()
   /** By number, the oldest first. */
   readonly #moves = new Map<number, { readonly from: GroupId; readonly to: GroupId }>()
   /** Null while both sets are empty. */
@@ -64,17 +64,17 @@ export class Watches {
     return this.#moves.get(id)
   }
 
-  keeps(replica: Ticked, hasWindow: boolean): void {
+  trackReplica(replica: Tickable, hasWindow: boolean): void {
     this.#note(this.#replicas, replica, hasWindow)
   }
 
-  serves(connection: Ticked, hasStreams: boolean): void {
+  trackConnection(connection: Tickable, hasStreams: boolean): void {
     this.#note(this.#connections, connection, hasStreams)
   }
 
-  #note(set: Set<Ticked>, ticked: Ticked, isMember: boolean): void {
-    if (isMember) set.add(ticked)
-    else set.delete(ticked)
+  #note(set: Set<Tickable>, tickable: Tickable, isMember: boolean): void {
+    if (isMember) set.add(tickable)
+    else set.delete(tickable)
     this.#arm()
   }
 
@@ -91,7 +91,7 @@ export class Watches {
   readonly #tick = (): void => {
     this.#timer = null
     const now = this.#deps.now()
-    for (const ticked of [...this.#replicas, ...this.#connections]) ticked.tick(now)
+    for (const tickable of [...this.#replicas, ...this.#connections]) tickable.tick(now)
     this.#arm()
   }
 }

@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
-import { type PeerCaller, type AcceptorDeps, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
+import { type InboundPeer, type AcceptorDeps, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
 import { PeerLink } from '../../src/links/peer-link.ts'
 import { Turn } from '../../src/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
@@ -86,8 +86,8 @@ export class LinkWorld {
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()
   readonly received: PeerFrame[] = []
-  readonly arrived: PeerCaller[] = []
-  readonly left: PeerCaller[] = []
+  readonly arrived: InboundPeer[] = []
+  readonly left: InboundPeer[] = []
   readonly welcomed: number[] = []
   readonly lost: { readonly atMs: number; readonly reason: string }[] = []
   readonly refused: string[] = []

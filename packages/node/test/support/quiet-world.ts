@@ -2,7 +2,7 @@
 // visible is noted.
 import type { DirId, GroupId, PairAnswer, PairHeartbeat } from '@quorate/protocol'
 import { createRaft, type Effects, type Envelope, type Input, type Message, type Raft } from '@quorate/raft'
-import { ClockWatch } from '../../src/heartbeat/clock-watch.ts'
+import { ClockMonitor } from '../../src/heartbeat/clock-monitor.ts'
 import { IdleDetector } from '../../src/heartbeat/idle-detector.ts'
 import { Quiescence } from '../../src/heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
@@ -83,10 +83,10 @@ class TestReplica implements QuiescibleReplica {
     const draw = chance(seed, `${input.type} ${this.incarnation} ${now}`)
     const effects = this.raft.step({ ...input, now, draw })
     this.#node.quiet?.stepped(this)
-    this.#carryOut(effects)
+    this.#execute(effects)
   }
 
-  #carryOut(effects: Effects): void {
+  #execute(effects: Effects): void {
     const world = this.#world
     if (effects.status !== null) this.#node.quiet?.changed(this.group)
     world.note(this, effects)
@@ -114,7 +114,7 @@ class TestNode {
     this.quiet = world.lazy
       ? new Quiescence<TestReplica>({
           now: () => world.now,
-          clocks: new ClockWatch({ monotonicMs: () => world.now, wallMs: () => world.now }),
+          clocks: new ClockMonitor({ monotonicMs: () => world.now, wallMs: () => world.now }),
           idleness: new IdleDetector(),
           self: dirOf(id),
           boot: 1,
@@ -337,7 +337,7 @@ export class QuietWorld {
 
   #beat(id: number): void {
     const node = this.#node(id)
-    const confirmedAge = node.quiet?.beforeBeat().confirmedAge ?? 0
+    const confirmedAge = node.quiet?.prepareHeartbeat().confirmedAge ?? 0
     node.round += 1
     for (const { id: to } of this.nodes) {
       if (to === id) continue

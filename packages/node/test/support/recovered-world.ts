@@ -183,7 +183,7 @@ export class RecoveredWorld {
     }
     // Nodes carry out what they heard last, which may be long past.
     for (const { slots } of mayBegin ? [this.#meta, ...this.#metaPast.slice(-3)] : [this.#meta])
-      for (const move of slots.moves) actions.push(...this.#carryOut(move, mayBegin))
+      for (const move of slots.moves) actions.push(...this.#execute(move, mayBegin))
     actions.push(...this.#count(mayBegin))
     if (!mayBegin) return actions
     for (const from of ids)
@@ -224,7 +224,7 @@ export class RecoveredWorld {
     if (holds || (step === 'purge' && this.#shard(to).slots[slot]?.move !== move)) this.#held.add(name)
   }
 
-  #carryOut(
+  #execute(
     { id: move, from, to, slots: open }: SlotFields['slots']['moves'][number],
     mayFail: boolean,
   ): Action[] {

@@ -185,7 +185,7 @@ export class SnapshotWorld {
   #ids = 0
 
   constructor(rows: number) {
-    this.leader = new Side(this.time, LEADER, (frame) => this.#carry(frame))
+    this.leader = new Side(this.time, LEADER, (frame) => this.#transmit(frame))
     this.leader.isLeader = true
     const value = new Uint8Array(ROW_BYTES)
     this.leader.store.generations.set(
@@ -248,7 +248,7 @@ export class SnapshotWorld {
   }
 
   #newFollower(): Side {
-    return new Side(this.time, FOLLOWER, (frame) => this.#carry(frame))
+    return new Side(this.time, FOLLOWER, (frame) => this.#transmit(frame))
   }
 
   #newReceiver(): SnapshotReceiver {
@@ -261,7 +261,7 @@ export class SnapshotWorld {
     return new SnapshotReceiver(follower.host(new SnapshotThrottle()), follower.replica, deps, restore)
   }
 
-  #carry(frame: SnapshotFrame): void {
+  #transmit(frame: SnapshotFrame): void {
     if (frame.type === 'snapshotChunk') this.chunks.push(frame)
     else this.answers.push(frame)
     for (const delayMs of this.conditions(frame))

@@ -24,10 +24,10 @@ export function admitWrite(section: Uint8Array, context: WriteContext): Admissio
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }
-  const notYet = header.level === 0 ? null : context.service.levelRefusal(header.level)
-  if (notYet !== null) return { type: 'refused', code: notYet }
+  const levelRefusal = header.level === 0 ? null : context.service.levelRefusal(header.level)
+  if (levelRefusal !== null) return { type: 'refused', code: levelRefusal }
   const { leaderTime } = context
-  if (leaderTime !== null && !mayStillBe(header, leaderTime)) return { type: 'late', leaderTime }
+  if (leaderTime !== null && !isDeadlineValid(header, leaderTime)) return { type: 'late', leaderTime }
   return { type: 'admitted', header }
 }
 
@@ -46,7 +46,7 @@ function headerOf(section: Uint8Array): SectionHeader | null {
  * differ. A command that is too late goes on to apply, which knows whether it is a repetition. The opening of a session is never one: a
  * client that does not know L yet sends 0, and the refusal tells it L.
  */
-function mayStillBe({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
+function isDeadlineValid({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
   if (notAfterMax > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs) return false
   return kind !== 'openSession' || notAfterMax >= leaderTime
 }

@@ -13,12 +13,12 @@ import type { ClientReport } from '../../status.ts'
 /** Connections of clients at one time. One more is refused as OVERLOADED. */
 const CLIENT_CONNECTIONS = 10_000
 /** A connection that has not said hello after so long is closed. */
-export const HELLO_MS = 5_000
+export const HELLO_TIMEOUT_MS = 5_000
 /** A connection without requests for so long is closed, at most `CLIENT_SWEEP_MS` later; its session ends as well. */
 const CLIENT_IDLE_MS = 600_000
 const CLIENT_SWEEP_MS = 60_000
 /** A client that waits for an answer hears something after this time, or up to twice as long: it puts up with half a second of silence. */
-const REASSURE_MS = 200
+const KEEPALIVE_MS = 200
 /** Unanswered requests of all connections together, and 256 MiB of their sections and keys. */
 const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
 /** Claims of all connections together that wait for locks. */
@@ -44,7 +44,7 @@ export class ClientAcceptor {
   readonly maps: MapPushes
   #sweep: Timer | null = null
   /** Null while nobody waits, as most nodes have nothing to do for most of the time. */
-  #reassurance: Timer | null = null
+  #keepaliveTimer: Timer | null = null
 
   constructor(deps: ClientAcceptorDeps) {
     this.#deps = deps
@@ -52,8 +52,8 @@ export class ClientAcceptor {
     this.accept = limitedAccept(this.#welcome, {
       timers: deps.timers,
       connectionsMax: CLIENT_CONNECTIONS,
-      helloMs: HELLO_MS,
-      full: (connection) => {
+      helloTimeoutMs: HELLO_TIMEOUT_MS,
+      onFull: (connection) => {
         deps.overloads.add('connection_limit')
         const message = describeOverload(
           'connection_limit',
@@ -77,8 +77,8 @@ export class ClientAcceptor {
   /** Tells when these tokens were last used. Those of clients that have gone were noted then. */
   tokenReport(tokens: readonly { readonly name: string }[]): ReturnType<TokenUses['report']> {
     const { tokenUses } = this.#deps
-    for (const client of this.#clients) client.noteUse(tokenUses)
-    tokenUses.keep(new Set(tokens.map(({ name }) => name)))
+    for (const client of this.#clients) client.recordTokenUse(tokenUses)
+    tokenUses.retain(new Set(tokens.map(({ name }) => name)))
     return tokenUses.report()
   }
 
@@ -89,7 +89,7 @@ export class ClientAcceptor {
 
   close(): void {
     this.#sweep?.cancel()
-    this.#reassurance?.cancel()
+    this.#keepaliveTimer?.cancel()
     this.maps.close()
     for (const client of this.#clients) client.close()
     this.#clients.clear()
@@ -107,24 +107,24 @@ export class ClientAcceptor {
     return {
       frame: (bytes) => {
         client.receive(bytes)
-        this.#reassureWaiting()
+        this.#scheduleKeepalives()
       },
       closed: () => {
         this.#clients.delete(client)
-        client.noteUse(this.#deps.tokenUses)
+        client.recordTokenUse(this.#deps.tokenUses)
         client.ended()
       },
     }
   }
 
   /** Gives signs of life to those who wait, for as long as a request is open. */
-  #reassureWaiting(): void {
+  #scheduleKeepalives(): void {
     if (this.#budget.idle) return
-    this.#reassurance ??= this.#deps.timers.after(REASSURE_MS, () => {
-      this.#reassurance = null
-      const before = this.#deps.service.now() - REASSURE_MS
-      for (const client of this.#clients) client.reassure(before)
-      this.#reassureWaiting()
+    this.#keepaliveTimer ??= this.#deps.timers.after(KEEPALIVE_MS, () => {
+      this.#keepaliveTimer = null
+      const before = this.#deps.service.now() - KEEPALIVE_MS
+      for (const client of this.#clients) client.sendKeepalive(before)
+      this.#scheduleKeepalives()
     })
   }
 

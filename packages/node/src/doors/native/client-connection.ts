@@ -30,20 +30,20 @@ import { CopyRequests } from './copy-requests.ts'
 import { fitCommandAnswers } from './fit-answers.ts'
 import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
 import type { MapFrames } from './map-frames.ts'
-import { MapAtClient } from './map-pushes.ts'
+import { ClientMapState } from './map-pushes.ts'
 import { NearRequests, type NearRequestsDeps } from './near-requests.ts'
-import type { Access } from '../../access/access.ts'
-import { type Caller, mayRead, mayReadPrefix, readsAlike } from '../../access/caller.ts'
+import type { AccessControl } from '../../access/access.ts'
+import { type Caller, mayRead, mayReadPrefix, haveSameReadAccess } from '../../access/caller.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
-import type { HotWatch } from '../../report/hot/hot-watch.ts'
+import type { HotKeySampler } from '../../report/hot/hot-key-sampler.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
 import type { FairQueuing } from '../../shares/fair-queuing.ts'
 import type { Turn } from '../../turn.ts'
-import { onlyHere, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
+import { localOnlyMessage, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
-import { OwnSessions } from './own-sessions.ts'
-import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
+import { SessionOwnership } from './session-ownership.ts'
+import { beginRead, cloneRead, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
@@ -59,7 +59,7 @@ const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 type WriteRequest = Extract<ClientRequest, { type: 'write' }>
 
 /** How a request ends; one of these is called, once. */
-interface End {
+interface Responder {
   readonly reply: (reply: ClientReply) => void
   readonly refused: (code: Rejection) => void
   readonly denied: () => void
@@ -75,13 +75,13 @@ export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps
   readonly overloads: OverloadCounts
   /** Shared by all connections of this node. */
   readonly frames: MapFrames
-  readonly access: Pick<Access, 'callerOf'>
-  readonly hot: Pick<HotWatch, 'counts'>
+  readonly access: Pick<AccessControl, 'callerOf'>
+  readonly hot: Pick<HotKeySampler, 'counts'>
   readonly fairQueuing: Pick<FairQueuing, 'open'>
 }
 
 export class ClientConnection {
-  readonly map: MapAtClient = new MapAtClient()
+  readonly map: ClientMapState = new ClientMapState()
   readonly #connection: Connection
   readonly #deps: ClientConnectionDeps
   readonly #outbox: Outbox
@@ -94,7 +94,7 @@ export class ClientConnection {
   #hints: SlotHints | null = null
   #slotForm: SlotForm = 'runs'
   #readsPinned = false
-  readonly #sessions = new OwnSessions()
+  readonly #sessions = new SessionOwnership()
   /** Null for a client that has asked for no copy, as most do. */
   #copies: CopyRequests | null = null
   /** Null for a client that has asked for no lock. */
@@ -117,7 +117,7 @@ export class ClientConnection {
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
     this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
-      overloaded: (arrival) => this.#giveUp(arrival),
+      overloaded: (arrival) => this.#shed(arrival),
     })
     this.#lastReceivedAt = deps.service.now()
     this.#connectedAt = this.#lastReceivedAt
@@ -137,8 +137,8 @@ export class ClientConnection {
   }
 
   /** Notes that its token was in use until something was last heard of it. */
-  noteUse(uses: TokenUses): void {
-    uses.note(this.#caller?.name ?? null, this.#lastReceivedAt)
+  recordTokenUse(uses: TokenUses): void {
+    uses.record(this.#caller?.name ?? null, this.#lastReceivedAt)
   }
 
   /** Monotonic ms since which nothing has come; null while a request is unanswered or a watch is open. */
@@ -184,8 +184,8 @@ export class ClientConnection {
    * Sends a sign of life if the client waits for an answer and has heard nothing since `before`: it would take this node for dead, and close a
    * connection that every other client of a busy node wants to have, too.
    */
-  reassure(before: number): void {
-    if (!this.#budget.idle && this.#outbox.saidAt <= before) this.#outbox.sendReplies([])
+  sendKeepalive(before: number): void {
+    if (!this.#budget.idle && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
   }
 
   pushMap(map: ShardMap): void {
@@ -199,10 +199,10 @@ export class ClientConnection {
     const before = this.#caller
     this.#caller = this.#admit()
     if (this.#caller === null) return
-    if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
+    if (!haveSameReadAccess(before, this.#caller)) this.#near?.client.endHolders()
     this.#throttle.flow.useToken(this.#caller.name)
     this.#locks?.checkAccess(this.#caller)
-    this.#sessions.known(this.#caller)
+    this.#sessions.authenticated(this.#caller)
     this.#watches.checkAccess(this.#caller)
     this.#deps.turn.at('clients', this.#flush)
   }
@@ -282,11 +282,11 @@ export class ClientConnection {
       denied: (who, right) => this.#denied(who, right),
       audit: (who, { type, group }) =>
         audit.operation(JSON.stringify({ do: type === 'begin' ? 'copy' : type, group }), who.name, remote),
-      showMap: () => {
+      sendMap: () => {
         const map = service.map()
         if (map !== null && map.epoch > this.map.epoch) this.pushMap(map)
       },
-      onlyHere: () => onlyHere(listensAt),
+      localOnlyMessage: () => localOnlyMessage(listensAt),
     })
     void this.#copies
       .answer(request, caller)
@@ -302,7 +302,7 @@ export class ClientConnection {
     return this.#near
   }
 
-  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: End): void {
+  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: Responder): void {
     const isAllowed =
       request.type === 'read'
         ? mayRead(caller, request.section.keys)
@@ -311,7 +311,7 @@ export class ClientConnection {
     const { counts } = this.#deps.hot
     if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
       counts.read(request.section.keys)
-    const own = ownCopyOf(request)
+    const own = cloneRead(request)
     const reserve = (answers: readonly Answer[]): OverloadReason | null => {
       this.#hints?.answered(request.section.group, own, answers)
       return this.#outbox.reserve(answers)
@@ -339,8 +339,8 @@ export class ClientConnection {
   }
 
   /** Ends a request that has not begun, and never will. */
-  #giveUp({ request, bytes }: Arrival): void {
-    this.#budget.giveBack(bytes)
+  #shed({ request, bytes }: Arrival): void {
+    this.#budget.release(bytes)
     // The requests of a client that has gone are given up too, which says nothing about the load.
     if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
   }
@@ -357,9 +357,10 @@ export class ClientConnection {
     const group = groupOf(request)
     const kind = kindOf(type)
     const reply = (given: ClientReply): void => {
-      this.#budget.giveBack(bytes)
+      this.#budget.release(bytes)
       if (ticket !== null) this.#throttle.replied(ticket, type, given)
-      if (given.type !== 'refused') this.#deps.counts.took(type, this.#deps.service.now() - arrivedAt)
+      if (given.type !== 'refused')
+        this.#deps.counts.recordDuration(type, this.#deps.service.now() - arrivedAt)
       this.#reply(kind, given)
       if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
@@ -380,12 +381,17 @@ export class ClientConnection {
       this.#denied(caller, kind)
       refused('NOT_ALLOWED')
     }
-    const end: End = { reply, refused, denied }
+    const end: Responder = { reply, refused, denied }
     if (request.type === 'write') this.#write(request, caller, shard, end)
     else this.#read(request, caller, shard, end)
   }
 
-  #write(request: WriteRequest, caller: Caller, shard: ServedShard, { reply, refused, denied }: End): void {
+  #write(
+    request: WriteRequest,
+    caller: Caller,
+    shard: ServedShard,
+    { reply, refused, denied }: Responder,
+  ): void {
     const { requestId, group } = request
     const section = passingCopy(request.section)
     const own: WriteRequest = { type: 'write', requestId, group, section }

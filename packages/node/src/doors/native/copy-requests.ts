@@ -25,10 +25,10 @@ export interface CopyRequestsDeps {
   /** Notes that somebody reads a whole shard, or raises its versions. */
   readonly audit: (caller: Caller, request: Begin | Raise) => void
   /** Sends the newest shard map, unless the client has it. */
-  readonly showMap: () => void
+  readonly sendMap: () => void
   readonly overloads: OverloadCounts
   /** Why changes of the cluster are not taken from somebody without a token. */
-  readonly onlyHere: () => string
+  readonly localOnlyMessage: () => string
 }
 
 type Refused = Extract<CopyAnswer, { type: 'refused' }>
@@ -37,7 +37,7 @@ type Refused = Extract<CopyAnswer, { type: 'refused' }>
 export class CopyRequests {
   readonly #deps: CopyRequestsDeps
   readonly #copies = new Map<number, ShardCopy>()
-  #begun = 0
+  #lastCopyId = 0
   #isClosed = false
 
   constructor(deps: CopyRequestsDeps) {
@@ -84,13 +84,14 @@ export class CopyRequests {
     if (!mayCopy(caller)) return this.#deny(caller)
     const { service } = this.#deps
     const shard = service.shard(group)
-    if (shard === null) return this.#elsewhere(group, service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
-    const code = await confirmed(shard)
-    if (code !== null) return this.#elsewhere(group, code)
+    if (shard === null)
+      return this.#refuseWithLeaderHint(group, service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
+    const code = await confirmLeadership(shard)
+    if (code !== null) return this.#refuseWithLeaderHint(group, code)
     this.#deps.audit(caller, request)
     const copy = await service.copyShard(group, request.slots)
-    this.#begun += 1
-    const id = this.#begun
+    this.#lastCopyId += 1
+    const id = this.#lastCopyId
     this.#copies.set(id, copy)
     // The client may have gone while the copy began.
     if (this.#isClosed) this.#end(id, copy)
@@ -105,19 +106,19 @@ export class CopyRequests {
       this.#deps.denied(caller, missing ?? 'write')
       const message =
         name === null
-          ? this.#deps.onlyHere()
+          ? this.#deps.localOnlyMessage()
           : 'a restore requires a token with the admin and write rights for all keys'
       return refusal('NOT_ALLOWED', message)
     }
     this.#deps.audit(caller, request)
     const raised = await this.#deps.service.raiseVersions(request.group, request.ahead)
-    if (typeof raised === 'string') return this.#elsewhere(request.group, raised)
+    if (typeof raised === 'string') return this.#refuseWithLeaderHint(request.group, raised)
     // Slots that left this shard before its versions rose are at shards that have to follow.
-    this.#deps.showMap()
+    this.#deps.sendMap()
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
   }
 
-  #elsewhere(group: GroupId, code: Rejection): CopyAnswer {
+  #refuseWithLeaderHint(group: GroupId, code: Rejection): CopyAnswer {
     const answer = isOverloadReason(code)
       ? this.#overloaded(code)
       : refusal(code, messages[code] ?? 'this node cannot serve the request right now')
@@ -143,7 +144,7 @@ const messages: Readonly<Partial<Record<Rejection, string>>> = {
  * Resolves with null once the node has proved that it leads the shard, and has applied everything that was acknowledged before; else with
  * the code of the refusal. That is a linearizable read of no key.
  */
-const confirmed = (shard: ServedShard): Promise<Rejection | null> =>
+const confirmLeadership = (shard: ServedShard): Promise<Rejection | null> =>
   new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }, null))
 
 const refusal = (code: PlainErrorCode, message: string): Refused => ({

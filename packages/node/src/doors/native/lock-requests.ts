@@ -93,10 +93,10 @@ export class LockRequests {
   }
 
   #dispatch(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
-    const notYet = request.type === 'acquire' ? this.#deps.service.levelRefusal(levels.locks) : null
-    if (notYet === 'MIXED_VERSIONS')
-      return reply.fail(notYet, 'a node runs a release that does not support locks')
-    const table = notYet ?? this.#tableOf(request.group)
+    const levelRefusal = request.type === 'acquire' ? this.#deps.service.levelRefusal(levels.locks) : null
+    if (levelRefusal === 'MIXED_VERSIONS')
+      return reply.fail(levelRefusal, 'a node runs a release that does not support locks')
+    const table = levelRefusal ?? this.#tableOf(request.group)
     if (typeof table === 'string') reply.refuse(table)
     else table.handle(request, reply)
   }
@@ -105,7 +105,7 @@ export class LockRequests {
     const table = this.#tableOf(group)
     const bytes = renewals.reduce((sum, { request }) => sum + RENEWAL_BYTES + request.key.length, 0)
     if (typeof table !== 'string' && this.#budget.take(bytes))
-      return table.renew(renewals, () => this.#budget.giveBack(bytes))
+      return table.renew(renewals, () => this.#budget.release(bytes))
     for (const { reply } of renewals)
       reply.refuse(typeof table === 'string' ? table : this.#budget.reasonFor(bytes))
   }

@@ -33,11 +33,11 @@ class NewMap {
 }
 
 /** The map that one client has, as far as this node knows. */
-export class MapAtClient {
+export class ClientMapState {
   /** Null before the welcome, and if the client has a map from elsewhere which this node does not have. */
   #map: ShardMap | null = null
   #epoch = 0
-  #gotAt = -Infinity
+  #receivedAt = -Infinity
 
   /**
    * The epoch that replies carry; 0 before the welcome. Never above that of the client's map: a client that reads a higher one makes a
@@ -48,8 +48,8 @@ export class MapAtClient {
   }
 
   /** Monotonic ms of the newest map that came behind the welcome, from any node. */
-  get gotAt(): number {
-    return this.#gotAt
+  get receivedAt(): number {
+    return this.#receivedAt
   }
 
   welcomed(map: ShardMap): void {
@@ -59,7 +59,7 @@ export class MapAtClient {
 
   pushed(map: ShardMap, now: number): void {
     this.welcomed(map)
-    this.#gotAt = now
+    this.#receivedAt = now
   }
 
   /** Called with the epoch that came with requests. `own` is this node's map. */
@@ -67,7 +67,7 @@ export class MapAtClient {
     if (epoch <= this.#epoch) return
     this.#map = own?.epoch === epoch ? own : null
     this.#epoch = epoch
-    this.#gotAt = now
+    this.#receivedAt = now
   }
 
   lacks(given: NewMap): boolean {
@@ -82,7 +82,7 @@ export class MapAtClient {
 }
 
 interface Client {
-  readonly map: MapAtClient
+  readonly map: ClientMapState
   pushMap(map: ShardMap): void
 }
 
@@ -116,8 +116,8 @@ export class MapPushes {
     const now = service.now()
     const gapMs = MAP_PUSH_MS + spreadMs(map, service.identity().name)
     let dueAt = Infinity
-    for (const client of this.#lacking(map)) {
-      const at = client.map.gotAt + gapMs
+    for (const client of this.#outdatedClients(map)) {
+      const at = client.map.receivedAt + gapMs
       if (at <= now) client.pushMap(map)
       else dueAt = Math.min(dueAt, at)
     }
@@ -127,7 +127,7 @@ export class MapPushes {
   /** Sends the map to all that wait for it: clients of a node that stops must know who hosts its shards now. */
   flush(): void {
     const map = this.#deps.service.map()
-    if (map !== null) for (const client of this.#lacking(map)) client.pushMap(map)
+    if (map !== null) for (const client of this.#outdatedClients(map)) client.pushMap(map)
     this.close()
   }
 
@@ -136,7 +136,7 @@ export class MapPushes {
     this.#timer = null
   }
 
-  #lacking(map: ShardMap): Client[] {
+  #outdatedClients(map: ShardMap): Client[] {
     const given = new NewMap(map)
     return [...this.#deps.clients].filter((client) => client.map.lacks(given))
   }

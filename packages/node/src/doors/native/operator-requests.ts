@@ -1,7 +1,7 @@
 // Answers what one client asks as an operator: operations on the cluster, and the changes of members that tests make.
 import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
-import type { Audit } from '../../access/audit.ts'
+import type { AuditLog } from '../../access/audit.ts'
 import type { Caller } from '../../access/caller.ts'
 import { isReadOnlyView, redactView } from '../../access/read-only-view.ts'
 import { MembershipRefusedError } from '../../members/membership-request.ts'
@@ -12,7 +12,7 @@ export interface OperatorRequestsDeps {
   readonly service: Pick<Service, 'operate'>
   /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
   readonly admin: ((request: AdminRequest) => Promise<number>) | null
-  readonly audit: Pick<Audit, 'logRefusal' | 'operation'>
+  readonly audit: Pick<AuditLog, 'logRefusal' | 'operation'>
 }
 
 export class OperatorRequests {
@@ -47,7 +47,8 @@ export class OperatorRequests {
       void service.operate(json).then(answer)
       return
     }
-    const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the admin right'
+    const message =
+      caller.name === null ? localOnlyMessage(listensAt) : 'the token does not have the admin right'
     // Only a caller without a token may look without the right `admin`. With tokens, the operator has chosen who may look.
     if (caller.name === null && isReadOnlyView(json)) {
       void service.operate(json).then((text) => answer(redactView(text, message)))
@@ -59,5 +60,5 @@ export class OperatorRequests {
 }
 
 /** A port that is open at one address alone is not open at 127.0.0.1. */
-export const onlyHere = (listensAt: string | undefined): string =>
+export const localOnlyMessage = (listensAt: string | undefined): string =>
   `this node accepts cluster changes only from its own machine: ${listensAt === undefined ? 'connect to 127.0.0.1 on that machine' : 'connect from that machine'}, or start the node with --allow-admin`

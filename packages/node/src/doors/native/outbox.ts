@@ -34,19 +34,19 @@ export class Outbox {
   readonly #replies: Outgoing[] = []
   /** Bytes that reads have added to `#replies`. */
   #readBytes = 0
-  #saidAt: number
+  #lastSentAt: number
   #isClosed = false
 
   constructor(connection: Connection, owner: OutboxOwner, clock: { now(): number }) {
     this.#connection = connection
     this.#owner = owner
     this.#clock = clock
-    this.#saidAt = clock.now()
+    this.#lastSentAt = clock.now()
   }
 
   /** When something was last sent, monotonic ms. */
-  get saidAt(): number {
-    return this.#saidAt
+  get lastSentAt(): number {
+    return this.#lastSentAt
   }
 
   get isClosed(): boolean {
@@ -113,7 +113,7 @@ export class Outbox {
     // A client that asks and does not read the answers would fill this node's memory. When its connection is closed, its requests count as
     // open.
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
-    this.#saidAt = this.#clock.now()
+    this.#lastSentAt = this.#clock.now()
     this.#connection.send(frame)
   }
 }

@@ -7,7 +7,7 @@ import type { Rejection } from '../../overloads.ts'
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
 /** Copies the bytes of a scan: those of the frame belong to the connection again at the end of this turn. Keys are decoded as copies. */
-export function ownCopyOf(request: ClientRead): ClientRead {
+export function cloneRead(request: ClientRead): ClientRead {
   if (request.type === 'read') return request
   const { slots, after, prefix, ...rest } = request.section
   return {
@@ -35,7 +35,7 @@ export function beginRead(
   const versions = request.type === 'read' ? request.near?.versions : undefined
   const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
     const given =
-      versions === undefined ? whole : whole.map((answer, at) => unlessKnown(answer, versions[at]))
+      versions === undefined ? whole : whole.map((answer, at) => omitUnchangedValue(answer, versions[at]))
     const overload = end.reserve(given)
     if (overload !== null) return refused(overload)
     if (grant !== undefined)
@@ -57,7 +57,7 @@ export function beginRead(
 }
 
 /** Leaves the value out of a hit whose version the client has. A version of a key never stands for two values. */
-function unlessKnown(answer: Answer, known: number | undefined): Answer {
+function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
     return answer
   return { ...answer, result: { type: 'unchanged', version: known } }

@@ -10,14 +10,14 @@ export interface RequestLimits {
 /** Invariant: what is taken is given back exactly once, even if the client is gone. */
 export class RequestBudget {
   readonly #limits: RequestLimits
-  readonly #whole: RequestBudget | null
+  readonly #parent: RequestBudget | null
   #requests = 0
   #bytes = 0
 
-  /** `whole` is the budget of the node, if this one belongs to a connection. */
-  constructor(limits: RequestLimits, whole: RequestBudget | null = null) {
+  /** `parent` is the budget of the node, if this one belongs to a connection. */
+  constructor(limits: RequestLimits, parent: RequestBudget | null = null) {
     this.#limits = limits
-    this.#whole = whole
+    this.#parent = parent
   }
 
   /** How many are not answered yet. */
@@ -32,7 +32,7 @@ export class RequestBudget {
   /** Returns false if the request has to be refused. If no other is open, it is admitted whatever its size. */
   take(bytes: number): boolean {
     if (this.#isFull(bytes)) return false
-    if (this.#whole !== null && !this.#whole.take(bytes)) return false
+    if (this.#parent !== null && !this.#parent.take(bytes)) return false
     this.#requests += 1
     this.#bytes += bytes
     return true
@@ -43,10 +43,10 @@ export class RequestBudget {
     return this.#isFull(bytes) ? 'client_requests' : 'node_requests'
   }
 
-  giveBack(bytes: number): void {
+  release(bytes: number): void {
     this.#requests -= 1
     this.#bytes -= bytes
-    this.#whole?.giveBack(bytes)
+    this.#parent?.release(bytes)
   }
 
   #isFull(bytes: number): boolean {

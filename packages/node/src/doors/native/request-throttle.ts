@@ -12,14 +12,14 @@ import {
 import type { RequestQueue } from '../../shares/request-queue.ts'
 import type { Flow } from '../../shares/flow.ts'
 import type { Service } from '../service.ts'
-import { ownCopyOf } from './read-request.ts'
+import { cloneRead } from './read-request.ts'
 
 /** The memory of a waiting request beside its bytes. It keeps the number of waiting requests within half of the node's budget. */
 const WAITING_BYTES = 1_024
 /** Each key of a read is an object of its own. */
 const WAITING_KEY_BYTES = 128
 /** Misdirected requests of one turn that are refused at once. Further ones take their share, or one frame of them could block the node. */
-export const PROMPT_REFUSALS_MAX = 1_024
+export const IMMEDIATE_REFUSALS_MAX = 1_024
 /** The cost of about 100 small reads. The client's next reads arrive in two batches, and smaller ones are not worth a read round each. */
 const EARLY_REPLY_COST_MIN = 192
 /** Requests differ in size, so the first half of the answers needs only this fraction of the cost of the second. */
@@ -58,7 +58,7 @@ export class RequestThrottle {
   /** The bytes that the answer for one key is expected to have. A read of large values is short, and costs much. */
   #answerBytes = 0
   /** The misdirected requests that were refused at once in this turn. */
-  #promptRefusals = 0
+  #immediateRefusals = 0
   /** The cost of the reads that have begun and have no reply, and of those that were answered in this turn. */
   #unansweredCost = 0
   #answeredCost = 0
@@ -89,8 +89,8 @@ export class RequestThrottle {
 
   arrive(arrival: Arrival): void {
     const { request, bytes, arrivedAt } = arrival
-    if (this.#promptRefusals < PROMPT_REFUSALS_MAX && this.#isMisdirected(request)) {
-      this.#promptRefusals += 1
+    if (this.#immediateRefusals < IMMEDIATE_REFUSALS_MAX && this.#isMisdirected(request)) {
+      this.#immediateRefusals += 1
       return this.#handler.begin(arrival, null)
     }
     const cost = this.#costOf(arrival)
@@ -100,7 +100,7 @@ export class RequestThrottle {
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
     // The bytes of the frame belong to the connection again at the end of this turn.
     const own =
-      request.type === 'write' ? { ...request, section: passingCopy(request.section) } : ownCopyOf(request)
+      request.type === 'write' ? { ...request, section: passingCopy(request.section) } : cloneRead(request)
     const kept = { request: own, bytes, arrivedAt }
     const begin = (): void => this.#begin(kept, cost)
     const refuse = (): void => this.#handler.overloaded(kept)
@@ -114,7 +114,7 @@ export class RequestThrottle {
     if (type !== 'read') return
     this.#unansweredCost -= ticket.cost
     this.#answeredCost += ticket.cost
-    if (reply.type === 'answers') this.#expect(reply.answers[0])
+    if (reply.type === 'answers') this.#updateSizeEstimate(reply.answers[0])
   }
 
   repliesSent(): void {
@@ -125,7 +125,7 @@ export class RequestThrottle {
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.flow.end(cost, period)
     this.#replied.length = 0
-    this.#promptRefusals = 0
+    this.#immediateRefusals = 0
     this.#answeredCost = 0
     this.#maySendEarly = true
   }
@@ -140,7 +140,7 @@ export class RequestThrottle {
     this.#handler.begin(arrival, { cost, period: this.flow.begin(cost) })
   }
 
-  #expect(answer: Answer | undefined): void {
+  #updateSizeEstimate(answer: Answer | undefined): void {
     if (answer !== undefined)
       this.#answerBytes += ANSWER_WEIGHT * (answerBytesMax(answer) - this.#answerBytes)
   }

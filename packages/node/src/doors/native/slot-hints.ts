@@ -11,7 +11,7 @@ import {
 } from '@quorate/protocol'
 import type { Service } from '../service.ts'
 
-type HintedService = Pick<Service, 'whereSlotWent' | 'leaderHint' | 'leftWith'>
+type HintedService = Pick<Service, 'newOwnerOf' | 'leaderHint' | 'slotsMovedWith'>
 
 export class SlotHints {
   readonly #service: HintedService
@@ -54,16 +54,21 @@ export class SlotHints {
   }
 
   #hintsFor(from: GroupId, slots: ReadonlySet<number>): SlotHint[] {
-    const went = new Map<GroupId, number[]>()
+    const slotsByOwner = new Map<GroupId, number[]>()
     const reported = new Set<number>()
     for (const slot of slots) {
-      const to = reported.has(slot) ? null : this.#service.whereSlotWent(slot, from)
+      const to = reported.has(slot) ? null : this.#service.newOwnerOf(slot, from)
       if (to === null) continue
-      const movedWith = this.#service.leftWith(slot, from).filter((one) => !reported.has(one))
+      const movedWith = this.#service.slotsMovedWith(slot, from).filter((one) => !reported.has(one))
       for (const one of movedWith) reported.add(one)
-      went.set(to, [...(went.get(to) ?? []), ...movedWith])
+      slotsByOwner.set(to, [...(slotsByOwner.get(to) ?? []), ...movedWith])
     }
-    return [...went].map(([to, gone]) => ({ from, to, leader: this.#service.leaderHint(to), slots: gone }))
+    return [...slotsByOwner].map(([to, gone]) => ({
+      from,
+      to,
+      leader: this.#service.leaderHint(to),
+      slots: gone,
+    }))
   }
 
   #note(group: GroupId, slot: number | undefined): void {

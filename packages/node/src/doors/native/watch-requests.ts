@@ -11,7 +11,7 @@ import {
   type WatchRequest,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
-import type { Audit } from '../../access/audit.ts'
+import type { AuditLog } from '../../access/audit.ts'
 import { type Caller, mayRead, mayReadPrefix } from '../../access/caller.ts'
 import type { Batch, WatchEnd, Watcher } from '../../watch/watcher.ts'
 import type { Watches } from '../../watch/watches.ts'
@@ -26,9 +26,9 @@ const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
-  readonly audit: Pick<Audit, 'logRefusal'>
+  readonly audit: Pick<AuditLog, 'logRefusal'>
   readonly overloads: OverloadCounts
-  readonly watches: Pick<Watches, 'counts' | 'serves'>
+  readonly watches: Pick<Watches, 'counts' | 'trackConnection'>
 }
 
 type OpenWatchRequest = Extract<WatchRequest, { type: 'watch' }>
@@ -96,13 +96,13 @@ export class WatchRequests {
     if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
     const shard = service.shard(group)
     if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
-    const notYet = service.levelRefusal(levels.watches)
-    if (notYet !== null) return refuse(notYet)
+    const levelRefusal = service.levelRefusal(levels.watches)
+    if (levelRefusal !== null) return refuse(levelRefusal)
     if (watches.counts.streams >= limits.watchStreams) return refuse('full')
     const stream = new Stream(request, shard, this)
     this.#streams.set(stream.id, stream)
     watches.counts.streams += 1
-    watches.serves(this, true)
+    watches.trackConnection(this, true)
     const answers = (): void => (stream.hasEnded ? undefined : shard.watch.join(stream))
     shard.read({ keys: [], answers, refused: (code) => stream.end(code) }, null)
   }
@@ -155,7 +155,7 @@ export class WatchRequests {
     stream.shard.watch.leave(stream)
     this.#streams.delete(stream.id)
     watches.counts.streams -= 1
-    if (this.isIdle) watches.serves(this, false)
+    if (this.isIdle) watches.trackConnection(this, false)
   }
 
   #allows(caller: Caller, { key, isPrefix }: WatchFilter): boolean {

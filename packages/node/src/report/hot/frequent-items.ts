@@ -1,9 +1,9 @@
 // Finds the names with most weight among any number of them, in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
 
 /** Names that are kept when there are twice as many. What a name has may be too little by a thousandth of all weight, never too much. */
-const KEPT = 1000
+const CAPACITY = 1000
 
-export interface WeighedItem {
+export interface WeightedItem {
   readonly name: string
   readonly weight: number
 }
@@ -19,11 +19,11 @@ export class FrequentItems {
   add(name: string, weight: number = 1): void {
     this.#total += weight
     this.#weights.set(name, (this.#weights.get(name) ?? 0) + weight)
-    if (this.#weights.size > 2 * KEPT) this.#shrink()
+    if (this.#weights.size > 2 * CAPACITY) this.#shrink()
   }
 
   /** Returns the heaviest first. */
-  top(count: number): WeighedItem[] {
+  top(count: number): WeightedItem[] {
     return [...this.#weights]
       .map(([name, weight]) => ({ name, weight }))
       .toSorted((one, other) => other.weight - one.weight)
@@ -33,7 +33,7 @@ export class FrequentItems {
   /** Takes the same from each name, so that the light ones go. As much is lost of more than a thousand names, which bounds the error. */
   #shrink(): void {
     const sorted = Float64Array.from(this.#weights.values()).toSorted()
-    const loss = sorted[sorted.length - KEPT - 1] ?? 0
+    const loss = sorted[sorted.length - CAPACITY - 1] ?? 0
     for (const [name, weight] of this.#weights)
       if (weight > loss) this.#weights.set(name, weight - loss)
       else this.#weights.delete(name)

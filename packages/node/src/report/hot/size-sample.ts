@@ -5,13 +5,13 @@ import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import type { NodeContext } from '../../context.ts'
 import type { ReadRequest } from '../../requests.ts'
-import { FrequentItems, type WeighedItem } from './frequent-items.ts'
+import { FrequentItems, type WeightedItem } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
 
 /** Entries of one page: less than a millisecond of the event loop, unless values are large. */
 const PAGE_ENTRIES = 100
 /** After each page the sample rests, for longer if values are large: it needs less than a twentieth of the event loop. */
-const REST_MS = 20
+const PAUSE_MS = 20
 const BYTES_PER_MS = 20_000
 /** The largest keys are kept when there are twice as many. */
 const KEPT = 100
@@ -28,7 +28,7 @@ export interface SampledShard {
 
 type SampleDeps = Pick<NodeContext, 'timers' | 'random'>
 
-interface Part extends Pick<SampledShard, 'group' | 'shard'> {
+interface ScanRange extends Pick<SampledShard, 'group' | 'shard'> {
   /** Bits of the slots that are left. */
   readonly slots: Uint8Array
   readonly after: Uint8Array
@@ -37,11 +37,11 @@ interface Part extends Pick<SampledShard, 'group' | 'shard'> {
 export class SizeSample {
   readonly prefixes: FrequentItems = new FrequentItems()
   readonly #deps: SampleDeps
-  readonly #left: Part[]
-  #largest: WeighedItem[] = []
+  readonly #left: ScanRange[]
+  #largest: WeightedItem[] = []
   #entries = 0
   #bytes = 0
-  #rest: Timer | null = null
+  #pauseTimer: Timer | null = null
   #hasEnded = false
 
   constructor(deps: SampleDeps, shards: readonly SampledShard[]) {
@@ -70,32 +70,32 @@ export class SizeSample {
     return this.#bytes
   }
 
-  largest(count: number): WeighedItem[] {
+  largest(count: number): WeightedItem[] {
     return this.#largest.toSorted((one, other) => other.weight - one.weight).slice(0, count)
   }
 
   end(): void {
     this.#hasEnded = true
-    this.#rest?.cancel()
+    this.#pauseTimer?.cancel()
   }
 
   /** Reads a page of the shard whose turn it is. */
   #next(): void {
-    const part = this.#left.shift()
-    if (part === undefined || this.#hasEnded) return
+    const range = this.#left.shift()
+    if (range === undefined || this.#hasEnded) return
     const bytesBefore = this.#bytes
     const ended = (): void => {
       if (this.#hasEnded) return
-      const restMs = REST_MS + (this.#bytes - bytesBefore) / BYTES_PER_MS
-      this.#rest = this.#deps.timers.after(restMs, () => this.#next())
+      const pauseMs = PAUSE_MS + (this.#bytes - bytesBefore) / BYTES_PER_MS
+      this.#pauseTimer = this.#deps.timers.after(pauseMs, () => this.#next())
     }
-    part.shard.read({
+    range.shard.read({
       keys: [],
-      scan: { group: part.group, slots: part.slots, after: part.after, prefix: none, limit: PAGE_ENTRIES },
+      scan: { group: range.group, slots: range.slots, after: range.after, prefix: none, limit: PAGE_ENTRIES },
       answers: ([answer]) => {
         const cursor = this.#take(answer)
         if (cursor !== null)
-          this.#left.push({ ...part, slots: bitsFrom(part.slots, cursor.slot), after: cursor.after })
+          this.#left.push({ ...range, slots: bitsFrom(range.slots, cursor.slot), after: cursor.after })
         ended()
       },
       // The shard is led elsewhere by now, or has given slots away, or has too much to do.

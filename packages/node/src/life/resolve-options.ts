@@ -1,0 +1,78 @@
+// Completes the options of an embedded node: by default it runs on the real disk, clock and network, and is a cluster of its own.
+import process from 'node:process'
+import zlib from 'node:zlib'
+import { parseKeyspaceEvents } from '@quorate/protocol'
+import { createRealRuntime } from '@quorate/runtime'
+import { openLevelStateStore } from '@quorate/storage'
+import { readAddress } from '@quorate/transport'
+import type { NodeCertificate } from './certificate-monitor.ts'
+import { realNetworks } from './real-networks.ts'
+import type { NodeOptions } from '../node.ts'
+
+const ANY_LOOPBACK_PORT = '127.0.0.1:0'
+
+type Defaulted = 'listen' | 'peerListen' | 'bootstrap' | 'join' | 'runtime' | 'openStateStore'
+
+export type ResolvedNodeOptions = NodeOptions &
+  Required<Pick<NodeOptions, Defaulted>> & {
+    /** Whether the node is a cluster of its own, since no other node was named. */
+    readonly isStandalone: boolean
+    /** The bits of `redisNotify`. */
+    readonly events: number
+    readonly certificates: readonly NodeCertificate[]
+  }
+
+export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
+  if (!('crc32' in zlib))
+    throw new Error(`Quorate needs Node 20.19+ or 22.2+: ${process.version} lacks zlib.crc32`)
+  const { name, advertise, peerAdvertise, bootstrap, join } = options
+  const peerListen = written(options.peerListen ?? ANY_LOOPBACK_PORT)
+  for (const one of ['allowOrigins', 'tls'] as const)
+    if (options.runtime !== undefined && options[one] !== undefined)
+      throw new RangeError(
+        `${one} cannot be combined with a custom runtime: it only applies to the default network`,
+      )
+  const events = parseKeyspaceEvents(options.redisNotify ?? '')
+  if (events === null)
+    throw new RangeError(
+      "invalid keyspace notification flags: use those of Redis's notify-keyspace-events, for example KEA or Ex",
+    )
+  const isStandalone = bootstrap === undefined && join === undefined
+  const first = isStandalone ? [{ name, address: peerListen }] : (bootstrap ?? [])
+  return {
+    ...options,
+    isStandalone,
+    events,
+    listen: written(options.listen ?? ANY_LOOPBACK_PORT),
+    peerListen,
+    ...(advertise === undefined ? {} : { advertise: written(advertise) }),
+    ...(peerAdvertise === undefined ? {} : { peerAdvertise: written(peerAdvertise) }),
+    bootstrap: first.map((one) => ({ ...one, address: written(one.address) })),
+    join: (join ?? []).map(written),
+    ...(options.runtime === undefined ? realDeps(options) : { runtime: options.runtime, certificates: [] }),
+    openStateStore: options.openStateStore ?? openLevelStateStore,
+  }
+}
+
+function realDeps(
+  options: NodeOptions,
+): Pick<ResolvedNodeOptions, 'runtime' | 'peerNetwork' | 'certificates'> {
+  const { clients, peers, certificates } = realNetworks(options)
+  return {
+    certificates,
+    runtime: createRealRuntime({ network: clients }),
+    peerNetwork: options.peerNetwork ?? peers,
+  }
+}
+
+/**
+ * Returns the address in its one normal form, so that two can be compared. A text that is no address stays as it is, and is refused where
+ * it is used.
+ */
+function written(address: string): string {
+  try {
+    return readAddress(address)
+  } catch {
+    return address
+  }
+}

@@ -1,0 +1,51 @@
+// The waiters of one lock, in the order of their places. Joining, leaving and finding the first waiter take constant time on average.
+import type { Waiter } from './waiter.ts'
+
+export class LockWaitQueue {
+  readonly #byClaim = new Map<string, Waiter>()
+  /** Also holds waiters that are gone. All before `#head` are. */
+  #queue: Waiter[] = []
+  #head = 0
+  /** After a change of leader the waiters come back in any order. They are sorted once, when the first is needed. */
+  #isSorted = true
+
+  get size(): number {
+    return this.#byClaim.size
+  }
+
+  get first(): Waiter | undefined {
+    if (!this.#isSorted) {
+      this.#compact()
+      this.#queue.sort((one, other) => one.position - other.position)
+      this.#isSorted = true
+    }
+    while (this.#queue[this.#head]?.isGone === true) this.#head += 1
+    return this.#queue[this.#head]
+  }
+
+  get(id: string): Waiter | undefined {
+    return this.#byClaim.get(id)
+  }
+
+  /** Returns the waiters in no particular order. */
+  all(): Waiter[] {
+    return [...this.#byClaim.values()]
+  }
+
+  add(waiter: Waiter): void {
+    if (waiter.position < (this.#queue.at(-1)?.position ?? 0)) this.#isSorted = false
+    this.#queue.push(waiter)
+    this.#byClaim.set(waiter.claim.id, waiter)
+  }
+
+  delete(waiter: Waiter): void {
+    waiter.isGone = true
+    this.#byClaim.delete(waiter.claim.id)
+    if (this.#queue.length > 2 * this.size) this.#compact()
+  }
+
+  #compact(): void {
+    this.#queue = this.#queue.filter(({ isGone }) => !isGone)
+    this.#head = 0
+  }
+}

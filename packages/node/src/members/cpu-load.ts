@@ -1,0 +1,38 @@
+// How busy this node and its machine are, for the decision where leaders go.
+import type { NodeTime } from '@quorate/protocol'
+import type { Effort } from '@quorate/runtime'
+
+/** What was longer ago counts less: a third after this time. */
+const DECAY_MS = 10_000
+/** More CPUs than any machine has. */
+const CPU_PERCENT_MAX = 1_000_000
+
+export class CpuLoadMeter {
+  readonly #effort: Effort | undefined
+  #at: number
+  #busyMs: number
+  #busy = 0
+
+  /** `now` in monotonic ms, here and below. */
+  constructor(effort: Effort | undefined, now: number) {
+    this.#effort = effort
+    this.#at = now
+    this.#busyMs = effort?.busyMs() ?? 0
+  }
+
+  /** Returns null if nothing is known. */
+  read(now: number): NodeTime | null {
+    if (this.#effort === undefined) return null
+    const [busyMs, elapsedMs] = [this.#effort.busyMs(), now - this.#at]
+    if (elapsedMs > 0) {
+      const busyRatio = Math.min(1, Math.max(0, (busyMs - this.#busyMs) / elapsedMs))
+      this.#busy += (busyRatio - this.#busy) * (1 - Math.exp(-elapsedMs / DECAY_MS))
+      this.#at = now
+      this.#busyMs = busyMs
+    }
+    return {
+      busyPercent: Math.round(this.#busy * 100),
+      freeCpuPercent: Math.min(CPU_PERCENT_MAX, Math.max(0, Math.round(this.#effort.freeCpus() * 100))),
+    }
+  }
+}

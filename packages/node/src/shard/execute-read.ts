@@ -1,0 +1,62 @@
+// Follows a read from its first step to its answers. Rows are fetched from the store until they and the state in memory belong to one
+// moment (rule 27).
+import { asError } from '@quorate/runtime'
+import type { Answer } from '@quorate/protocol'
+import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
+import type { ReplicaHost } from '../group/host.ts'
+import type { ReadRequest } from '../requests.ts'
+import type { Replica } from '../group/replica.ts'
+import type { Rejection } from '../overloads.ts'
+
+export interface ReadCallbacks {
+  readonly answers: (answers: readonly Answer[]) => void
+  /** The read has to wait until the log clock has reached `t`. */
+  readonly tick: (t: number) => void
+  readonly refused: (code: Rejection) => void
+}
+
+type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
+
+/** Evaluates the keys, or the page of a scan, at log time `t`. Calls exactly one function of `callbacks`, now or later. */
+export function executeRead(
+  host: ReplicaHost,
+  replica: Replica<ShardState>,
+  { keys, scan, t }: Pick<ReadRequest, 'keys' | 'scan'> & { readonly t: number },
+  callbacks: ReadCallbacks,
+): void {
+  const state = replica.state
+  const failed = (error: unknown): void => {
+    callbacks.refused('REPLICA_STOPPED')
+    replica.failed(asError(error))
+  }
+  /** Fetches the rows. Returns the function that gives them to the state and takes the next step. */
+  const fetch = async (step: Fetch): Promise<() => ReadStep | ScanStep> => {
+    const { group, generation } = replica
+    if ('walk' in step) {
+      const walked = await host.store.walk(group, generation, step.walk)
+      return () => state.completeScan(step.ticket, walked)
+    }
+    const rows = await host.store.getMany(group, generation, step.rows)
+    return () => state.completeRead(step.ticket, rows)
+  }
+  const advance = (step: ReadStep | ScanStep): void => {
+    if (step.type === 'answers') return callbacks.answers(step.answers)
+    if (step.type === 'tick') return callbacks.tick(step.t)
+    if (step.type === 'tooLarge') return callbacks.refused('read_too_large')
+    fetch(step)
+      .then((complete) => {
+        // Applies what was committed meanwhile, so that the answer is as young as possible.
+        replica.apply.flush()
+        if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
+        // A snapshot replaced the state meanwhile: the rows belong to the old one.
+        if (replica.state !== state) return callbacks.refused('NOT_LEADER')
+        advance(complete())
+      })
+      .catch(failed)
+  }
+  try {
+    advance(scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
+  } catch (error) {
+    failed(error)
+  }
+}

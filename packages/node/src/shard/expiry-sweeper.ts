@@ -1,0 +1,135 @@
+/**
+ * Removes expired entries, also those that nobody reads (docs/internals/time.md). The leader keeps one timer, for the earliest deadline. A
+ * shard without deadlines has no timer, and a look costs it one comparison.
+ */
+import { encodeSection } from '@quorate/protocol'
+import { asError, type Timer } from '@quorate/runtime'
+import type { ShardState, ShardStats } from '@quorate/state-machine'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Replica } from '../group/replica.ts'
+
+/** Expired entries that one sweep removes: if they are small, about a millisecond of apply. */
+const SWEEP_ENTRIES = 256
+/**
+ * 4 MiB: what one sweep or eviction removes at most, by the average size of the shard's entries. Each replica may have to read all of it
+ * from disk, which takes some ten milliseconds.
+ */
+const REMOVED_BYTES = 4_194_304
+/** Shortest pause between two sweeps of a shard. With `SWEEP_ENTRIES` that makes some 40,000 entries a second. */
+const SWEEP_PAUSE_MS = 5
+/** Pause after a sweep that was refused. */
+const SWEEP_RETRY_MS = 100
+/** Before a deadline a leader looks at the log clock at least this often, as a majority may pull that clock ahead. */
+const SWEEP_POLL_MS = 10_000
+
+export class ExpirySweeper {
+  readonly #host: ReplicaHost
+  readonly #replica: Replica<ShardState>
+  readonly #propose: () => void
+  #timer: Timer | null = null
+  /** The deadline that the timer waits for. */
+  #armedFor = 0
+  /** A sweep is under way, or a scan of the store for the next deadline. */
+  #busy = false
+
+  constructor(host: ReplicaHost, replica: Replica<ShardState>, propose: () => void) {
+    this.#host = host
+    this.#replica = replica
+    this.#propose = propose
+  }
+
+  /** Sets the timer for the earliest deadline. Called when entries were applied or the role changed. */
+  schedule(pauseMs: number = SWEEP_PAUSE_MS): void {
+    if (!this.#leads) return this.stop()
+    if (this.#busy) return
+    const { earliestDeadline } = this.#state
+    if (earliestDeadline === null) return this.stop()
+    if (earliestDeadline === 'unknown') return this.#scanNextDeadline()
+    if (this.#timer !== null && this.#armedFor <= earliestDeadline) return
+    this.stop()
+    this.#armedFor = earliestDeadline
+    const delayMs = earliestDeadline - this.#replica.leaderTime()
+    const timerMs = Math.max(pauseMs, Math.min(delayMs, SWEEP_POLL_MS))
+    this.#timer = this.#host.timers.after(timerMs, () => {
+      this.#timer = null
+      this.#due()
+    })
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+  }
+
+  get #state(): ShardState {
+    return this.#replica.state
+  }
+
+  /**
+   * True if this node leads and has committed an entry of its term. Before that the earliest deadline may belong to an entry that is long
+   * gone.
+   */
+  get #leads(): boolean {
+    return this.#replica.isLeader && this.#replica.raft.servesReads
+  }
+
+  #due(): void {
+    if (!this.#leads || this.#busy) return
+    const { earliestDeadline } = this.#state
+    const isDue = typeof earliestDeadline === 'number' && earliestDeadline <= this.#replica.leaderTime()
+    if (!isDue) return this.schedule()
+    // Until a checkpoint a removal takes memory, as any change does, so it waits if memory is full. If the disk is full it goes on.
+    if (this.#host.memory.admission === 'overloaded') return this.schedule(SWEEP_RETRY_MS)
+    this.#sweep()
+  }
+
+  #sweep(): void {
+    this.#busy = true
+    const ended = (pauseMs: number): void => {
+      this.#busy = false
+      this.schedule(pauseMs)
+    }
+    const { group, proposals } = this.#replica
+    const limit = removalBatchSize(this.#state.stats, SWEEP_ENTRIES)
+    proposals.enqueue({
+      bytes: encodeSection({ kind: 'sweep', group, limit }),
+      requester: {
+        answers: () => ended(SWEEP_PAUSE_MS),
+        refused: () => ended(SWEEP_RETRY_MS),
+        open: () => ended(SWEEP_RETRY_MS),
+      },
+    })
+    this.#host.turn.at('propose', this.#propose)
+  }
+
+  #scanNextDeadline(): void {
+    const replica = this.#replica
+    const { state } = replica
+    const scan = this.#state.lookAhead()
+    if (scan === null) return
+    this.#busy = true
+    this.#host.store.scan(replica.group, replica.generation, scan).then(
+      (rows) => {
+        this.#busy = false
+        // A snapshot replaced the state meanwhile: the rows belong to the old one.
+        if (replica.condition !== 'live' || replica.state !== state) return
+        try {
+          scan.complete(rows)
+        } catch (error) {
+          return replica.failed(asError(error))
+        }
+        this.schedule()
+      },
+      (error: unknown) => {
+        this.#busy = false
+        replica.failed(asError(error))
+      },
+    )
+  }
+}
+
+/** Returns how many entries one sweep or eviction may remove: at most `entriesMax`, fewer if entries are large, but at least one. */
+export function removalBatchSize({ keys, bytes }: ShardStats, entriesMax: number): number {
+  const averageBytes = Math.max(1, bytes / Math.max(1, keys))
+  return Math.max(1, Math.min(entriesMax, Math.floor(REMOVED_BYTES / averageBytes)))
+}

@@ -50,13 +50,13 @@ const settingTable = (settings: readonly Setting[]): string =>
   table(['flag', 'in the file', 'meaning'], settings.filter(({ hidden }) => !hidden).map(settingRow))
 
 function settingRow(setting: Setting): Row {
-  const { flags, path, inFile, choices, standard, variable } = setting
+  const { flags, path, inFile, choices, defaultValue, variable } = setting
   const [flag = ''] = flags.split(' ')
   const usualVariable = `QUORATE_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`
   const notes = [
     setting.required && 'required',
     choices?.map(code).join(', '),
-    standard !== undefined && `default: ${setting.standardText ?? standard}`,
+    defaultValue !== undefined && `default: ${setting.defaultText ?? defaultValue}`,
     // The page gives the rule, so only an exception needs words.
     variable !== usualVariable && `env: ${variable ?? 'none'}`,
   ].filter(Boolean)

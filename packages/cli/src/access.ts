@@ -33,16 +33,16 @@ export function addAccessOptions(command: Command): Command {
 }
 
 /** Returns true if one of them says `quorates://`. */
-export const wantTls = (endpoints: readonly string[]): boolean =>
+export const requiresTls = (endpoints: readonly string[]): boolean =>
   endpoints.some((endpoint) => /^\s*quorates:/i.test(endpoint))
 
 /** Reads the token. It is no argument, as every user of a machine sees those. @throws UsageError for a file that cannot be read. */
-export function accessOf({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly string[] = []): Access {
-  const token = tokenFile === undefined ? process.env['QUORATE_TOKEN'] : tokenIn(tokenFile)
+export function resolveAccess({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly string[] = []): Access {
+  const token = tokenFile === undefined ? process.env['QUORATE_TOKEN'] : readTokenFile(tokenFile)
   const tls =
     tlsCa !== undefined
       ? { ca: tlsCa }
-      : trustsNetwork() && !wantTls(endpoints)
+      : trustsNetwork() && !requiresTls(endpoints)
         ? (false as const)
         : undefined
   return {
@@ -52,7 +52,7 @@ export function accessOf({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly 
 }
 
 /** @throws UsageError for endpoints with a token: they would show it. */
-export function refuseShownToken(endpoints: readonly string[]): void {
+export function rejectTokenInEndpoints(endpoints: readonly string[]): void {
   if (endpoints.some((endpoint) => endpoint.includes('@')))
     throw new UsageError(
       'the endpoints contain a token, which would be visible to every user of this machine',
@@ -64,7 +64,7 @@ export function refuseShownToken(endpoints: readonly string[]): void {
 const trustsNetwork = (): boolean =>
   /^(?:true|yes|on|1)$/i.test(process.env['QUORATE_INSECURE_NETWORK'] ?? '')
 
-function tokenIn(file: string): string {
+function readTokenFile(file: string): string {
   try {
     return decodeText(readFileSync(file)).trim()
   } catch (error) {

@@ -11,11 +11,11 @@ const defaultPort = 7400
  * the machine.
  */
 export function parseAddress(text: string): string {
-  const address = readable(text)
+  const address = tryReadAddress(text)
   if (address !== null && /^(?:\[[0-9a-f:.]+\]|[a-z0-9._-]+):\d+$/.test(address)) return address
-  const isSix = /^[\s[]*[0-9a-f]*:[0-9a-f:.]*:/i.test(text)
+  const isIpv6 = /^[\s[]*[0-9a-f]*:[0-9a-f:.]*:/i.test(text)
   throw new InvalidArgumentError(
-    `"${text}" is not host:port${isSix ? '; put an IPv6 host in brackets, as in [::1]:7400' : ''}.`,
+    `"${text}" is not host:port${isIpv6 ? '; put an IPv6 host in brackets, as in [::1]:7400' : ''}.`,
   )
 }
 
@@ -49,7 +49,7 @@ export function parseEndpoints(text: string): string[] {
 
 /** Parses addresses with commas, spaces or line ends between them. */
 export function parseAddresses(text: string): string[] {
-  return wordsOf(text).map(parseAddress)
+  return splitList(text).map(parseAddress)
 }
 
 /** Parses `https://host:port,...`: the origins of web pages, as browsers write them. */
@@ -65,7 +65,7 @@ export function parseOrigins(text: string): string[] {
 
 /** Parses `n1=H:P,n2=H:P`: names and peer addresses of the nodes that form a cluster, the first one first. */
 export function parseBootstrap(text: string): { name: string; address: string }[] {
-  const nodes = wordsOf(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
+  const nodes = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const at = part.indexOf('=')
     if (at < 1) throw new InvalidArgumentError(`"${part}" is not name=host:port.`)
     return { name: parseNodeName(part.slice(0, at)), address: parseAddress(part.slice(at + 1)) }
@@ -78,8 +78,8 @@ export function parseBootstrap(text: string): { name: string; address: string }[
 }
 
 /** Parses `zone=a,host=h7`: where a node stands. Names become small letters, as those of `node label` do. */
-export function parseOwnLabels(text: string): Readonly<Record<string, string>> {
-  const labels = wordsOf(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
+export function parseNodeLabels(text: string): Readonly<Record<string, string>> {
+  const labels = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const [, name, value] = /^([\w./-]*\w)=([^=]+)$/.exec(part) ?? []
     if (name === undefined || value === undefined)
       throw new InvalidArgumentError(`"${part}" is not a valid label. Use name=value, such as zone=a.`)
@@ -90,7 +90,7 @@ export function parseOwnLabels(text: string): Readonly<Record<string, string>> {
   return Object.fromEntries(labels)
 }
 
-function readable(text: string): string | null {
+function tryReadAddress(text: string): string | null {
   try {
     return readAddress(text)
   } catch {
@@ -98,7 +98,7 @@ function readable(text: string): string | null {
   }
 }
 
-function wordsOf(text: string): string[] {
+function splitList(text: string): string[] {
   const words = text.split(/[\s,]+/).filter((word) => word !== '')
   if (words.length === 0) throw new InvalidArgumentError('The list must not be empty.')
   return words
@@ -122,14 +122,15 @@ export function parseNodeName(text: string): string {
 }
 
 /** Parses a duration as `parseDuration` does, and 0: an answer of age 0 is the newest there is. */
-export const parseAge = (text: string): number => (/^0(?:ms|s|m)?$/.test(text) ? 0 : parseDuration(text))
+export const parseDurationOrZero = (text: string): number =>
+  /^0(?:ms|s|m)?$/.test(text) ? 0 : parseDuration(text)
 
 /** A node that restarts is silent for some seconds, and must not lose its replicas. */
 const REPLACE_AFTER_MS_MIN = 10_000
 
 /** Parses how long a node may be silent: as `parseDuration`, or 0 for ever. */
 export function parseReplaceAfter(text: string): number {
-  const replaceAfterMs = parseAge(text)
+  const replaceAfterMs = parseDurationOrZero(text)
   if (replaceAfterMs > 0 && replaceAfterMs < REPLACE_AFTER_MS_MIN)
     throw new InvalidArgumentError(
       'Must be at least 10s, so that a restarting node is not replaced, or 0 to disable.',
@@ -139,7 +140,7 @@ export function parseReplaceAfter(text: string): number {
 
 /** Parses `250ms`, `5s`, `1m` into milliseconds. Refuses a bare number: half of its readers would take it for seconds. */
 export function parseDuration(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(withSmallUnit(text))
+  const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(lowercaseUnit(text))
   const unitMs = match?.[2] === 'm' ? 60_000 : match?.[2] === 's' ? 1000 : 1
   const milliseconds = product(Number(match?.[1]), unitMs)
   if (match === null || milliseconds < 1)
@@ -148,7 +149,7 @@ export function parseDuration(text: string): number {
 }
 
 /** Reads `10S` as ten seconds. `5M` stays as it is and is refused, as it may mean months. */
-function withSmallUnit(text: string): string {
+function lowercaseUnit(text: string): string {
   return text.endsWith('M') ? text : text.toLowerCase()
 }
 
@@ -158,15 +159,15 @@ function withSmallUnit(text: string): string {
  */
 function product(count: number, unit: number): number {
   const exact = count * unit
-  const whole = Math.round(exact)
-  return Math.abs(exact - whole) <= 2 * Number.EPSILON * exact ? whole : exact
+  const rounded = Math.round(exact)
+  return Math.abs(exact - rounded) <= 2 * Number.EPSILON * exact ? rounded : exact
 }
 
 const ttlUnitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
 /** Parses `250ms`, `60s`, `5m`, `12h`, `7d` into whole milliseconds. */
 export function parseTtl(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(withSmallUnit(text))
+  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(lowercaseUnit(text))
   const ttl = product(Number(match?.[1]), ttlUnitMs[match?.[2] ?? ''] ?? Number.NaN)
   if (!Number.isSafeInteger(ttl) || ttl < 1 || ttl > limits.ttlMs)
     throw new InvalidArgumentError(

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url'
 /** `bin/quorate.js` of this package; the same path from `src` and from `dist`. */
 export const binPath: string = fileURLToPath(new URL('../bin/quorate.js', import.meta.url))
 
-export function shellCommand(words: readonly string[]): string {
-  return words
+export function shellCommand(args: readonly string[]): string {
+  return args
     .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
     .join(' ')
 }

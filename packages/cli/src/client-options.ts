@@ -1,7 +1,7 @@
 // The options that every command of a client has, and the life of its connection.
 import { limits, QuorateError } from '@quorate/protocol'
 import { Command, Option } from 'commander'
-import { type AccessFlags, accessOf, addAccessOptions, refuseShownToken } from './access.ts'
+import { type AccessFlags, resolveAccess, addAccessOptions, rejectTokenInEndpoints } from './access.ts'
 import { choiceOption, parseDuration, parseEndpoints } from './arguments.ts'
 import { type ColorChoice, colorChoices, useColor } from './color.ts'
 import { connectHint } from './connect-hint.ts'
@@ -63,7 +63,7 @@ export function addOutputOption(command: Command): Command {
  * Lets the options of clients stand before the name of a command too: `quorate -o json get k`. The command parses their texts as
  * its own options; an option behind its name outranks one before it.
  */
-export function addLeadingOptions(program: Command): void {
+export function addGlobalOptions(program: Command): void {
   const options = addClientOptions(new Command()).options.map(
     ({ flags, description }) => new Option(flags, description),
   )
@@ -80,12 +80,12 @@ export function addLeadingOptions(program: Command): void {
 }
 
 /** Returns whether to paint what goes to standard output. */
-export function paintsOut({ screen }: CliContext, { color }: OutputOptions): boolean {
+export function useStdoutColor({ screen }: CliContext, { color }: OutputOptions): boolean {
   return useColor(color, screen.outIsTerminal)
 }
 
 /** A person who waits for longer than this may wonder whether anything happens. */
-const quietMs = 1000
+const progressDelayMs = 1000
 
 /** Connects. Shows progress if that takes long; an error says what kept it from connecting. */
 export async function openCache(
@@ -95,10 +95,10 @@ export async function openCache(
   choice: CodecChoice = {},
 ): Promise<Cache> {
   const { endpoints, timeout } = options
-  refuseShownToken(endpoints)
-  const access = accessOf(options, endpoints)
+  rejectTokenInEndpoints(endpoints)
+  const access = resolveAccess(options, endpoints)
   const waiting = () => `connecting to ${endpoints.join(',')} for up to ${timeout / 1000} s`
-  const progress = showProgress(context, waiting, quietMs)
+  const progress = showProgress(context, waiting, progressDelayMs)
   try {
     return await context.connect(endpoints, { ...call, ...access, ...choice })
   } catch (error) {
@@ -106,10 +106,10 @@ export async function openCache(
     if (error instanceof QuorateError && hint !== null)
       throw connectFailure(new QuorateError(error.code, error.outcome, error.message, { cause: error, hint }))
     // A user who named no endpoints may not have a cluster yet.
-    const areNamed = endpoints.join() !== clientAddresses(devDefaults).join()
+    const hasCustomEndpoints = endpoints.join() !== clientAddresses(devDefaults).join()
     throw connectFailure(
       error,
-      areNamed
+      hasCustomEndpoints
         ? null
         : 'start a local cluster with "quorate dev", or use --endpoints to connect to another one',
     )

@@ -32,12 +32,12 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
     ...[shard.hits, shard.misses, shard.evictions, shard.expiries, shard.replicas].map(String),
     { text: shard.failing.join('; '), style: 'red' },
   ])
-  const isWell = shards.every(({ failing }) => failing.length === 0)
-  const spare = [...(isWell ? ['FAILING'] : []), ...spareColumns]
+  const isHealthy = shards.every(({ failing }) => failing.length === 0)
+  const spare = [...(isHealthy ? ['FAILING'] : []), ...optionalColumns]
   return formatTable(fitColumns([shardHead, ...rows], spare, screen), color)
 }
 
 const shardHead =
   'SHARD LEADER TERM COMMIT LAG KEYS BYTES HITS MISSES EVICTED EXPIRED REPLICAS FAILING'.split(' ')
 /** Columns that a narrow terminal does not show, the first one to go first. */
-const spareColumns = 'EXPIRED EVICTED MISSES HITS BYTES COMMIT TERM'.split(' ')
+const optionalColumns = 'EXPIRED EVICTED MISSES HITS BYTES COMMIT TERM'.split(' ')

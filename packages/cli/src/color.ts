@@ -15,6 +15,6 @@ export function useColor(choice: ColorChoice, isTerminal: boolean): boolean {
 export type Style = 'bold' | 'dim' | 'green' | 'yellow' | 'red'
 
 /** Returns a text with its style, or as it is. */
-export function paint(text: string, style: Style | null, color: boolean): string {
+export function colorize(text: string, style: Style | null, color: boolean): string {
   return color && style !== null ? styleText(style, text, { validateStream: false }) : text
 }

@@ -29,7 +29,7 @@ export interface CliContext {
   /** As `out`, for what is no text. */
   readonly outBytes: (bytes: Uint8Array) => void
   /** Resolves when all output has been passed on; false if the reader has closed the pipe. */
-  readonly wantsMore: () => Promise<boolean>
+  readonly drainOutput: () => Promise<boolean>
   /** Prints progress, warnings and failures. */
   readonly err: (text: string) => void
   /** Asks the person at the terminal. Resolves with the answer; with null if there is none, as after Ctrl-C. */

@@ -49,13 +49,13 @@ export class UsageError extends HintedError {
   override readonly name = 'UsageError'
 }
 
-const unreachable: ReadonlySet<ErrorCode> = new Set([
+const connectErrorCodes: ReadonlySet<ErrorCode> = new Set([
   'CANNOT_CONNECT',
   'WRONG_CLUSTER',
   'PROTOCOL_VERSION',
   'NOT_ALLOWED',
 ])
-const mistaken: ReadonlySet<ErrorCode> = new Set([
+const usageErrorCodes: ReadonlySet<ErrorCode> = new Set([
   'KEY_INVALID',
   'VALUE_INVALID',
   'VALUE_TOO_LARGE',
@@ -69,10 +69,11 @@ const mistaken: ReadonlySet<ErrorCode> = new Set([
  * serving cluster. Mistakes of usage and Ctrl-C stay what they are.
  */
 export function connectFailure(error: unknown, advice: string | null = null): unknown {
-  if (!(error instanceof QuorateError) || mistaken.has(error.code) || error.code === 'ABORTED') return error
+  if (!(error instanceof QuorateError) || usageErrorCodes.has(error.code) || error.code === 'ABORTED')
+    return error
   const hints = [error.hint, advice].filter((hint) => typeof hint === 'string')
   return new QuorateError(
-    unreachable.has(error.code) ? error.code : 'CANNOT_CONNECT',
+    connectErrorCodes.has(error.code) ? error.code : 'CANNOT_CONNECT',
     'not-done',
     error.message,
     { cause: error, ...(hints.length === 0 ? {} : { hint: hints.join('; ') }) },
@@ -88,7 +89,7 @@ export function exitCodeOf(error: unknown): ExitCode {
   if (error.code === 'LOCK_HELD') return exitCodes.lockHeld
   if (error.code === 'LOCK_LOST') return exitCodes.lockLost
   if (error.outcome === 'unknown') return exitCodes.unknown
-  if (unreachable.has(error.code)) return exitCodes.cannotConnect
+  if (connectErrorCodes.has(error.code)) return exitCodes.cannotConnect
   if (error.code === 'STALE') return exitCodes.notFound
-  return mistaken.has(error.code) ? exitCodes.usage : exitCodes.failed
+  return usageErrorCodes.has(error.code) ? exitCodes.usage : exitCodes.failed
 }

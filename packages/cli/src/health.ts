@@ -3,7 +3,7 @@ import type { ShardMap } from '@quorate/client'
 import type { HealthCheck } from '@quorate/protocol'
 import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
 import { shardName } from './cluster-tables.ts'
-import { counted } from './operator/sizes.ts'
+import { pluralize } from './operator/sizes.ts'
 import { nodesOf } from './ring.ts'
 
 export interface Health {
@@ -24,8 +24,8 @@ export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): Health {
   const all = forming
     ? [...checks, { name: 'slots', ok: false, detail: 'some are not assigned to a shard yet' }]
     : checks
-  const well = all.every(({ ok }) => ok)
-  return { verdict: well ? 'healthy' : served && !forming ? 'degraded' : 'unhealthy', checks: all }
+  const isHealthy = all.every(({ ok }) => ok)
+  return { verdict: isHealthy ? 'healthy' : served && !forming ? 'degraded' : 'unhealthy', checks: all }
 }
 
 function nodeCheck(node: ListedNode): HealthCheck {
@@ -45,5 +45,5 @@ function shardCheck(shard: ShardSummary, hosts: number): HealthCheck {
   if (shard.failing.length > 0) return { name, ok: false, detail: `${led}; ${shard.failing.join('; ')}` }
   if (shard.replicas < hosts)
     return { name, ok: false, detail: `${led}; ${shard.replicas} of ${hosts} replicas reachable` }
-  return { name, ok: true, detail: `${led}, ${counted(shard.replicas, 'replica')}` }
+  return { name, ok: true, detail: `${led}, ${pluralize(shard.replicas, 'replica')}` }
 }

@@ -30,7 +30,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
     launch,
     out: (text) => process.stdout.write(text),
     outBytes: (bytes) => process.stdout.write(bytes),
-    wantsMore: async () => {
+    drainOutput: async () => {
       // The wait fails if the pipe breaks, which the return value then tells.
       if (outFailure === null && process.stdout.writableNeedDrain)
         await once(process.stdout, 'drain').catch(() => undefined)
@@ -61,7 +61,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
   if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve))
   // The stream reports its error in a later turn.
   await new Promise((resolve) => setImmediate(resolve))
-  const end = codeOfOutput(code, outFailure)
+  const end = exitCodeAfterOutput(code, outFailure)
   if (end !== code) process.stderr.write(`error: cannot write to standard output: ${String(outFailure)}\n`)
   process.stderr.write('', () => process.exit(end))
 }
@@ -101,7 +101,7 @@ async function readInput(bytesMax: number, signal: AbortSignal): Promise<Uint8Ar
  * Decides the exit code if output failed. After `quorate status | head` the reader has seen enough, and nothing is wrong. A full
  * disk has lost the answer: the operation may have happened, so its outcome counts as unknown.
  */
-function codeOfOutput(code: ExitCode, failure: NodeJS.ErrnoException | null): ExitCode {
+function exitCodeAfterOutput(code: ExitCode, failure: NodeJS.ErrnoException | null): ExitCode {
   const isLost = failure !== null && failure.code !== 'EPIPE'
   return isLost && code === exitCodes.done ? exitCodes.unknown : code
 }

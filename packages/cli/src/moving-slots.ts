@@ -3,7 +3,7 @@ import type { SlotMoveStatus } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import type { ListedNode } from './cluster-status.ts'
 import type { Cache, CallOptions } from './context.ts'
-import { counted } from './operator/sizes.ts'
+import { pluralize } from './operator/sizes.ts'
 import { type Cell, formatTable } from './table.ts'
 
 export interface MovingSlots {
@@ -48,6 +48,6 @@ export function movingSlotsTable(moving: MovingSlots | null, color: boolean): st
   const progress =
     left === null || done === null
       ? ''
-      : `${done} of ${counted(left + done, 'slot')} ${left + done === 1 ? 'has' : 'have'} moved\n`
+      : `${done} of ${pluralize(left + done, 'slot')} ${left + done === 1 ? 'has' : 'have'} moved\n`
   return `\n${formatTable([['FROM SHARD', 'TO SHARD', 'SLOTS LEFT', ''], ...rows], color)}${progress}`
 }

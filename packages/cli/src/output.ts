@@ -3,22 +3,22 @@
 import { isUtf8 } from 'node:buffer'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
-import { paint } from './color.ts'
+import { colorize } from './color.ts'
 import type { CliContext, Screen } from './context.ts'
 import { HintedError, UsageError } from './exit-code.ts'
-import { visibleJson, visibleLine, visibleText } from './visible.ts'
+import { escapeJson, escapeLine, escapeText } from './escape-controls.ts'
 
 export const outputFormats = ['table', 'json', 'jsonl', 'yaml', 'name'] as const
 export type OutputFormat = (typeof outputFormats)[number]
 
-interface Printing {
+interface OutputContext {
   readonly out: (text: string) => void
   readonly screen: Pick<Screen, 'outIsTerminal'>
 }
 
 /** Prints one answer. The table may be empty. */
 export async function printOne(
-  context: Printing,
+  context: OutputContext,
   { output }: { readonly output: OutputFormat },
   answer: {
     readonly record: Readonly<Record<string, unknown>>
@@ -47,12 +47,12 @@ export function reportMiss(
   { output }: { readonly output: OutputFormat },
   key: string,
 ): void {
-  if (output === 'table' && screen.errIsTerminal) err(`no such key: ${visibleLine(key)}\n`)
+  if (output === 'table' && screen.errIsTerminal) err(`no such key: ${escapeLine(key)}\n`)
 }
 
 /** Prints many answers of a kind: `json` is one array on one line, `jsonl` one line each. */
 export async function printList(
-  context: Printing,
+  context: OutputContext,
   { output }: { readonly output: OutputFormat },
   answer: {
     readonly records: readonly unknown[]
@@ -75,8 +75,8 @@ export async function printList(
 }
 
 /** Formats a name for `-o name`: as it is, or on a terminal with control characters escaped. */
-export function nameLine({ screen }: Pick<Printing, 'screen'>, name: string): string {
-  return `${screen.outIsTerminal ? visibleLine(name) : name}\n`
+export function nameLine({ screen }: Pick<OutputContext, 'screen'>, name: string): string {
+  return `${screen.outIsTerminal ? escapeLine(name) : name}\n`
 }
 
 /** Returns a key as text: one that is no UTF-8 as `0x` and its digits. */
@@ -98,7 +98,7 @@ export function toJson(value: unknown): string {
     const original = this[key]
     return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : field
   })
-  return visibleJson(json)
+  return escapeJson(json)
 }
 
 /** Formats what `toJson` would give as YAML. */
@@ -111,11 +111,11 @@ export async function jsonToYaml(json: string): Promise<string> {
   visit(document, {
     Scalar: (_, scalar) => {
       // YAML knows escapes only between double quotes.
-      if (typeof scalar.value === 'string' && visibleJson(scalar.value) !== scalar.value)
+      if (typeof scalar.value === 'string' && escapeJson(scalar.value) !== scalar.value)
         scalar.type = 'QUOTE_DOUBLE'
     },
   })
-  return visibleJson(document.toString({ lineWidth: 0 }))
+  return escapeJson(document.toString({ lineWidth: 0 }))
 }
 
 /** Formats a value for `get`: a string bare, so that it can be piped; anything else as JSON. */
@@ -134,6 +134,6 @@ export function formatError(error: unknown, format: OutputFormat, color: boolean
   const outcome = error instanceof QuorateError ? error.outcome : 'not-done'
   if (format === 'json' || format === 'jsonl') return `${toJson({ code, outcome, message, hint })}\n`
   const headline = code === 'USAGE' || code === 'FAILED' ? message : `${code} (${outcome}): ${message}`
-  const advice = hint === undefined ? '' : `hint: ${visibleText(hint)}\n`
-  return `${paint('error:', 'red', color)} ${visibleText(headline)}\n${advice}`
+  const advice = hint === undefined ? '' : `hint: ${escapeText(hint)}\n`
+  return `${colorize('error:', 'red', color)} ${escapeText(headline)}\n${advice}`
 }

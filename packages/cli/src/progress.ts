@@ -1,8 +1,8 @@
 // Shows a person how far something is, on one line of a terminal; shows nothing elsewhere.
 import type { CliContext } from './context.ts'
-import { visibleLine } from './visible.ts'
+import { escapeLine } from './escape-controls.ts'
 
-const everyMs = 250
+const intervalMs = 250
 const backAndErase = '\r\u001b[K'
 
 export interface Progress {
@@ -18,10 +18,10 @@ export function showProgress({ err, screen }: CliContext, line: () => string, af
   const show = () => {
     if (performance.now() - start < afterMs) return
     shown = true
-    err(`${backAndErase}${visibleLine(line()).slice(0, screen.columns - 1)}`)
+    err(`${backAndErase}${escapeLine(line()).slice(0, screen.columns - 1)}`)
   }
   show()
-  const timer = setInterval(show, everyMs)
+  const timer = setInterval(show, intervalMs)
   return {
     end: () => {
       clearInterval(timer)

@@ -38,13 +38,13 @@ import { addToken } from './commands/token.ts'
 import { addTop } from './commands/top.ts'
 import { addPersist, addTouch } from './commands/touch.ts'
 import { addWatch } from './commands/watch.ts'
-import { tidyEnvironment } from './config/environment.ts'
-import { addLeadingOptions } from './client-options.ts'
+import { normalizeEnvironment } from './config/environment.ts'
+import { addGlobalOptions } from './client-options.ts'
 import type { AddCommand, CliContext } from './context.ts'
 import { type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
-import { adviceFor, explainMistakes } from './mistakes.ts'
+import { usageHintFor, addUsageHints } from './usage-hints.ts'
 import { formatError } from './output.ts'
-import { visibleText } from './visible.ts'
+import { escapeText } from './escape-controls.ts'
 
 export type { CliContext } from './context.ts'
 
@@ -101,7 +101,7 @@ export async function run(args: readonly string[], context: CliContext): Promise
     return code
   } catch (error) {
     // Commander has already printed its own errors.
-    const advice = error instanceof CommanderError ? adviceFor(error, program, args) : null
+    const advice = error instanceof CommanderError ? usageHintFor(error, program, args) : null
     if (advice !== null) context.err(`hint: ${advice}\n`)
     if (!(error instanceof CommanderError)) context.err(formatError(error, 'table'))
     return exitCodeOf(error)
@@ -114,26 +114,26 @@ export async function createProgram(
   context: CliContext,
   finish: (code: ExitCode) => void,
 ): Promise<Command> {
-  const ofService = tidyEnvironment(process.env)
+  const serviceVariables = normalizeEnvironment(process.env)
   // Commands inherit the settings of output and exit only if they are added after them.
   const program = new Command('quorate')
     .description('a cache that is never wrong: sharded, Raft-replicated, linearizable')
     .version(buildVersion)
     .exitOverride()
-    .configureOutput({ writeOut: context.out, writeErr: (text) => context.err(visibleText(text)) })
+    .configureOutput({ writeOut: context.out, writeErr: (text) => context.err(escapeText(text)) })
     .showHelpAfterError('(add --help for usage)')
     .hook('preAction', (_, command) => {
       for (const { envVar = '' } of command.options)
-        if (ofService.includes(envVar))
+        if (serviceVariables.includes(envVar))
           context.err(`${envVar} is ignored: it was set by Kubernetes for a service named quorate\n`)
     })
-  addLeadingOptions(program)
+  addGlobalOptions(program)
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading)
     for (const add of commands) add(program, context, finish)
   }
   program.commandsGroup(setUp).helpCommand(true)
   await addCompletion(program, args)
-  explainMistakes(program)
+  addUsageHints(program)
   return program
 }

@@ -9,14 +9,14 @@ export interface StopHandlers {
   /** Called at a further Ctrl-C, at least a second later: end now. */
   readonly force: () => void
   /** Called at a further SIGTERM, at least a second later: end in order, but wait for nobody. */
-  readonly hurry?: () => void
+  readonly fastStop?: () => void
   /** Called at SIGHUP, which comes when a terminal is closed. Without it SIGHUP ends the command in order, as SIGTERM does. */
-  readonly hungUp?: () => void
+  readonly onHangup?: () => void
 }
 
 /** Returns a function that handles each signal; `nowMs` is a monotonic clock. */
 export function stopSignals(
-  { stop, force, hurry }: StopHandlers,
+  { stop, force, fastStop }: StopHandlers,
   nowMs: () => number,
 ): (signal: NodeJS.Signals) => void {
   let first: number | null = null
@@ -26,7 +26,7 @@ export function stopSignals(
       stop(signal)
     } else if (nowMs() - first >= repeatMs) {
       if (signal === 'SIGINT') force()
-      else hurry?.()
+      else fastStop?.()
     }
   }
 }
@@ -34,5 +34,5 @@ export function stopSignals(
 export function onStopSignals(handlers: StopHandlers): void {
   const handle = stopSignals(handlers, () => performance.now())
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, handle)
-  process.on('SIGHUP', handlers.hungUp ?? handle)
+  process.on('SIGHUP', handlers.onHangup ?? handle)
 }

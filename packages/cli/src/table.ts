@@ -1,7 +1,7 @@
 // Tables for people, with padded columns, cut to the width of a terminal.
-import { paint, type Style } from './color.ts'
+import { colorize, type Style } from './color.ts'
 import type { Screen } from './context.ts'
-import { visibleLine } from './visible.ts'
+import { escapeLine } from './escape-controls.ts'
 
 /** A cell with its style, which shows only with colours. */
 interface StyledCell {
@@ -11,7 +11,7 @@ interface StyledCell {
 export type Cell = string | StyledCell
 type Row = readonly Cell[]
 
-const textOf = (cell: Cell): string => visibleLine(typeof cell === 'string' ? cell : cell.text)
+const textOf = (cell: Cell): string => escapeLine(typeof cell === 'string' ? cell : cell.text)
 
 /** The gap between two columns. */
 const gap = '  '
@@ -25,16 +25,20 @@ export function formatTable(rows: readonly Row[], color: boolean = false): strin
       const cells = row.slice(0, last + 1).map((cell, column) => {
         const text = textOf(cell)
         const padded = column === last ? text : text.padEnd(widths[column] ?? 0)
-        return paint(padded, line === 0 ? 'bold' : typeof cell === 'string' ? null : cell.style, color)
+        return colorize(padded, line === 0 ? 'bold' : typeof cell === 'string' ? null : cell.style, color)
       })
       return `${cells.join(gap)}\n`
     })
     .join('')
 }
 
-/** Drops `spare` columns, named by their heads, the first one first, until the table fits the terminal. A pipe gets all columns. */
-export function fitColumns(rows: readonly Row[], spare: readonly string[], screen: Screen): readonly Row[] {
-  const [dropped, ...others] = spare
+/** Drops `optional` columns, named by their heads, the first one first, until the table fits the terminal. A pipe gets all columns. */
+export function fitColumns(
+  rows: readonly Row[],
+  optional: readonly string[],
+  screen: Screen,
+): readonly Row[] {
+  const [dropped, ...others] = optional
   if (!screen.outIsTerminal || dropped === undefined || widthOf(widthsOf(rows)) <= screen.columns) return rows
   const at = rows[0]?.findIndex((head) => textOf(head) === dropped)
   const fewer = rows.map((row) => row.filter((_, column) => column !== at))
@@ -42,14 +46,16 @@ export function fitColumns(rows: readonly Row[], spare: readonly string[], scree
 }
 
 /** Cuts the last cell of each row to the width of the terminal, but leaves it at least ten letters. A pipe gets all of it. */
-export function fitLast(rows: readonly Row[], screen: Screen): readonly Row[] {
+export function truncateLastColumn(rows: readonly Row[], screen: Screen): readonly Row[] {
   if (!screen.outIsTerminal) return rows
   const before = widthsOf(rows.map((row) => row.slice(0, -1)))
-  const room = Math.max(10, screen.columns - widthOf(before) - gap.length)
+  const availableWidth = Math.max(10, screen.columns - widthOf(before) - gap.length)
   return rows.map((row) => {
     // A letter has at most two code units, and a value may have a million.
-    const text = Array.from(textOf(row.at(-1) ?? '').slice(0, 2 * room + 2))
-    return text.length <= room ? row : [...row.slice(0, -1), `${text.slice(0, room - 1).join('')}…`]
+    const text = Array.from(textOf(row.at(-1) ?? '').slice(0, 2 * availableWidth + 2))
+    return text.length <= availableWidth
+      ? row
+      : [...row.slice(0, -1), `${text.slice(0, availableWidth - 1).join('')}…`]
   })
 }
 

@@ -8,7 +8,7 @@ import {
   parseBytes,
   parseDuration,
   parseEndpoints,
-  parseOwnLabels,
+  parseNodeLabels,
   parseReplaceAfter,
   parseAdvertiseAddress,
   parseTtl,
@@ -106,8 +106,8 @@ test('a table pads to its widest cell and leaves no blanks at the ends', () => {
 })
 
 test('labels of a node are read as people write them, and as a mapping of a file becomes a text', () => {
-  expect(parseOwnLabels('zone=a,host=h7')).toEqual({ zone: 'a', host: 'h7' })
-  expect(parseOwnLabels(' Zone = eu-west-1a  host=h7 ')).toEqual({ zone: 'eu-west-1a', host: 'h7' })
+  expect(parseNodeLabels('zone=a,host=h7')).toEqual({ zone: 'a', host: 'h7' })
+  expect(parseNodeLabels(' Zone = eu-west-1a  host=h7 ')).toEqual({ zone: 'eu-west-1a', host: 'h7' })
   for (const bad of ['', 'zone', 'zone=', '=a', 'zone=a,zone=b', 'a=b=c'])
-    expect(() => parseOwnLabels(bad), bad).toThrow(InvalidArgumentError)
+    expect(() => parseNodeLabels(bad), bad).toThrow(InvalidArgumentError)
 })

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
 import { type BackupItem, BackupFileError } from '../src/backup/format.ts'
-import { bitsOfRuns, runsOf, without } from '../src/backup/slot-bits.ts'
+import { fromIntervals, toIntervals, difference } from '../src/backup/slot-bitmap.ts'
 
 const all = new Uint8Array(limits.slots / 8).fill(0xff)
 const header = { format: 1, cluster: 'c', createdAt: '2026-01-02T03:04:05.000Z', quorate: '1.2.3' }
@@ -41,11 +41,11 @@ const backup: fc.Arbitrary<Backup> = fc
   .map(({ entries, border, page, isGivenUp }) => {
     const writer = new BackupWriter()
     const records = [writer.begin(header)]
-    const first = bitsOfRuns([[0, border - 1]]) ?? all
+    const first = fromIntervals([[0, border - 1]]) ?? all
     const ordered = entries.toSorted(
       (left, right) => slotOf(left.key) - slotOf(right.key) || Buffer.compare(left.key, right.key),
     )
-    for (const [at, slots] of [first, without(all, first)].entries()) {
+    for (const [at, slots] of [first, difference(all, first)].entries()) {
       const mine = ordered.filter(({ key }) => slotOf(key) < border === (at === 0))
       const part = { shard: at + 1, index: 5, clock: 6, lastVersion: 7, slots }
       if (at === 1 && isGivenUp)
@@ -151,7 +151,7 @@ test('records of a later version are skipped or refused as their numbers say, an
 })
 
 test('a backup without some slots, with a slot twice or with an entry of another shard is refused', () => {
-  const half = bitsOfRuns([[0, 99]]) ?? all
+  const half = fromIntervals([[0, 99]]) ?? all
   const part = { shard: 1, index: 1, clock: 1, lastVersion: 1 }
   const made = (make: (writer: BackupWriter) => Buffer[]): Buffer => {
     const writer = new BackupWriter()
@@ -174,7 +174,7 @@ test('a backup without some slots, with a slot twice or with an entry of another
     writer.part({ ...part, slots: half }),
     writer.entries([foreign]),
     writer.endPart(),
-    ...whole(writer, without(all, half)),
+    ...whole(writer, difference(all, half)),
   ])
   expect(() => read(strange)).toThrow(/out of order/)
 })
@@ -182,7 +182,7 @@ test('a backup without some slots, with a slot twice or with an entry of another
 test('sets of slots have one form as runs', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 2048, maxLength: 2048 }), (bits) => {
-      expect(bitsOfRuns(runsOf(bits))).toEqual(bits)
+      expect(fromIntervals(toIntervals(bits))).toEqual(bits)
     }),
     { numRuns: 5 },
   )
@@ -201,7 +201,7 @@ test('sets of slots have one form as runs', () => {
       [0, 1],
     ],
   ])
-    expect(bitsOfRuns(runs)).toBeNull()
+    expect(fromIntervals(runs)).toBeNull()
 })
 
 test('many prefixes and scattered slots are read, but JSON of a million elements is refused', () => {

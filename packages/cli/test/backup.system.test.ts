@@ -8,11 +8,11 @@ import { type ShardCopyRequest, slotOf } from '@quorate/protocol'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
 import { openDestination } from '../src/backup/destination.ts'
-import { type BackupPart, FORMAT } from '../src/backup/format.ts'
+import { type BackupPart, FORMAT_VERSION } from '../src/backup/format.ts'
 import { EntryRateLimiter } from '../src/backup/rate-limiter.ts'
-import { hasSlot } from '../src/backup/slot-bits.ts'
-import { withNodes } from '../src/backup/with-nodes.ts'
-import { noCounts, writeBackup } from '../src/backup/write-backup.ts'
+import { hasSlot } from '../src/backup/slot-bitmap.ts'
+import { withClusterRpc } from '../src/backup/cluster-rpc.ts'
+import { emptyBackupCounts, writeBackup } from '../src/backup/write-backup.ts'
 import { anyCodec } from '../src/any-codec.ts'
 import { binPath } from '../src/bin-path.ts'
 import type { ClientOptions } from '../src/client-options.ts'
@@ -42,7 +42,7 @@ async function typedUntil(
     ...({} as CliContext),
     out: (text) => (out += text),
     err: (text) => (err += text),
-    wantsMore: async () => true,
+    drainOutput: async () => true,
     signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
     connect: (addresses, options) => connect(addresses, { codec: anyCodec, ...options }),
@@ -155,8 +155,8 @@ test('each shard is in a backup as it was at one moment, though clients write, s
     }
   }
   const context = { signal: new AbortController().signal }
-  const counts = noCounts()
-  await withNodes(
+  const counts = emptyBackupCounts()
+  await withClusterRpc(
     context,
     { endpoints, timeout: 30_000 } as unknown as ClientOptions,
     cache,
@@ -171,7 +171,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
             },
           },
           timeoutMs,
-          header: { format: FORMAT, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
+          header: { format: FORMAT_VERSION, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
           select: () => null,
           rateLimiter: new EntryRateLimiter(0, () => performance.now()),
           destination: await openDestination(

@@ -82,11 +82,11 @@ test('entries pass at the rate that was asked for, small ones as if they had 1,0
   let now = 0
   const rateLimiter = new EntryRateLimiter(1_000_000, () => now)
   for (let count = 0; count < 100; count += 1)
-    now += rateLimiter.passed(Array.from({ length: 100 }, () => entry('k')))
+    now += rateLimiter.consume(Array.from({ length: 100 }, () => entry('k')))
   // 10,000 entries, of which the first 524 need not wait.
   expect(now).toBeGreaterThan(9_000)
   expect(now).toBeLessThan(10_100)
-  expect(new EntryRateLimiter(0, () => 0).passed([entry('k')])).toBe(0)
+  expect(new EntryRateLimiter(0, () => 0).consume([entry('k')])).toBe(0)
 })
 
 describe('where the file lies', () => {

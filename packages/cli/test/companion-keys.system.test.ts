@@ -32,7 +32,7 @@ async function typedAs(
     ...({} as CliContext),
     out: (text) => (out += text),
     err: (text) => (err += text),
-    wantsMore: async () => true,
+    drainOutput: async () => true,
     signal: new AbortController().signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
     connect,

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { nearest } from '../src/config/nearest.ts'
+import { closestMatch } from '../src/config/closest-match.ts'
 import { openTerminal } from './fake-cache.ts'
 
 let directory: string
@@ -388,8 +388,8 @@ test('the settings that docs/operations/settings.md shows, in a file and as flag
 })
 
 test('the nearest word is one that takes few changes, or none', () => {
-  expect(nearest('shard', ['id', 'shards'])).toBe('shards')
-  expect(nearest('HTTP', ['http'])).toBe('http')
-  expect(nearest('frobnicate', ['id', 'shards'])).toBe(null)
-  expect(nearest('x', [])).toBe(null)
+  expect(closestMatch('shard', ['id', 'shards'])).toBe('shards')
+  expect(closestMatch('HTTP', ['http'])).toBe('http')
+  expect(closestMatch('frobnicate', ['id', 'shards'])).toBe(null)
+  expect(closestMatch('x', [])).toBe(null)
 })

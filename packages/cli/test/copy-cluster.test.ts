@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
 import { copyCluster } from '../src/backup/copy-cluster.ts'
-import { hasSlot, noSlots } from '../src/backup/slot-bits.ts'
+import { hasSlot, emptySlotBitmap } from '../src/backup/slot-bitmap.ts'
 import { shardMap } from './fake-cache.ts'
 
 const keys = Array.from({ length: 40 }, (_, at) => Buffer.from(`k${at}`))
@@ -86,7 +86,7 @@ class World {
   #begin(node: string, { group, slots: wanted }: Extract<ShardCopyRequest, { type: 'begin' }>): CopyAnswer {
     const leader = this.leaders[group] ?? ''
     if (leader !== node) return { type: 'refused', code: 'NOT_LEADER', leader: `${leader}:7400`, message: '' }
-    const slots = noSlots()
+    const slots = emptySlotBitmap()
     for (let slot = 0; slot < limits.slots; slot += 1)
       if (this.owners[slot] === group && hasSlot(wanted, slot))
         slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))

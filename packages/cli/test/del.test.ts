@@ -49,7 +49,7 @@ test('a person is asked before keys with a prefix are deleted', async () => {
   const terminal = withUsers({ inIsTerminal: true, errIsTerminal: true })
   terminal.answer = 'n'
   expect((await terminal.type('del', '--prefix', 'user:')).code).toBe(1)
-  expect(terminal.said()).toContain('every key that begins with user:')
+  expect(terminal.printed()).toContain('every key that begins with user:')
   expect(keysOf(terminal)).toHaveLength(4)
   terminal.answer = 'yes'
   expect((await terminal.type('del', '--prefix', 'user:')).code).toBe(0)

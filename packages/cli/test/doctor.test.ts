@@ -3,7 +3,7 @@ import type { ClusterView } from '@quorate/client'
 import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../src/cluster-status.ts'
-import { checks, examine } from '../src/doctor/examine.ts'
+import { checks, runChecks } from '../src/doctor/examine.ts'
 import type { ClusterInfo } from '../src/doctor/finding.ts'
 import { FakeAdmin, moveView, nodeView } from './fake-admin.ts'
 import {
@@ -36,7 +36,7 @@ function infoWith({ view = {}, ...change }: Change = {}): ClusterInfo {
   const nodes = change.nodes ?? listNodes(reports)
   const map = change.map ?? shardMap([names, names, names], names)
   const seen = typeof view === 'string' ? view : { ...soundView, ...view }
-  return { map, nodes, shards: summariseShards(nodes, map), older: [], ...change, view: seen }
+  return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes: [], ...change, view: seen }
 }
 
 const withNode = (index: number, fields: object) =>
@@ -170,7 +170,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'a move is blocked: n4 cannot be emptied',
     '--join',
   ],
-  ['one version', { older: ['n2'] }, 'n2 runs an older version', 'upgrade'],
+  ['one version', { outdatedNodes: ['n2'] }, 'n2 runs an older version', 'upgrade'],
   [
     'plan is seen',
     { view: 'this node lets only programs here' },
@@ -308,7 +308,7 @@ test.each(Object.keys(checks))('"%s" has a case above, and is silent about a sou
 
 test('nodes on loopback share a kernel without a finding, as those of dev do', () => {
   const nodes = underKernels('k1', 'k1', 'k1')
-  expect(examine(infoWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
+  expect(runChecks(infoWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
 })
 
 test('a node that nobody hears is told of once, and what is wrong comes before advice', () => {
@@ -316,7 +316,7 @@ test('a node that nobody hears is told of once, and what is wrong comes before a
     nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]),
     view: { ...viewOf({ state: 'lost' }).view, replaceAfterMs: 0 },
   })
-  expect(examine(info).map(({ check, level }) => [check, level])).toEqual([
+  expect(runChecks(info).map(({ check, level }) => [check, level])).toEqual([
     ['shards are served', 'wrong'],
     ['nodes are heard', 'wrong'],
     ['nodes are replaced', 'advice'],
@@ -325,14 +325,14 @@ test('a node that nobody hears is told of once, and what is wrong comes before a
 
 test('of many programs that delay others, the five most frequent are named', () => {
   const delays = [1, 7, 2, 6, 3, 5, 4].map((recalls) => ({ recalls, token: `t${recalls}` }))
-  const found = examine(infoWith(withDelays(...delays)))
+  const found = runChecks(infoWith(withDelays(...delays)))
   expect(found.map(({ what }) => /token (t\d)/.exec(what)?.[1])).toEqual(['t7', 't6', 't5', 't4', 't3'])
 })
 
 test('a replacement is promised only where another node could take the place', () => {
   const means = (...others: readonly ReturnType<typeof nodeView>[]): string | undefined => {
     const nodes = [nodeView('n1'), nodeView('n2'), nodeView('n3', { state: 'silent' }), ...others]
-    return examine(infoWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
+    return runChecks(infoWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
   }
   expect(means()).toContain('its replicas cannot be replaced')
   expect(means(nodeView('n4', { drained: true }))).toContain('its replicas cannot be replaced')
@@ -341,8 +341,8 @@ test('a replacement is promised only where another node could take the place', (
 
 test('without a plan the checks that need none go on', () => {
   const info = infoWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
-  expect(examine(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
-  expect(examine({ ...info, older: names }).map(({ what, level }) => [what, level])).toEqual([
+  expect(runChecks(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
+  expect(runChecks({ ...info, outdatedNodes: names }).map(({ what, level }) => [what, level])).toEqual([
     ['the disk of n2 is full', 'wrong'],
     ['all nodes run an older version', 'advice'],
   ])
@@ -350,7 +350,7 @@ test('without a plan the checks that need none go on', () => {
 
 test('without a majority the advice is to start the missing nodes, and not to change settings or rights', () => {
   const nodes = listNodes([unanswered('n1'), ...reports.slice(1, 2), unanswered('n3')])
-  const found = examine(infoWith({ nodes, view: 'no leader' }))
+  const found = runChecks(infoWith({ nodes, view: 'no leader' }))
   expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(/^start the missing nodes/)
   expect(found.map((finding) => finding.do).join('\n')).not.toMatch(/admin|--endpoints/)
 })

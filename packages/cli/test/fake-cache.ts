@@ -139,7 +139,7 @@ export interface Terminal {
   /** What standard input holds. */
   input: string | Uint8Array
   /** Returns what is on standard error so far. */
-  said(): string
+  printed(): string
   /** Runs one command and returns what a shell would see. */
   type(...args: string[]): Promise<{ code: number; out: string; err: string }>
 }
@@ -158,14 +158,14 @@ export function openTerminal(screen: Partial<Screen> = {}): Terminal {
     isRead: true,
     answer: null,
     input: '',
-    said: () => err,
+    printed: () => err,
     async type(...args) {
       let out = ''
       err = ''
       const context: CliContext = {
         out: (text) => (out += text),
         outBytes: (bytes) => (out += Buffer.from(bytes).toString('latin1')),
-        wantsMore: async () => terminal.isRead,
+        drainOutput: async () => terminal.isRead,
         err: (text) => (err += text),
         prompt: async (message) => {
           err += message

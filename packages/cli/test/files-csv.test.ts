@@ -1,6 +1,6 @@
 // CSV as people and spreadsheets save it gives the same entries, or a message that names the cause.
 import { expect, test } from 'vitest'
-import { cellOfNumber, valueInCell } from '../src/files/csv-cells.ts'
+import { formatNumberCell, parseValueCell } from '../src/files/csv-cells.ts'
 import { CLOCK, imported, openStored } from './stored-cache.ts'
 
 const sheet = 'key,value\nuser:1,Zoë €\nuser:2,1.5\nuser:3,007\n'
@@ -227,7 +227,7 @@ test.each([
   ["'42", ',', '42'],
   ["''=A1", ',', "'=A1"],
 ] as const)('the cell %s between %s is %j', (cell, delimiter, value) => {
-  expect(valueInCell(cell, undefined, { delimiter })).toBe(value)
+  expect(parseValueCell(cell, undefined, { delimiter })).toBe(value)
 })
 
 test.each([
@@ -242,7 +242,7 @@ test.each([
   '1.2.3',
 ])('the cell %s stays text', (cell) => {
   for (const decimal of [undefined, 'point', 'comma'] as const)
-    expect(valueInCell(cell, undefined, { delimiter: ';', decimal })).toBe(cell)
+    expect(parseValueCell(cell, undefined, { delimiter: ';', decimal })).toBe(cell)
 })
 
 test.each([
@@ -251,9 +251,9 @@ test.each([
   ['1,5', ',', '1,5', 1.5],
   ['10.100.200', ';', '10.100.200', 10_100_200],
 ])('the cell %s between %s needs a decimal mark', (cell, delimiter, ...values) => {
-  expect(() => valueInCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
+  expect(() => parseValueCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
   expect(
-    (['point', 'comma'] as const).map((decimal) => valueInCell(cell, undefined, { delimiter, decimal })),
+    (['point', 'comma'] as const).map((decimal) => parseValueCell(cell, undefined, { delimiter, decimal })),
   ).toEqual(values)
 })
 
@@ -263,9 +263,9 @@ test.each([
   ['-1.00123E+12', undefined],
   ['4,11111E+15', undefined],
 ] as const)('the rounded cell %s of the type %s is refused', (cell, type) => {
-  expect(() => valueInCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
+  expect(() => parseValueCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
 })
 
 test.each(['point', 'comma'] as const)('a tiny number with a decimal %s has one meaning', (decimal) => {
-  expect(valueInCell(cellOfNumber(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
+  expect(parseValueCell(formatNumberCell(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
 })

@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { valueInCell } from '../src/files/csv-cells.ts'
+import { parseValueCell } from '../src/files/csv-cells.ts'
 import { LINE_CHARACTERS_MAX } from '../src/files/entry.ts'
 import { roundedNumbersIn } from '../src/files/json-tokens.ts'
 import { TextLineSplitter } from '../src/files/line-splitter.ts'
@@ -66,7 +66,7 @@ test.each([
 test('millions of escapes or digits overflow no regular expression', () => {
   expect([...roundedNumbersIn(`["${'\\"'.repeat(4_000_000)}",1e-400]`)]).toEqual(['1e-400'])
   for (const cell of [`1${',000'.repeat(4_000_000)}`, `${'1'.repeat(15_000_000)}x`])
-    expect(valueInCell(cell, undefined, { delimiter: ';' }) === cell).toBe(true)
+    expect(parseValueCell(cell, undefined, { delimiter: ';' }) === cell).toBe(true)
 })
 
 test('a text has the same lines, wherever it is cut into pieces', () => {
@@ -74,7 +74,7 @@ test('a text has the same lines, wherever it is cut into pieces', () => {
   fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const splitter = new TextLineSplitter()
-      const lines = pieces.flatMap((one) => splitter.take(one))
+      const lines = pieces.flatMap((one) => splitter.push(one))
       expect([...lines, splitter.rest]).toEqual(pieces.join('').split(/\r\n|\n|\r/))
     }),
   )

@@ -8,7 +8,7 @@ import { encodeLockValue, NODE_FEATURES, QuorateError } from '@quorate/protocol'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { roundedNumbersIn } from '../src/files/json-tokens.ts'
-import { LastLines } from '../src/files/last-lines.ts'
+import { LastLineIndex } from '../src/files/last-lines.ts'
 import { answered, nodeStatus, shardStatus } from './fake-cache.ts'
 import { CLOCK, imported, type Kept, msgpack, openStored } from './stored-cache.ts'
 
@@ -298,7 +298,7 @@ test('the last line of a key decides, also if it is refused or expired, in whate
 })
 
 test('only repeated keys take memory, and too many of them are refused', () => {
-  const last = new LastLines(20_000 * 20, 10_000)
+  const last = new LastLineIndex(20_000 * 20, 10_000)
   const add = (from: number): void => {
     for (let at = 0; at < 20_000; at += 1) last.add(Buffer.from(`user:${at}`), from + at)
   }

@@ -54,13 +54,13 @@ test('pretty is one line for a person with code and facts, painted only where th
 })
 
 test('what a peer says moves no cursor, in either form', async () => {
-  const said = { code: 'peer_refused', reason: 'a\u001b[2J\u009b2J\r\u202Eb' }
+  const emitted = { code: 'peer_refused', reason: 'a\u001b[2J\u009b2J\r\u202Eb' }
   for (const pretty of [true, false]) {
-    const line = await logged({ pretty }, said)
+    const line = await logged({ pretty }, emitted)
     expect(line).toContain(String.raw`a\u001b[2J\u009b2J\r\u202eb`)
     expect(line.split('\n')).toHaveLength(2)
   }
-  expect(JSON.parse(await logged({}, said))).toMatchObject(said)
+  expect(JSON.parse(await logged({}, emitted))).toMatchObject(emitted)
 })
 
 /** Returns the code of every event that the sources log. */

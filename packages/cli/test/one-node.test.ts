@@ -11,8 +11,8 @@ import { createAuthority } from '@quorate/certificates'
 import type { ReadinessCheck } from '@quorate/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Health } from '../src/health.ts'
-import { ownAddress } from '../src/one-node/health.ts'
-import { judge } from '../src/one-node/judge.ts'
+import { localNodeAddress } from '../src/one-node/health.ts'
+import { evaluateHealth } from '../src/one-node/evaluate-health.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp } from '../src/serve/operator-http.ts'
 import { nodeStatus, openTerminal, shardMap, shardStatus } from './fake-cache.ts'
@@ -74,8 +74,8 @@ describe('the port for operators', () => {
     expect((await health('--alive')).checks).toHaveLength(1)
     vi.unstubAllEnvs()
     for (const everywhere of ['[::]:7400', ':7400', '0.0.0.0:7400'])
-      expect(ownAddress({ QUORATE_LISTEN: everywhere }, 'a:1')).toBe('localhost:7400')
-    expect(ownAddress({}, 'a:1')).toBe('a:1')
+      expect(localNodeAddress({ QUORATE_LISTEN: everywhere }, 'a:1')).toBe('localhost:7400')
+    expect(localNodeAddress({}, 'a:1')).toBe('a:1')
   })
 })
 
@@ -124,7 +124,7 @@ test('from its status a node is ready if it runs, has space, and each shard plac
   ]
   const status = { ...nodeStatus('n1', shards), dirId: 'dir-n1' }
   const failing = (change: Partial<typeof status>) =>
-    judge({ ...status, ...change }, map).ready.flatMap(({ name, ok, detail }) =>
+    evaluateHealth({ ...status, ...change }, map).ready.flatMap(({ name, ok, detail }) =>
       ok ? [] : [`${name}: ${detail}`],
     )
   expect(failing({})).toEqual([])
@@ -145,5 +145,5 @@ test('from its status a node is ready if it runs, has space, and each shard plac
     'shard 1: no contact with a leader',
     'shard 2: condemned: lost',
   ])
-  expect(judge({ ...status, state: 'halted' }, map).alive.ok).toBe(false)
+  expect(evaluateHealth({ ...status, state: 'halted' }, map).alive.ok).toBe(false)
 })

@@ -2,7 +2,7 @@
 import type { ClusterOverview } from '@quorate/page'
 import { QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { openDevPage } from '../src/dev/page-port.ts'
+import { openDevPage } from '../src/dev/page-server.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp } from '../src/serve/operator-http.ts'
 import { answered, FakeCache, nodeStatus, shardMap, shardStatus, unanswered } from './fake-cache.ts'

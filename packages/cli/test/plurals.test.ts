@@ -1,11 +1,11 @@
 // Commands say "1 entry" and "2 entries".
 import { expect, test } from 'vitest'
-import { noCounts } from '../src/backup/restore-entries.ts'
+import { emptyRestoreCounts } from '../src/backup/restore-entries.ts'
 import { listNodes } from '../src/cluster-status.ts'
 import { summaryOf } from '../src/commands/restore.ts'
 import { healthOf } from '../src/health.ts'
-import { leftUndone } from '../src/operator/follow.ts'
-import { counted } from '../src/operator/sizes.ts'
+import { unfinishedReason } from '../src/operator/follow.ts'
+import { pluralize } from '../src/operator/sizes.ts'
 import { FakeAdmin, nodeView } from './fake-admin.ts'
 import { answered, nodeStatus, shardMap, shardStatus } from './fake-cache.ts'
 
@@ -15,7 +15,11 @@ test.each([
   ['copy', 'copies'],
   ['key', 'keys'],
 ])('one %s, and none or several %s', (one, several) => {
-  expect([0, 1, 2].map((count) => counted(count, one))).toEqual([`0 ${several}`, `1 ${one}`, `2 ${several}`])
+  expect([0, 1, 2].map((count) => pluralize(count, one))).toEqual([
+    `0 ${several}`,
+    `1 ${one}`,
+    `2 ${several}`,
+  ])
 })
 
 test('health counts the single replica of a cluster of one node', () => {
@@ -26,12 +30,12 @@ test('health counts the single replica of a cluster of one node', () => {
 
 test('a drain counts the single replica that is left', () => {
   const nodes = [nodeView('n1', { drained: true, replicas: 1 })]
-  expect(leftUndone({ ...new FakeAdmin().current, nodes })).toBe('n1 still hosts 1 replica')
+  expect(unfinishedReason({ ...new FakeAdmin().current, nodes })).toBe('n1 still hosts 1 replica')
 })
 
 test('a restore counts the sessions and locks that it skipped', () => {
   const summary = (sessions: number, locks: number): string =>
-    summaryOf({ ...noCounts(), leftOut: { sessions, locks, keys: 0, loads: 0 } }, 1)
+    summaryOf({ ...emptyRestoreCounts(), leftOut: { sessions, locks, keys: 0, loads: 0 } }, 1)
   expect(summary(0, 1)).toContain('\n1 session or lock, left out')
   expect(summary(1, 1)).toContain('\n2 sessions and locks, left out')
 })

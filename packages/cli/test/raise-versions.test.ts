@@ -2,7 +2,7 @@
 import type { CopyAnswer, ShardCopyRequest, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { raiseVersions } from '../src/backup/restore-entries.ts'
-import { withEndpointFallback } from '../src/backup/with-nodes.ts'
+import { withEndpointFallback } from '../src/backup/cluster-rpc.ts'
 import { shardMap } from './fake-cache.ts'
 
 const CLOCK = 1_797_000_000_000

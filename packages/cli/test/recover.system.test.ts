@@ -66,12 +66,12 @@ test.each([
       start([process.execPath, binPath, 'serve', ...place, '--bootstrap', bootstrap, '--shards', '2']),
     )
   }
-  const said = (): string => [...running.values()].map((one) => one.err()).join('\n')
+  const logs = (): string => [...running.values()].map((one) => one.err()).join('\n')
   places.forEach(serve)
   const [first, second] = places
   if (first === undefined || second === undefined) throw new Error('unreachable')
   const endpoints = ['--endpoints', first.listen]
-  await until(async () => (await quorate('health', ...endpoints)).code === 0 || undefined, said, 60_000)
+  await until(async () => (await quorate('health', ...endpoints)).code === 0 || undefined, logs, 60_000)
   expect((await quorate('set', 'a', '1', ...endpoints)).code).toBe(0)
   if (hasMoved) {
     const stopped = running.get('n1')
@@ -116,7 +116,7 @@ test.each([
       const answer = await quorate('get', 'a', ...endpoints)
       return answer.code === 0 ? answer : undefined
     },
-    said,
+    logs,
     60_000,
   )
   expect(found.out.trim()).toBe('1')

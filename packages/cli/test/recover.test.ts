@@ -1,9 +1,9 @@
 // Which groups `quorate recover` takes where another node has a copy as well.
 import { emptyShardMap, type ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { choose } from '../src/commands/recover.ts'
+import { selectGroups } from '../src/commands/recover.ts'
 import type { Cache } from '../src/context.ts'
-import { knownMaps } from '../src/operator/known-maps.ts'
+import { fetchKnownMaps } from '../src/operator/known-maps.ts'
 
 const lost = (group: number, others: readonly string[] = []) => ({
   group,
@@ -16,10 +16,10 @@ const lost = (group: number, others: readonly string[] = []) => ({
 const groups = [lost(0), lost(1), lost(2, ['n4'])]
 
 test('a dry run shows all of them, and a recovery needs their names', () => {
-  expect(choose(groups, { dryRun: true })).toEqual(groups)
-  expect(() => choose(groups, {})).toThrow('shard 2 has a copy on n4 as well')
-  expect(choose(groups, { shards: ['META,2'] })).toEqual([groups[0], groups[2]])
-  expect(() => choose(groups, { shards: ['7'] })).toThrow('shard 7 still has a majority')
+  expect(selectGroups(groups, { dryRun: true })).toEqual(groups)
+  expect(() => selectGroups(groups, {})).toThrow('shard 2 has a copy on n4 as well')
+  expect(selectGroups(groups, { shards: ['META,2'] })).toEqual([groups[0], groups[2]])
+  expect(() => selectGroups(groups, { shards: ['7'] })).toThrow('shard 7 still has a majority')
 })
 
 test('every node that lives is asked for its map, also those of which only others know', async () => {
@@ -43,7 +43,7 @@ test('every node that lives is asked for its map, also those of which only other
       return { shardMap: () => map, close: async () => {} } as unknown as Cache
     },
   }
-  const known = await knownMaps(context, mapOf(5, 'n1', 'n2', 'n3', 'n4', 'n5'), ['n1', 'n2'], {})
+  const known = await fetchKnownMaps(context, mapOf(5, 'n1', 'n2', 'n3', 'n4', 'n5'), ['n1', 'n2'], {})
   // n3 does not answer either, and has been removed since.
   expect({ epochs: known.maps.map(({ epoch }) => epoch), silent: known.silent }).toEqual({
     epochs: [7, 9, 8],

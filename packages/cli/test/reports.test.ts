@@ -61,10 +61,10 @@ describe('/events', () => {
 
   test('are lines of the log, from a level on, after a time or after an earlier answer', async () => {
     await open()
-    events.note({ code: 'leads', group: 3, term: 2 })
+    events.record({ code: 'leads', group: 3, term: 2 })
     time += 1000
-    events.note({ code: 'led_elsewhere', group: 4, term: 2, leader: 'n2' })
-    events.note({ code: 'halted', error: new Error('EIO\u009b'), path: 'x'.repeat(2000) })
+    events.record({ code: 'led_elsewhere', group: 4, term: 2, leader: 'n2' })
+    events.record({ code: 'halted', error: new Error('EIO\u009b'), path: 'x'.repeat(2000) })
     const { next, ...all } = await recent()
     expect(all).toMatchObject({
       node: 'n1',
@@ -79,7 +79,7 @@ describe('/events', () => {
     expect(await codes('?level=info')).toEqual(['leads', 'halted'])
     expect(await codes('?since=2026-12-22T12:00:01Z')).toEqual(['led_elsewhere', 'halted'])
     expect(await codes(`?since=${next}`)).toEqual([])
-    events.note({ code: 'stopping', reason: { version: 7n } })
+    events.record({ code: 'stopping', reason: { version: 7n } })
     expect(await codes(`?since=${next}`)).toEqual(['stopping'])
     expect(await codes('?since=1500000000000-99'), 'of an earlier process').toHaveLength(4)
     for (const query of ['since=yesterday', 'since=7', 'since=2026-99-99', 'level=fatal'])
@@ -89,15 +89,15 @@ describe('/events', () => {
   test('are bounded; many new leaders do not push out all else; the answer says since when it is whole', async () => {
     await open()
     const begin = time
-    events.note({ code: 'listening' })
+    events.record({ code: 'listening' })
     for (let group = 1; group <= 2000; group += 1) {
       time += 1
-      events.note({ code: 'led_elsewhere', group })
+      events.record({ code: 'led_elsewhere', group })
     }
     const { events: kept, since } = await recent()
     expect([kept.length, kept[0]?.code]).toEqual([501, 'listening'])
     expect(Date.parse(since) - begin).toBe(1500)
-    for (let group = 1; group <= 2000; group += 1) events.note({ code: 'leads', group })
+    for (let group = 1; group <= 2000; group += 1) events.record({ code: 'leads', group })
     expect((await recent()).events.map(({ code }) => code)).toEqual(
       Array.from({ length: 1000 }, () => 'leads'),
     )
@@ -105,8 +105,8 @@ describe('/events', () => {
 
   test('need a token where clients do, and the right admin to see who did what', async () => {
     await open()
-    events.note({ code: 'operation', by: 'me', operation: { do: 'change' } })
-    events.note({ code: 'leads', group: 3 })
+    events.record({ code: 'operation', by: 'me', operation: { do: 'change' } })
+    events.record({ code: 'leads', group: 3 })
     rights = { web: ['read', 'write'], me: ['admin'] }
     expect((await fetchPath('/events')).status).toBe(401)
     expect(await codes('', 'web')).toEqual(['leads'])
@@ -119,7 +119,7 @@ describe('/events', () => {
     const broken = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
     await once(broken, 'listening')
     const silent = `127.0.0.1:${(broken.address() as AddressInfo).port}`
-    events.note({ code: 'replica_stopped', group: 3, reason: 'a\u001b[2J' })
+    events.record({ code: 'replica_stopped', group: 3, reason: 'a\u001b[2J' })
     const terminal = openTerminal()
     const nodes = `${http.address},${silent}`
     const shown = await terminal.type('events', '--node', nodes)

@@ -1,7 +1,7 @@
 // What a restore does with keys that exist already.
 import { encodeLockValue } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { noCounts, restoreEntries, type RestoreWork } from '../src/backup/restore-entries.ts'
+import { emptyRestoreCounts, restoreEntries, type RestoreDeps } from '../src/backup/restore-entries.ts'
 import { SavedGenerations } from '../src/backup/saved-generations.ts'
 import { restoredSelectionOf } from '../src/backup/selection.ts'
 
@@ -23,9 +23,9 @@ test('--replace overwrites a value, but does not put a saved lock over one that 
     select: restoredSelectionOf({ prefix: ['app:'] }),
     replaces: true,
     clock: () => 0,
-    rateLimiter: { passed: () => 0 },
+    rateLimiter: { consume: () => 0 },
   }
-  const counts = noCounts()
-  await restoreEntries(work as unknown as RestoreWork, counts)
+  const counts = emptyRestoreCounts()
+  await restoreEntries(work as unknown as RestoreDeps, counts)
   expect([overwritten, counts.written, counts.present]).toEqual([['app:name'], 1, 1])
 })

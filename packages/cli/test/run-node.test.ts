@@ -187,7 +187,7 @@ test('a further SIGTERM hurries a stop that waits for others', () => {
   const handlers = {
     stop: () => calls.push('stop'),
     force: () => calls.push('force'),
-    hurry: () => calls.push('hurry'),
+    fastStop: () => calls.push('hurry'),
   }
   const signal = stopSignals(handlers, () => now)
   signal('SIGTERM')

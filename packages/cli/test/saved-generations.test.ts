@@ -2,7 +2,7 @@
 import { resolveCodec } from '@quorate/client'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { keyvValueIn, withGeneration } from '../src/backup/keyv-entry.ts'
+import { parseKeyvValue, withGeneration } from '../src/backup/keyv-entry.ts'
 import { SavedGenerations } from '../src/backup/saved-generations.ts'
 
 const msgpack = resolveCodec('msgpack')
@@ -53,7 +53,7 @@ test('an entry with a new generation has the bytes that the adapter would have w
       fc.array(fc.nat(9), { maxLength: 1 }),
       (one, old, next, ...rest) => {
         const encode = (generation: number) => Buffer.from(one.encode([generation, ...rest.flat()]))
-        const value = keyvValueIn(encode(old))
+        const value = parseKeyvValue(encode(old))
         expect(value && withGeneration(encode(old), value, next)).toEqual(encode(next))
       },
     ),

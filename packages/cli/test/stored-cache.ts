@@ -1,7 +1,7 @@
 // A terminal whose cache keeps stored values and deadlines, as a client with the codec `raw` sees a cluster.
 import { type OperationEvent, resolveCodec } from '@quorate/client'
 import type { Cache } from '../src/context.ts'
-import type { Stored } from '../src/files/entry.ts'
+import type { StoredValue } from '../src/files/entry.ts'
 import { openTerminal, type Terminal } from './fake-cache.ts'
 
 /** The log clock, which stands still in 2033: years from the clock of this machine. */
@@ -10,7 +10,7 @@ export const msgpack = resolveCodec('msgpack')
 
 export interface Kept {
   /** Undefined: the mark of a key that is being loaded. */
-  readonly stored: Stored | undefined
+  readonly stored: StoredValue | undefined
   readonly expiresAt?: number | undefined
   readonly evict?: boolean | undefined
 }

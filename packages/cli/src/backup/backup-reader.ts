@@ -1,7 +1,7 @@
 // Reads a backup as its bytes come, and believes none that does not fit what came before.
 import { crc32 } from 'node:zlib'
 import { type CopiedEntry, limits, slotOf } from '@quorate/protocol'
-import { decodeEntries } from './entry-bytes.ts'
+import { decodeEntries } from './entry-codec.ts'
 import {
   BackupFileError,
   type BackupHeader,
@@ -9,31 +9,31 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
-  FIRST_LINE,
-  FORMAT,
-  nothing,
+  MAGIC_LINE,
+  FORMAT_VERSION,
+  EMPTY_TOTALS,
   PAYLOAD_BYTES_MAX,
   RECORD_HEAD_BYTES,
   recordTypes,
-  SKIPPED_FROM,
-  sum,
+  OPTIONAL_RECORD_TYPE_MIN,
+  addToTotals,
 } from './format.ts'
-import { bitsOfRuns, countSlots, hasSlot, haveCommon, noSlots, united } from './slot-bits.ts'
+import { fromIntervals, countSlots, hasSlot, intersects, emptySlotBitmap, union } from './slot-bitmap.ts'
 
 export class BackupReader {
-  #waiting: Buffer[] = []
-  #waitingBytes = 0
+  #buffered: Buffer[] = []
+  #bufferedBytes = 0
   /** How many bytes the next thing to be read has at least. */
-  #wanted = FIRST_LINE.length
+  #neededBytes = MAGIC_LINE.length
   #checksum: number | null = null
-  readonly #content = new BackupContent()
+  readonly #content = new BackupValidator()
 
   /** Takes the next bytes, which must not change afterwards. Returns the records that are complete by now. @throws BackupFileError */
   push(bytes: Buffer): BackupItem[] {
-    this.#waiting.push(bytes)
-    this.#waitingBytes += bytes.length
+    this.#buffered.push(bytes)
+    this.#bufferedBytes += bytes.length
     const items: BackupItem[] = []
-    while (this.#waitingBytes >= this.#wanted) {
+    while (this.#bufferedBytes >= this.#neededBytes) {
       const item = this.#next(this.#joined())
       if (item !== null) items.push(item)
     }
@@ -42,70 +42,70 @@ export class BackupReader {
 
   /** Is called behind the last byte. @throws BackupFileError if the file is not whole. */
   end(): void {
-    if (this.#checksum === null && this.#waitingBytes === 0) throw new BackupFileError('the backup is empty')
-    if (!this.#content.isWhole || this.#waitingBytes > 0)
-      throw new BackupFileError('the backup is truncated', OTHER)
+    if (this.#checksum === null && this.#bufferedBytes === 0) throw new BackupFileError('the backup is empty')
+    if (!this.#content.isComplete || this.#bufferedBytes > 0)
+      throw new BackupFileError('the backup is truncated', DAMAGED_HINT)
   }
 
   #joined(): Buffer {
-    if (this.#waiting.length > 1) this.#waiting = [Buffer.concat(this.#waiting)]
-    return this.#waiting[0] ?? Buffer.alloc(0)
+    if (this.#buffered.length > 1) this.#buffered = [Buffer.concat(this.#buffered)]
+    return this.#buffered[0] ?? Buffer.alloc(0)
   }
 
   #drop(bytes: Buffer, length: number): void {
-    this.#waiting = [bytes.subarray(length)]
-    this.#waitingBytes = bytes.length - length
-    this.#wanted = RECORD_HEAD_BYTES
+    this.#buffered = [bytes.subarray(length)]
+    this.#bufferedBytes = bytes.length - length
+    this.#neededBytes = RECORD_HEAD_BYTES
   }
 
   /** Takes one thing off the bytes that wait. Returns null if it says nothing, or is not complete. */
   #next(bytes: Buffer): BackupItem | null {
-    if (this.#content.isWhole) throw damaged('unexpected data after the end record')
+    if (this.#content.isComplete) throw damaged('unexpected data after the end record')
     if (this.#checksum === null) {
-      if (!bytes.subarray(0, FIRST_LINE.length).equals(FIRST_LINE))
+      if (!bytes.subarray(0, MAGIC_LINE.length).equals(MAGIC_LINE))
         throw new BackupFileError('not a Quorate backup file')
-      this.#checksum = crc32(FIRST_LINE)
-      this.#drop(bytes, FIRST_LINE.length)
+      this.#checksum = crc32(MAGIC_LINE)
+      this.#drop(bytes, MAGIC_LINE.length)
       return null
     }
     const type = bytes[0] ?? 0
     const length = bytes.readUInt32LE(1)
     if (length > PAYLOAD_BYTES_MAX) throw damaged('a record is too long')
     const payloadEnd = RECORD_HEAD_BYTES + length
-    this.#wanted = payloadEnd + CHECKSUM_BYTES
-    if (bytes.length < this.#wanted) return null
+    this.#neededBytes = payloadEnd + CHECKSUM_BYTES
+    if (bytes.length < this.#neededBytes) return null
     const checksum = crc32(bytes.subarray(0, payloadEnd), this.#checksum)
     if (checksum !== bytes.readUInt32LE(payloadEnd)) throw damaged('checksum mismatch')
     this.#checksum = checksum
     const payload = bytes.subarray(RECORD_HEAD_BYTES, payloadEnd)
-    this.#drop(bytes, this.#wanted)
-    return this.#content.take(type, payload)
+    this.#drop(bytes, this.#neededBytes)
+    return this.#content.accept(type, payload)
   }
 }
 
-const OTHER = 'use another backup, or copy the file again'
+const DAMAGED_HINT = 'use another backup, or copy the file again'
 
 /** What the records have said so far. Its errors are mistakes of the program that wrote the file: the checksums fit. */
-class BackupContent {
-  isWhole = false
-  #hasBegun = false
+class BackupValidator {
+  isComplete = false
+  #hasHeader = false
   #part: BackupPart | null = null
   /** Slots of all parts that are complete. */
-  #slots = noSlots()
-  #ofPart: BackupTotals = nothing
-  #ofFile: BackupTotals = nothing
+  #slots = emptySlotBitmap()
+  #partTotals: BackupTotals = EMPTY_TOTALS
+  #fileTotals: BackupTotals = EMPTY_TOTALS
   #last: { readonly slot: number; readonly key: Uint8Array } | null = null
 
-  take(type: number, payload: Buffer): BackupItem | null {
-    if (type === recordTypes.header && !this.#hasBegun) return this.#header(jsonIn(payload))
-    if (!this.#hasBegun) throw damaged('it does not begin with a header')
-    if (type >= SKIPPED_FROM) return null
-    if (type === recordTypes.part && this.#part === null) return this.#begin(jsonIn(payload))
-    if (type === recordTypes.end && this.#part === null) return this.#end(jsonIn(payload))
+  accept(type: number, payload: Buffer): BackupItem | null {
+    if (type === recordTypes.header && !this.#hasHeader) return this.#header(parseJsonRecord(payload))
+    if (!this.#hasHeader) throw damaged('it does not begin with a header')
+    if (type >= OPTIONAL_RECORD_TYPE_MIN) return null
+    if (type === recordTypes.part && this.#part === null) return this.#begin(parseJsonRecord(payload))
+    if (type === recordTypes.end && this.#part === null) return this.#end(parseJsonRecord(payload))
     if (type > recordTypes.end) throw tooNew()
     if (this.#part === null) throw damaged('a record is out of order')
     if (type === recordTypes.entries) return this.#entries(decodeEntries(payload), this.#part)
-    if (type === recordTypes.partEnd) return this.#endPart(jsonIn(payload), this.#part)
+    if (type === recordTypes.partEnd) return this.#endPart(parseJsonRecord(payload), this.#part)
     if (type !== recordTypes.abandoned) throw damaged('a record is out of order')
     this.#part = null
     return { type: 'abandoned' }
@@ -113,20 +113,20 @@ class BackupContent {
 
   #header(header: Record<string, unknown>): BackupItem {
     const { format, cluster, createdAt, quorate } = header
-    if (typeof format === 'number' && format > FORMAT) throw tooNew()
-    if (format !== FORMAT || [cluster, createdAt, quorate].some((text) => typeof text !== 'string'))
+    if (typeof format === 'number' && format > FORMAT_VERSION) throw tooNew()
+    if (format !== FORMAT_VERSION || [cluster, createdAt, quorate].some((text) => typeof text !== 'string'))
       throw damaged('its header is incomplete')
-    this.#hasBegun = true
+    this.#hasHeader = true
     return { type: 'header', header: header as unknown as BackupHeader }
   }
 
   #begin({ shard, index, clock, lastVersion, slots: runs }: Record<string, unknown>): BackupItem {
-    const slots = bitsOfRuns(runs)
+    const slots = fromIntervals(runs)
     if (slots === null || ![shard, index, clock, lastVersion].every(isNatural))
       throw damaged('a shard header is invalid')
-    if (haveCommon(slots, this.#slots)) throw damaged('a slot appears twice')
+    if (intersects(slots, this.#slots)) throw damaged('a slot appears twice')
     this.#part = { shard, index, clock, lastVersion, slots } as BackupPart
-    this.#ofPart = nothing
+    this.#partTotals = EMPTY_TOTALS
     this.#last = null
     return { type: 'part', part: this.#part }
   }
@@ -140,31 +140,31 @@ class BackupContent {
       if (!hasSlot(slots, slot) || !follows) throw damaged('an entry is out of order or in the wrong shard')
       this.#last = { slot, key }
     }
-    this.#ofPart = sum(this.#ofPart, entries)
+    this.#partTotals = addToTotals(this.#partTotals, entries)
     return { type: 'entries', entries }
   }
 
   #endPart(recorded: Record<string, unknown>, { slots }: BackupPart): BackupItem {
-    const totals = this.#ofPart
-    compare(recorded, totals)
-    this.#slots = united(this.#slots, slots)
-    this.#ofFile = {
-      entries: this.#ofFile.entries + totals.entries,
-      bytes: this.#ofFile.bytes + totals.bytes,
+    const totals = this.#partTotals
+    checkTotals(recorded, totals)
+    this.#slots = union(this.#slots, slots)
+    this.#fileTotals = {
+      entries: this.#fileTotals.entries + totals.entries,
+      bytes: this.#fileTotals.bytes + totals.bytes,
     }
     this.#part = null
     return { type: 'partEnd', totals }
   }
 
   #end(recorded: Record<string, unknown>): BackupItem {
-    compare(recorded, this.#ofFile)
+    checkTotals(recorded, this.#fileTotals)
     if (countSlots(this.#slots) !== limits.slots) throw damaged('some slots are missing')
-    this.isWhole = true
-    return { type: 'end', totals: this.#ofFile }
+    this.isComplete = true
+    return { type: 'end', totals: this.#fileTotals }
   }
 }
 
-function compare(recorded: Record<string, unknown>, { entries, bytes }: BackupTotals): void {
+function checkTotals(recorded: Record<string, unknown>, { entries, bytes }: BackupTotals): void {
   if (recorded['entries'] !== entries || recorded['bytes'] !== bytes) throw damaged('entries are missing')
 }
 
@@ -174,7 +174,7 @@ const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (v
 const JSON_ELEMENTS_MAX = 1_000_000
 const [COMMA, OPEN_ARRAY, OPEN_OBJECT] = [0x2c, 0x5b, 0x7b]
 
-function jsonIn(payload: Buffer): Record<string, unknown> {
+function parseJsonRecord(payload: Buffer): Record<string, unknown> {
   let elements = 0
   for (const byte of payload) {
     if (byte === COMMA || byte === OPEN_ARRAY || byte === OPEN_OBJECT) elements += 1
@@ -190,7 +190,7 @@ function jsonIn(payload: Buffer): Record<string, unknown> {
 }
 
 const damaged = (what: string): BackupFileError =>
-  new BackupFileError(`the backup is damaged: ${what}`, OTHER)
+  new BackupFileError(`the backup is damaged: ${what}`, DAMAGED_HINT)
 
 const tooNew = (): BackupFileError =>
   new BackupFileError(

@@ -2,49 +2,49 @@
 import assert from 'node:assert/strict'
 import { crc32 } from 'node:zlib'
 import type { CopiedEntry } from '@quorate/protocol'
-import { encodeEntries } from './entry-bytes.ts'
+import { encodeEntries } from './entry-codec.ts'
 import {
   type BackupHeader,
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
-  FIRST_LINE,
-  nothing,
+  MAGIC_LINE,
+  EMPTY_TOTALS,
   PAYLOAD_BYTES_MAX,
   RECORD_HEAD_BYTES,
   recordTypes,
-  sum,
+  addToTotals,
 } from './format.ts'
-import { runsOf } from './slot-bits.ts'
+import { toIntervals } from './slot-bitmap.ts'
 
 export class BackupWriter {
   /** The checksum of each record covers that of the one before: a missing or repeated record is found. */
-  #checksum = crc32(FIRST_LINE)
-  #ofPart: BackupTotals = nothing
-  #ofFile: BackupTotals = nothing
+  #checksum = crc32(MAGIC_LINE)
+  #partTotals: BackupTotals = EMPTY_TOTALS
+  #fileTotals: BackupTotals = EMPTY_TOTALS
 
   get totals(): BackupTotals {
-    return this.#ofFile
+    return this.#fileTotals
   }
 
   begin(header: BackupHeader): Buffer {
-    return Buffer.concat([FIRST_LINE, this.#json(recordTypes.header, header)])
+    return Buffer.concat([MAGIC_LINE, this.#json(recordTypes.header, header)])
   }
 
   part({ slots, ...part }: BackupPart): Buffer {
-    this.#ofPart = nothing
-    return this.#json(recordTypes.part, { ...part, slots: runsOf(slots) })
+    this.#partTotals = EMPTY_TOTALS
+    return this.#json(recordTypes.part, { ...part, slots: toIntervals(slots) })
   }
 
   entries(entries: readonly CopiedEntry[]): Buffer {
-    this.#ofPart = sum(this.#ofPart, entries)
+    this.#partTotals = addToTotals(this.#partTotals, entries)
     return this.record(recordTypes.entries, encodeEntries(entries))
   }
 
   endPart(): Buffer {
-    const { entries, bytes } = this.#ofFile
-    this.#ofFile = { entries: entries + this.#ofPart.entries, bytes: bytes + this.#ofPart.bytes }
-    return this.#json(recordTypes.partEnd, this.#ofPart)
+    const { entries, bytes } = this.#fileTotals
+    this.#fileTotals = { entries: entries + this.#partTotals.entries, bytes: bytes + this.#partTotals.bytes }
+    return this.#json(recordTypes.partEnd, this.#partTotals)
   }
 
   abandonPart(why: string): Buffer {
@@ -52,7 +52,7 @@ export class BackupWriter {
   }
 
   end(): Buffer {
-    return this.#json(recordTypes.end, this.#ofFile)
+    return this.#json(recordTypes.end, this.#fileTotals)
   }
 
   #json(type: number, value: object): Buffer {

@@ -8,7 +8,7 @@ export const MAGIC_BYTES = 6
 
 const GZIP = '1f8b'
 /** Other compressions, with their first bytes in hex, and a command that unpacks them. */
-const OTHERS = [
+const UNSUPPORTED_FORMATS = [
   ['28b52ffd', 'zstd', 'zstd -dc'],
   ['fd377a585a00', 'xz', 'xz -dc'],
   ['425a68', 'bzip2', 'bzip2 -dc'],
@@ -25,7 +25,7 @@ export function decompressed(
 ): AsyncIterable<Buffer> {
   const hex = head.toString('hex')
   if (hex.startsWith(GZIP)) return gunzipped(chunks, chunkBytes)
-  const other = OTHERS.find(([magic]) => hex.startsWith(magic))
+  const other = UNSUPPORTED_FORMATS.find(([magic]) => hex.startsWith(magic))
   if (other === undefined) return chunks
   const [, name, command] = other
   throw new BackupFileError(

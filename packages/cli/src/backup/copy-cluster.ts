@@ -1,8 +1,8 @@
 // Copies every slot of a cluster once, shard by shard, whatever moves meanwhile (docs/operations/backup.md, "What is in it").
 import type { BegunCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
 import type { BackupPart } from './format.ts'
-import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
-import { hasSlot, isEmpty, noSlots, without } from './slot-bits.ts'
+import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
+import { hasSlot, isEmpty, emptySlotBitmap, difference } from './slot-bitmap.ts'
 
 export type CopyStep =
   /** `count` and `bytes`: what is to come, with entries that have expired. */
@@ -17,21 +17,21 @@ const ABANDONED_MAX = 5
 
 /** Ends with an error once no node has had anything to copy for `timeoutMs`. */
 export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): AsyncGenerator<CopyStep> {
-  const copier = new Copier(cluster)
-  let missing = noSlots().fill(0xff)
+  const copier = new ShardCopier(cluster)
+  let missing = emptySlotBitmap().fill(0xff)
   while (!isEmpty(missing)) {
     let found = false
     for (const group of shardsWith(cluster.map(), missing)) {
       const copied = yield* copier.copy(group, missing)
       if (copied === null) continue
-      missing = without(missing, copied)
+      missing = difference(missing, copied)
       found = true
       copier.endedAt = cluster.now()
     }
     if (found) continue
     if (cluster.now() - copier.endedAt >= timeoutMs)
       throw copier.leaders.failure('some slots could not be copied')
-    await cluster.sleep(PAUSE_MS)
+    await cluster.sleep(RETRY_DELAY_MS)
   }
 }
 
@@ -42,7 +42,7 @@ function shardsWith({ slots }: ShardMap, missing: Uint8Array): GroupId[] {
   return [...groups].toSorted((left, right) => left - right)
 }
 
-class Copier {
+class ShardCopier {
   readonly leaders: ShardLeaders
   /** When a copy last ended, whole or not. One may take hours, and if its leader is lost then, the next one needs a moment. */
   endedAt: number

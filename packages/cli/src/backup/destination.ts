@@ -17,7 +17,7 @@ export interface Destination {
 
 /** @throws UsageError if something is there already, or standard output is a terminal. */
 export async function openDestination(
-  context: Pick<CliContext, 'outBytes' | 'wantsMore' | 'screen'>,
+  context: Pick<CliContext, 'outBytes' | 'drainOutput' | 'screen'>,
   file: string,
   isForced: boolean,
 ): Promise<Destination> {
@@ -32,13 +32,13 @@ export async function openDestination(
 
 /** `what` is written, as an error names it. */
 export function outputDestination(
-  context: Pick<CliContext, 'outBytes' | 'wantsMore'>,
+  context: Pick<CliContext, 'outBytes' | 'drainOutput'>,
   what: string,
 ): Destination {
   return {
     write: async (bytes) => {
       context.outBytes(bytes)
-      if (!(await context.wantsMore()))
+      if (!(await context.drainOutput()))
         throw new HintedError(`standard output was closed before the ${what} was complete`)
     },
     finish: async () => undefined,
@@ -52,21 +52,21 @@ export async function openFileDestination(file: string, isForced: boolean): Prom
   // A rename would put a file in the place of /dev/null.
   if (found?.isFile() === false)
     throw new UsageError(`${file} is not a regular file`, 'specify a file, or - for standard output')
-  if (!isForced && found !== undefined) throw exists(file)
+  if (!isForced && found !== undefined) throw alreadyExistsError(file)
   // Each file has a name of its own for as long as it is not whole: two at a time would otherwise write into one file.
-  const part = `${file}.${randomBytes(4).toString('hex')}.part`
-  const handle = await failing(part, open(part, 'wx', 0o600))
+  const tempFile = `${file}.${randomBytes(4).toString('hex')}.part`
+  const handle = await withWriteError(tempFile, open(tempFile, 'wx', 0o600))
   return {
-    write: (bytes) => failing(part, writeAll(handle, bytes)),
+    write: (bytes) => withWriteError(tempFile, writeAll(handle, bytes)),
     finish: async () => {
-      await failing(part, handle.sync())
+      await withWriteError(tempFile, handle.sync())
       await handle.close()
-      await failing(file, publish(part, file, isForced))
+      await withWriteError(file, publish(tempFile, file, isForced))
       await syncDirectory(path.dirname(file))
     },
     discard: async () => {
       await handle.close().catch(() => undefined)
-      await rm(part, { force: true }).catch(() => undefined)
+      await rm(tempFile, { force: true }).catch(() => undefined)
     },
   }
 }
@@ -76,16 +76,16 @@ async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
 }
 
 /** Gives the file its name, and replaces none that has come meanwhile. */
-async function publish(part: string, file: string, isForced: boolean): Promise<void> {
-  if (isForced) return rename(part, file)
+async function publish(tempFile: string, file: string, isForced: boolean): Promise<void> {
+  if (isForced) return rename(tempFile, file)
   try {
-    await link(part, file)
+    await link(tempFile, file)
   } catch (error) {
-    if (systemErrorCode(error) === 'EEXIST') throw exists(file)
+    if (systemErrorCode(error) === 'EEXIST') throw alreadyExistsError(file)
     // Some file systems have no second names.
-    return rename(part, file)
+    return rename(tempFile, file)
   }
-  await rm(part)
+  await rm(tempFile)
 }
 
 /** The name of a new file is on disk only once its directory is. */
@@ -96,7 +96,7 @@ async function syncDirectory(directory: string): Promise<void> {
   await handle?.close()
 }
 
-async function failing<Result>(file: string, work: Promise<Result>): Promise<Result> {
+async function withWriteError<Result>(file: string, work: Promise<Result>): Promise<Result> {
   try {
     return await work
   } catch (error) {
@@ -110,5 +110,5 @@ async function failing<Result>(file: string, work: Promise<Result>): Promise<Res
   }
 }
 
-const exists = (file: string): UsageError =>
+const alreadyExistsError = (file: string): UsageError =>
   new UsageError(`${file} already exists`, 'choose another file name, or add --force to overwrite it')

@@ -3,9 +3,9 @@ import type { CopiedEntry } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 
 /** The beginning of every file, which people can read, too. */
-export const FIRST_LINE: Buffer = Buffer.from('quorate backup\n')
+export const MAGIC_LINE: Buffer = Buffer.from('quorate backup\n')
 /** A reader refuses files with a higher number. New fields and records that may be skipped need no new one. */
-export const FORMAT = 1
+export const FORMAT_VERSION = 1
 /** `type u8 | length u32`. */
 export const RECORD_HEAD_BYTES = 5
 export const CHECKSUM_BYTES = 4
@@ -14,7 +14,7 @@ export const PAYLOAD_BYTES_MAX = 16_777_216
 
 export const recordTypes = { header: 1, part: 2, entries: 3, partEnd: 4, abandoned: 5, end: 6 } as const
 /** A reader skips records of these types, from 128 on, if it does not know them. */
-export const SKIPPED_FROM = 128
+export const OPTIONAL_RECORD_TYPE_MIN = 128
 
 /** What an entry counts besides key and value, as in the memory limit of a cluster. */
 export const ENTRY_OVERHEAD_BYTES = 64
@@ -65,9 +65,9 @@ export class BackupFileError extends HintedError {
 export const sizeOf = ({ key, value }: CopiedEntry): number =>
   key.length + value.length + ENTRY_OVERHEAD_BYTES
 
-export const sum = (totals: BackupTotals, entries: readonly CopiedEntry[]): BackupTotals => ({
+export const addToTotals = (totals: BackupTotals, entries: readonly CopiedEntry[]): BackupTotals => ({
   entries: totals.entries + entries.length,
   bytes: entries.reduce((bytes, entry) => bytes + sizeOf(entry), totals.bytes),
 })
 
-export const nothing: BackupTotals = { entries: 0, bytes: 0 }
+export const EMPTY_TOTALS: BackupTotals = { entries: 0, bytes: 0 }

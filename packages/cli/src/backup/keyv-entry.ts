@@ -30,7 +30,7 @@ const JSON_ARRAY = 0x5b
 const MSGPACK_ARRAYS = new Set([0x92, 0x93])
 
 /** Returns null if the value has another form, or a codec other than `msgpack` or `json`. */
-export function keyvValueIn(stored: unknown): KeyvValue | null {
+export function parseKeyvValue(stored: unknown): KeyvValue | null {
   if (!(stored instanceof Uint8Array)) return null
   const [first = 0] = stored
   if (first !== JSON_ARRAY && !MSGPACK_ARRAYS.has(first)) return null

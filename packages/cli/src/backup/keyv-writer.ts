@@ -1,7 +1,7 @@
 // Writes Keyv's entries from a file. Each holds its namespace's generation, which is the version of another entry and so cannot be
 // restored. The entries get the generation that the namespace has in the cluster now (docs/guide/adapters.md, "Backups").
 import type { Cache } from '../context.ts'
-import { type KeyvValue, keyvValueIn, withGeneration } from './keyv-entry.ts'
+import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
 import { GENERATION_VALUE, type KeyvRole, type SavedEntry } from './saved-generations.ts'
 
 type SetOptions = Parameters<Cache['set']>[2]
@@ -16,12 +16,12 @@ interface Generation {
 /** No entry has this version. A write with this condition only reports the present version, and needs no right to read. */
 const NO_VERSION = Number.MAX_SAFE_INTEGER
 /** The writer remembers this many generations, and asks the cluster again for others. */
-const REMEMBERED_MAX = 100_000
+const MEMOIZED_MAX = 100_000
 
 export class KeyvWriter {
   readonly #cache: Pick<Cache, 'set'>
   readonly #replace: boolean
-  readonly #begun = new Map<string, Promise<Generation>>()
+  readonly #ensured = new Map<string, Promise<Generation>>()
   readonly #found = new Map<string, Promise<number>>()
 
   /** The codec of `cache` is `raw`. */
@@ -35,9 +35,11 @@ export class KeyvWriter {
     switch (role.type) {
       case 'generation':
         // With `--replace` the key has the file's value either way, and no key counts as kept.
-        return (await this.#begin(role.generation, options)).isNew || this.#replace ? 'written' : 'present'
+        return (await this.#ensureGeneration(role.generation, options)).isNew || this.#replace
+          ? 'written'
+          : 'present'
       case 'current': {
-        const { version } = await this.#begin(role.generation, options)
+        const { version } = await this.#ensureGeneration(role.generation, options)
         return this.#writeEntry(entry, role.value, version, options)
       }
       case 'cleared':
@@ -54,8 +56,8 @@ export class KeyvWriter {
   }
 
   /** An existing generation stays even with `--replace`: a new version would clear the entries that the file does not have. */
-  #begin(name: string, { timeout, signal, evict = true }: SetOptions): Promise<Generation> {
-    return remembered(this.#begun, name, async () => {
+  #ensureGeneration(name: string, { timeout, signal, evict = true }: SetOptions): Promise<Generation> {
+    return memoized(this.#ensured, name, async () => {
       const [key, options] = [Buffer.from(name), { timeout, signal, evict }]
       let result = await this.#cache.set(key, GENERATION_VALUE, { ...options, ifAbsent: true })
       // A key with another value only looks like a generation, and is replaced like any other.
@@ -72,7 +74,7 @@ export class KeyvWriter {
 
   /** Resolves with the namespace's present generation; 0 if it has none. */
   #find(name: string, { timeout, signal }: SetOptions): Promise<number> {
-    return remembered(this.#found, name, async () => {
+    return memoized(this.#found, name, async () => {
       const options = { timeout, signal, ifVersion: NO_VERSION }
       return (await this.#cache.set(Buffer.from(name), GENERATION_VALUE, options)).version
     })
@@ -91,7 +93,7 @@ export class KeyvWriter {
     // The answer to a retried write may lack the value that is there.
     if (!result.applied && result.valueOmitted === true) result = await write({ ifAbsent: true })
     if (result.applied) return 'written'
-    if (!isCleared(keyvValueIn(result.value), saved, generation)) return 'present'
+    if (!isCleared(parseKeyvValue(result.value), saved, generation)) return 'present'
     return (await write({ ifVersion: result.version })).applied ? 'written' : 'present'
   }
 }
@@ -107,11 +109,11 @@ const isCleared = (present: KeyvValue | null, saved: KeyvValue, generation: numb
   (present.generation < generation || present.generation === saved.generation)
 
 /** Asks once for each key, and again after a failure. */
-function remembered<T>(known: Map<string, Promise<T>>, key: string, load: () => Promise<T>): Promise<T> {
+function memoized<T>(known: Map<string, Promise<T>>, key: string, load: () => Promise<T>): Promise<T> {
   const found = known.get(key)
   if (found !== undefined) return found
   const answer = load()
-  if (known.size >= REMEMBERED_MAX) known.clear()
+  if (known.size >= MEMOIZED_MAX) known.clear()
   known.set(key, answer)
   answer.catch(() => known.delete(key))
   return answer

@@ -12,31 +12,33 @@ export class EntryRateLimiter {
   readonly #bytesPerMs: number
   readonly #now: () => number
   /** When everything that has passed would have passed at this rate. */
-  #paidAt: number
+  #nextFreeAt: number
 
   /** `bytesPerSecond` 0 = as fast as it goes; `now` in ms. */
   constructor(bytesPerSecond: number, now: () => number) {
     this.#bytesPerMs = bytesPerSecond / 1_000
     this.#now = now
-    this.#paidAt = now()
+    this.#nextFreeAt = now()
   }
 
   /** Counts entries that have passed. Returns how long to wait before the next ones, ms. */
-  passed(entries: readonly CopiedEntry[]): number {
-    return this.#pay(entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0))
+  consume(entries: readonly CopiedEntry[]): number {
+    return this.#consumeBytes(
+      entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0),
+    )
   }
 
-  /** As `passed`, for one entry of so many bytes. Short waits add up, so that entries travel in batches. */
-  passedOne(bytes: number): number {
-    const waitMs = this.#pay(Math.max(bytes, ENTRY_BYTES_MIN))
+  /** As `consume`, for one entry of so many bytes. Short waits add up, so that entries travel in batches. */
+  consumeOne(bytes: number): number {
+    const waitMs = this.#consumeBytes(Math.max(bytes, ENTRY_BYTES_MIN))
     return waitMs < WAIT_MS_MIN ? 0 : waitMs
   }
 
-  #pay(bytes: number): number {
+  #consumeBytes(bytes: number): number {
     if (this.#bytesPerMs === 0) return 0
     const now = this.#now()
     const burstMs = BURST_BYTES / this.#bytesPerMs
-    this.#paidAt = Math.max(this.#paidAt, now - burstMs) + bytes / this.#bytesPerMs
-    return Math.max(0, this.#paidAt - now)
+    this.#nextFreeAt = Math.max(this.#nextFreeAt, now - burstMs) + bytes / this.#bytesPerMs
+    return Math.max(0, this.#nextFreeAt - now)
   }
 }

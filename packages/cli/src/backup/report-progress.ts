@@ -2,10 +2,10 @@
 import type { CliContext } from '../context.ts'
 import { type Progress, showProgress } from '../progress.ts'
 
-const EVERY_MS = 10_000
+const INTERVAL_MS = 10_000
 
 export function reportProgress(context: CliContext, line: () => string): Progress {
   if (context.screen.errIsTerminal) return showProgress(context, line, 1_000)
-  const timer = setInterval(() => context.err(`${line()}\n`), EVERY_MS)
+  const timer = setInterval(() => context.err(`${line()}\n`), INTERVAL_MS)
   return { end: () => clearInterval(timer) }
 }

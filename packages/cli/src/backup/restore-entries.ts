@@ -10,12 +10,12 @@ import {
   QuorateError,
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
-import { type BackupHeader, type BackupPart, type BackupTotals, nothing, sizeOf } from './format.ts'
+import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
-import { isSavedLock, type LeftOut, type Selection } from './selection.ts'
-import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
+import { isSavedLock, type SkipReason, type Selection } from './selection.ts'
+import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
 import type { Source } from './source.ts'
 
 /** What the whole file says. */
@@ -43,12 +43,12 @@ export interface RestoreCounts {
   /** Entries of Keyv that were cleared before the backup, or whose generation the file lacks. */
   cleared: number
   /** Skipped entries; `keys` are those that `--prefix` and `--except` exclude. */
-  readonly leftOut: Record<LeftOut | 'loads', number>
+  readonly leftOut: Record<SkipReason | 'loads', number>
   /** Refused entries by error code. */
   readonly refused: Partial<Record<ErrorCode, number>>
 }
 
-export const noCounts = (): RestoreCounts => ({
+export const emptyRestoreCounts = (): RestoreCounts => ({
   entries: 0,
   written: 0,
   present: 0,
@@ -63,7 +63,7 @@ const VERSIONS_PER_MS = 1_000
 /** Writes that are under way at a time. */
 const WRITES_MAX = 256
 /** How often a write is tried, each time until its deadline. */
-const TRIES = 2
+const ATTEMPTS_MAX = 2
 /** After so many writes that no try could carry out something is wrong with the cluster, and not with them. */
 const FAILED_MAX = 100
 
@@ -71,7 +71,7 @@ const FAILED_MAX = 100
 export async function checkBackup(source: Source, select: Selection): Promise<CheckedBackup> {
   const parts: boolean[] = []
   let header: BackupHeader | null = null
-  let [totals, wanted, ofPart] = [nothing, nothing, nothing]
+  let [totals, wanted, partTotals] = [EMPTY_TOTALS, EMPTY_TOTALS, EMPTY_TOTALS]
   let [ahead, clock] = [0, 0]
   let part: BackupPart | null = null
   // The slots of an abandoned part come again later in the file, and their generations then replace the abandoned ones.
@@ -80,20 +80,20 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
     if (item.type === 'header') header = item.header
     else if (item.type === 'part') {
       part = item.part
-      ofPart = nothing
+      partTotals = EMPTY_TOTALS
       parts.push(false)
     } else if (item.type === 'entries') {
-      let { entries, bytes } = ofPart
+      let { entries, bytes } = partTotals
       for (const entry of item.entries) {
         if (select(entry) !== null) continue
-        generations.add(savedOf(entry))
+        generations.add(toSavedEntry(entry))
         entries += 1
         bytes += sizeOf(entry)
       }
-      ofPart = { entries, bytes }
+      partTotals = { entries, bytes }
     } else if (item.type === 'partEnd' && part !== null) {
       parts[parts.length - 1] = true
-      wanted = { entries: wanted.entries + ofPart.entries, bytes: wanted.bytes + ofPart.bytes }
+      wanted = { entries: wanted.entries + partTotals.entries, bytes: wanted.bytes + partTotals.bytes }
       ahead = Math.max(ahead, part.lastVersion - part.clock * VERSIONS_PER_MS)
       clock = Math.max(clock, part.clock)
     } else if (item.type === 'end') ({ totals } = item)
@@ -102,7 +102,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
   return { header, totals, wanted, parts, ahead, clock, generations }
 }
 
-function savedOf({ key, value: tagged, version, expiresAt }: CopiedEntry): SavedEntry {
+function toSavedEntry({ key, value: tagged, version, expiresAt }: CopiedEntry): SavedEntry {
   const value = decodeValue(tagged)
   return { key, stored: value.type === 'integer' ? value.integer : value.bytes, version, expiresAt }
 }
@@ -120,18 +120,18 @@ export async function raiseVersions(
   const lowest = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
   const raised = new Set<GroupId>([META_GROUP])
   // Entries should live too long by the difference of two clocks, and not too short.
-  let leastOffset = Number.POSITIVE_INFINITY
+  let minOffset = Number.POSITIVE_INFINITY
   let raisedAt = cluster.now()
   for (;;) {
     // Shards may be opened and closed meanwhile.
     const left = cluster.map().groups.filter(({ group }) => !raised.has(group))
     const [first] = left
-    if (first === undefined) return () => Math.floor(leastOffset + cluster.now())
+    if (first === undefined) return () => Math.floor(minOffset + cluster.now())
     const before = raised.size
     for (const { group } of left) {
       const answer = await raise(leaders, group, { ahead, lowest })
       if (answer === null) continue
-      leastOffset = Math.min(leastOffset, answer.clock - cluster.now())
+      minOffset = Math.min(minOffset, answer.clock - cluster.now())
       raisedAt = cluster.now()
       raised.add(group)
     }
@@ -141,7 +141,7 @@ export async function raiseVersions(
       throw leaders.failure(
         `nothing was restored because the key versions of shard ${first.group} could not be raised`,
       )
-    await cluster.sleep(PAUSE_MS)
+    await cluster.sleep(RETRY_DELAY_MS)
   }
 }
 
@@ -166,7 +166,7 @@ async function raise(
     : requestRaise(lowest - answer.clock * VERSIONS_PER_MS)
 }
 
-export interface RestoreWork {
+export interface RestoreDeps {
   readonly cache: Cache
   readonly call: CallOptions
   readonly source: Source
@@ -180,7 +180,7 @@ export interface RestoreWork {
 }
 
 /** Changes `counts` as it goes on. What was written when it rejects stays: it can be done again. */
-export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): Promise<void> {
+export async function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
   const { source, checked, rateLimiter, sleep } = work
   const keyv = new KeyvWriter(work.cache, work.replaces)
   let part = -1
@@ -190,7 +190,7 @@ export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): 
     for (let at = 0; at < item.entries.length; at += WRITES_MAX) {
       const batch = item.entries.slice(at, at + WRITES_MAX)
       const wereSent = await Promise.all(batch.map((entry) => restoreEntry(work, keyv, counts, entry)))
-      const waitMs = rateLimiter.passed(batch.filter((_, place) => wereSent[place]))
+      const waitMs = rateLimiter.consume(batch.filter((_, place) => wereSent[place]))
       if (waitMs > 0) await sleep(waitMs)
     }
   }
@@ -198,15 +198,15 @@ export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): 
 
 /** Resolves with true if the cluster had work with it. */
 async function restoreEntry(
-  work: RestoreWork,
+  work: RestoreDeps,
   keyv: KeyvWriter,
   counts: RestoreCounts,
   entry: CopiedEntry,
 ): Promise<boolean> {
   counts.entries += 1
-  const why = work.select(entry)
-  if (why !== null) {
-    counts.leftOut[why] += 1
+  const skipReason = work.select(entry)
+  if (skipReason !== null) {
+    counts.leftOut[skipReason] += 1
     return false
   }
   for (let tries = 1; ; tries += 1) {
@@ -221,20 +221,20 @@ async function restoreEntry(
       return outcome !== 'cleared'
     } catch (error) {
       if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
-      if (!isHopeless(error) && tries < TRIES) continue
-      noteRefused(counts, error)
+      if (!isPermanentError(error) && tries < ATTEMPTS_MAX) continue
+      recordRefusal(counts, error)
       return true
     }
   }
 }
 
 async function write(
-  { cache, call, checked, replaces }: RestoreWork,
+  { cache, call, checked, replaces }: RestoreDeps,
   keyv: KeyvWriter,
   entry: CopiedEntry,
   ttl: number | undefined,
 ): Promise<KeyvOutcome> {
-  const saved = savedOf(entry)
+  const saved = toSavedEntry(entry)
   const options = {
     ...call,
     ...(ttl === undefined ? {} : { ttl }),
@@ -251,10 +251,11 @@ async function write(
   return applied ? 'written' : 'present'
 }
 
-const isHopeless = ({ code }: QuorateError): boolean => code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'
+const isPermanentError = ({ code }: QuorateError): boolean =>
+  code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'
 
 /** @throws QuorateError once too many writes have failed for reasons that are not their own. */
-function noteRefused(counts: RestoreCounts, error: QuorateError): void {
+function recordRefusal(counts: RestoreCounts, error: QuorateError): void {
   // A client takes no value that looks like the mark of a key that is being loaded. Nobody waits for that load any more.
   if (error.code === 'VALUE_INVALID') {
     counts.leftOut.loads += 1

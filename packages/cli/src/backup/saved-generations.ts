@@ -6,7 +6,7 @@ import {
   generationKeyOf,
   type KeyvNamespace,
   type KeyvValue,
-  keyvValueIn,
+  parseKeyvValue,
 } from './keyv-entry.ts'
 
 /** An entry of a file, with its value as a client with the codec `raw` sees it. */
@@ -63,7 +63,7 @@ export class SavedGenerations {
   roleOf(entry: SavedEntry): KeyvRole | null {
     const keyv = generationIn(entry)
     if (keyv !== null) return { type: 'generation', generation: generationKeyOf(keyv) }
-    const value = keyvValueIn(entry.stored)
+    const value = parseKeyvValue(entry.stored)
     if (value === null) return null
     const generations = this.#namespacesOf(entry.key, value).map(generationKeyOf)
     if (generations.length === 0) return null

@@ -107,14 +107,14 @@ async function* scanCompanions(
   call: CallOptions,
 ): AsyncGenerator<ScannedKey> {
   if (prefix.length > limits.keyBytes) return
-  let hasBegun = false
+  let hasStarted = false
   try {
     for await (const entry of cache.scan(prefix, call)) {
-      hasBegun = true
+      hasStarted = true
       yield entry
     }
   } catch (error) {
-    if (hasBegun) throw error
+    if (hasStarted) throw error
     ignoreRefusal(error)
   }
 }

@@ -17,7 +17,7 @@ export interface SelectionFlags {
 }
 
 /** Why an entry is left out: by its key; or because it belongs to programs that have ended since. */
-export type LeftOut = 'keys' | 'sessions' | 'locks'
+export type SkipReason = 'keys' | 'sessions' | 'locks'
 
 const ENDED_DEFAULT_SESSION = 'ended/session:'
 
@@ -28,7 +28,9 @@ const ENDED_DEFAULT_SESSION = 'ended/session:'
 export const SESSION_PREFIXES: readonly string[] = ['session:', ENDED_DEFAULT_SESSION, 'sess:']
 
 /** Returns why an entry is left out; null if it is taken. */
-export type Selection = (entry: Pick<CopiedEntry, 'key' | 'value' | 'pinned' | 'expiresAt'>) => LeftOut | null
+export type Selection = (
+  entry: Pick<CopiedEntry, 'key' | 'value' | 'pinned' | 'expiresAt'>,
+) => SkipReason | null
 
 export type KeySelection = (entry: Pick<CopiedEntry, 'key'>) => 'keys' | null
 
@@ -36,7 +38,7 @@ export function selectionOf({ prefix = [], except = [] }: SelectionFlags): KeySe
   const wanted = prefix.map((text) => Buffer.from(text))
   const unwanted = except.map((text) => Buffer.from(text))
   return ({ key }) =>
-    (wanted.length > 0 && !isWanted(key, wanted)) || (unwanted.length > 0 && isUnwanted(key, unwanted))
+    (wanted.length > 0 && !isIncluded(key, wanted)) || (unwanted.length > 0 && isExcluded(key, unwanted))
       ? 'keys'
       : null
 }
@@ -47,8 +49,8 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
   if ((flags.prefix?.length ?? 0) > 0) return named
   const withoutSessions = selectionOf({ except: SESSION_PREFIXES })
   return (entry) => {
-    const why = named(entry)
-    if (why !== null) return why
+    const skipReason = named(entry)
+    if (skipReason !== null) return skipReason
     if (withoutSessions(entry) !== null || (entry.expiresAt > 0 && isSessionData(entry.value)))
       return 'sessions'
     // A lock of `SET NX PX` looks like a receipt or any other mark that must not be lost. It is restored, and ends at its deadline.
@@ -59,10 +61,10 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
 export const isSavedLock = ({ pinned, value }: Pick<CopiedEntry, 'pinned' | 'value'>): boolean =>
   pinned && lockClaimIn(value.subarray(1)) !== null
 
-function isWanted(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
-  if (isIn(key, prefixes)) return true
+function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
+  if (hasAnyPrefix(key, prefixes)) return true
   const keyv = keyvCompanionOf(key)
-  if (keyv?.type !== 'generation') return isIn(nameOf(key, keyv), prefixes)
+  if (keyv?.type !== 'generation') return hasAnyPrefix(nameOf(key, keyv), prefixes)
   // No entry of a namespace can be read without the generation, so a prefix that selects any of them selects it too.
   return [entriesPrefixOf(keyv), apartPrefixOf(keyv)]
     .map((text) => Buffer.from(text))
@@ -70,20 +72,20 @@ function isWanted(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
 }
 
 /** A program's own key may look like a mark or a generation. To lose it would be worse than to keep a mark, so only default names go. */
-function isUnwanted(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
-  if (isIn(key, prefixes)) return true
+function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
+  if (hasAnyPrefix(key, prefixes)) return true
   if (startsWith(key, ENDED_SESSION_PREFIX) && !startsWith(key, Buffer.from(ENDED_DEFAULT_SESSION)))
     return false
   const keyv = keyvCompanionOf(key)
   if (keyv?.type === 'generation' && keyv.prefix !== DEFAULT_KEYV_PREFIX) return false
-  return isIn(nameOf(key, keyv), prefixes)
+  return hasAnyPrefix(nameOf(key, keyv), prefixes)
 }
 
 /** Returns the name by which a user knows a companion key; null for any other key. */
 const nameOf = (key: Uint8Array, keyv: KeyvCompanion | null): Uint8Array | null =>
   keyv?.type === 'apart' ? Buffer.from(entriesPrefixOf(keyv) + keyv.name) : mainKeyOf(key)
 
-const isIn = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
+const hasAnyPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
   key !== null && prefixes.some((one) => startsWith(key, one))
 
 /** Every store of express-session writes this JSON, whatever its prefix. The value's tag and a header of MessagePack may stand before it. */

@@ -19,10 +19,10 @@ export interface ClusterRpc {
 }
 
 /** Pause before nodes are asked again that could not do it. */
-export const PAUSE_MS = 200
+export const RETRY_DELAY_MS = 200
 
 /** Nobody else could do better, or somebody has to do something first. */
-const final: ReadonlySet<ErrorCode> = new Set([
+const fatalCodes: ReadonlySet<ErrorCode> = new Set([
   'NOT_ALLOWED',
   'MIXED_VERSIONS',
   'ABORTED',
@@ -30,15 +30,15 @@ const final: ReadonlySet<ErrorCode> = new Set([
   'PROTOCOL_VERSION',
 ])
 /** The node leads, and has no time or space now. A silent node is not among them: another one may lead by now. */
-const busy: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL'])
+const busyCodes: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL'])
 
 export class ShardLeaders {
   readonly #cluster: ClusterRpc
   /** Where each shard was led when somebody last said so. */
   readonly #addresses = new Map<GroupId, string>()
-  #turn = 0
+  #nextReplica = 0
   /** The last reason that says more than that another node leads. */
-  #last: QuorateError | null = null
+  #lastError: QuorateError | null = null
 
   constructor(cluster: ClusterRpc) {
     this.#cluster = cluster
@@ -46,14 +46,14 @@ export class ShardLeaders {
 
   /** Returns the failure that ends the work: `what` could not be done, for the last reason that a node gave. */
   failure(what: string): QuorateError {
-    const { code = 'NO_LEADER', message = 'the shard has no leader' } = this.#last ?? {}
+    const { code = 'NO_LEADER', message = 'the shard has no leader' } = this.#lastError ?? {}
     return new QuorateError(code, 'not-done', `${what}: ${message}`, {
       hint: 'run "quorate doctor" to diagnose the cluster',
     })
   }
 
   get reason(): string {
-    return this.#last?.message ?? 'another node leads the shard'
+    return this.#lastError?.message ?? 'another node leads the shard'
   }
 
   /** Returns where to ask next: at the leader, as far as anybody said who leads, else at those who host the shard in turn. */
@@ -62,8 +62,8 @@ export class ShardLeaders {
     if (known !== undefined) return known
     const { groups, nodes } = this.#cluster.map()
     const hosts = groups.find((one) => one.group === group)?.replicas ?? []
-    this.#turn += 1
-    const host = hosts[this.#turn % Math.max(1, hosts.length)]?.node
+    this.#nextReplica += 1
+    const host = hosts[this.#nextReplica % Math.max(1, hosts.length)]?.node
     return nodes.find(({ dirId }) => dirId === host)?.clientAddress ?? null
   }
 
@@ -72,15 +72,15 @@ export class ShardLeaders {
     const answer = await this.#cluster.request(address, query)
     if (answer.type !== 'refused') {
       this.#addresses.set(group, address)
-      this.#last = null
+      this.#lastError = null
       return answer
     }
     const { code, message, leader } = answer
     const error = new QuorateError(code, 'not-done', message)
-    if (final.has(code)) throw error
-    if (code !== 'NOT_LEADER') this.#last = error
+    if (fatalCodes.has(code)) throw error
+    if (code !== 'NOT_LEADER') this.#lastError = error
     if (leader !== null) this.#addresses.set(group, leader)
-    else if (!busy.has(code)) this.#addresses.delete(group)
+    else if (!busyCodes.has(code)) this.#addresses.delete(group)
     return null
   }
 }

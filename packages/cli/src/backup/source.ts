@@ -25,7 +25,7 @@ export async function openSource(
 ): Promise<Source> {
   const handle = await openRereadable(context, file, 'restore')
   const { size } = await handle.stat()
-  return { bytes: size, close: () => handle.close(), items: () => itemsIn(handle) }
+  return { bytes: size, close: () => handle.close(), items: () => readItems(handle) }
 }
 
 /** Opens a file, or `-`, so that it can be read more than once. `command` is named in a hint. */
@@ -40,7 +40,7 @@ export async function openRereadable(
       `specify a file, or pipe the input: ... | quorate ${command} -`,
     )
   try {
-    return await (file === '-' ? keep(context.inputChunks()) : openNamed(file))
+    return await (file === '-' ? spoolToTempFile(context.inputChunks()) : openNamed(file))
   } catch (error) {
     throw new HintedError(`cannot read ${file === '-' ? 'standard input' : file}: ${messageOf(error)}`)
   }
@@ -49,11 +49,11 @@ export async function openRereadable(
 /** A pipe, such as `<(zstd -dc quorate.bak.zst)`, can be read only once, too. */
 async function openNamed(file: string): Promise<FileHandle> {
   const handle = await open(file, 'r')
-  return (await handle.stat()).isFile() ? handle : keep(handle.createReadStream())
+  return (await handle.stat()).isFile() ? handle : spoolToTempFile(handle.createReadStream())
 }
 
 /** Everything has to be checked before anything changes, and standard input comes only once. */
-async function keep(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
+async function spoolToTempFile(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
   const name = path.join(tmpdir(), `quorate-input-${randomBytes(8).toString('hex')}`)
   const handle = await open(name, 'wx+', 0o600)
   // The file stays readable here, and is gone with this process, however that ends.
@@ -67,15 +67,15 @@ async function keep(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
   }
 }
 
-async function* itemsIn(handle: FileHandle): AsyncGenerator<BackupItem> {
+async function* readItems(handle: FileHandle): AsyncGenerator<BackupItem> {
   const { bytesRead, buffer } = await handle.read(Buffer.alloc(MAGIC_BYTES), 0, MAGIC_BYTES, 0)
   const reader = new BackupReader()
-  for await (const chunk of decompressed(buffer.subarray(0, bytesRead), chunksIn(handle), CHUNK_BYTES))
+  for await (const chunk of decompressed(buffer.subarray(0, bytesRead), readChunks(handle), CHUNK_BYTES))
     yield* reader.push(chunk)
   reader.end()
 }
 
-async function* chunksIn(handle: FileHandle): AsyncGenerator<Buffer> {
+async function* readChunks(handle: FileHandle): AsyncGenerator<Buffer> {
   for (let at = 0; ;) {
     // Entries are views of these bytes, so that each read has its own.
     const { bytesRead, buffer } = await handle.read(Buffer.allocUnsafeSlow(CHUNK_BYTES), 0, CHUNK_BYTES, at)

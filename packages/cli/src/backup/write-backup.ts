@@ -19,7 +19,7 @@ export interface BackupCounts {
   abandoned: number
 }
 
-export interface BackupWork {
+export interface BackupDeps {
   readonly cluster: ClusterRpc
   readonly timeoutMs: number
   readonly header: BackupHeader
@@ -28,10 +28,16 @@ export interface BackupWork {
   readonly destination: Destination
 }
 
-export const noCounts = (): BackupCounts => ({ parts: 0, entries: 0, leftOut: 0, bytes: 0, abandoned: 0 })
+export const emptyBackupCounts = (): BackupCounts => ({
+  parts: 0,
+  entries: 0,
+  leftOut: 0,
+  bytes: 0,
+  abandoned: 0,
+})
 
 /** Changes `counts` as it goes on. Leaves no half file behind if it rejects. */
-export async function writeBackup(work: BackupWork, counts: BackupCounts): Promise<void> {
+export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promise<void> {
   const { cluster, destination, header, timeoutMs, rateLimiter } = work
   const writer = new BackupWriter()
   // A file that no restore would take is found now, and not when it is needed.
@@ -44,13 +50,14 @@ export async function writeBackup(work: BackupWork, counts: BackupCounts): Promi
   try {
     await write(writer.begin(header))
     // Pages that were written when their shard was lost have been counted.
-    let ofPart = { entries: 0, leftOut: 0 }
+    let countsAtPartStart = { entries: 0, leftOut: 0 }
     for await (const step of copyCluster(cluster, timeoutMs)) {
-      if (step.type === 'part') ofPart = { entries: counts.entries, leftOut: counts.leftOut }
+      if (step.type === 'part') countsAtPartStart = { entries: counts.entries, leftOut: counts.leftOut }
       else if (step.type === 'partEnd') counts.parts += 1
-      else if (step.type === 'abandoned') Object.assign(counts, ofPart, { abandoned: counts.abandoned + 1 })
+      else if (step.type === 'abandoned')
+        Object.assign(counts, countsAtPartStart, { abandoned: counts.abandoned + 1 })
       await write(recordOf(step, writer, work.select, counts))
-      const waitMs = step.type === 'entries' ? rateLimiter.passed(step.entries) : 0
+      const waitMs = step.type === 'entries' ? rateLimiter.consume(step.entries) : 0
       if (waitMs > 0) await cluster.sleep(waitMs)
     }
     await write(writer.end())

@@ -40,7 +40,7 @@ export class BenchLoadGenerator {
   readonly #reads = new Latencies()
   readonly #writes = new Latencies()
   readonly #failures = new Map<string, number>()
-  #begun = 0
+  #started = 0
   #done = 0
 
   constructor(options: LoadOptions) {
@@ -85,10 +85,10 @@ export class BenchLoadGenerator {
   }
 
   async #work(cache: Cache, call: CallOptions, end: number): Promise<void> {
-    while (this.#begun < this.#options.operations && !call.signal.aborted) {
+    while (this.#started < this.#options.operations && !call.signal.aborted) {
       const start = performance.now()
       if (start >= end) return
-      this.#begun += 1
+      this.#started += 1
       const failed = await this.#operate(cache, call, start)
       if (failed) await sleep(pauseMs, undefined, { signal: call.signal }).catch(() => undefined)
     }

@@ -12,11 +12,11 @@ import { AUTHORITY, certificateFile, keyFile } from './names.ts'
 
 const DAY_MS = 86_400_000
 /** Programs that look at certificates take none that holds for longer. */
-const DAYS_OF_NODE_MAX = 397
-const DAYS_OF_NODE_MIN = 200
+const NODE_VALIDITY_DAYS_MAX = 397
+const NODE_VALIDITY_DAYS_MIN = 200
 /** Two weeks if there is room for so many. */
-const DAYS_APART = [14, 7, 3, 1]
-const OWN_HOSTS = ['localhost', '127.0.0.1', '::1']
+const STAGGER_DAYS = [14, 7, 3, 1]
+const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1']
 
 /** Returns the files that were written. @throws UsageError if there is an authority: with another one its certificates would be worth nothing. */
 export async function makeAuthority(directory: string, days: number): Promise<readonly string[]> {
@@ -40,36 +40,36 @@ export async function makeNodeCertificate(
 ): Promise<readonly string[]> {
   if (name === AUTHORITY)
     throw new UsageError(`the name ${AUTHORITY} is reserved for the certificate authority`)
-  const before = hostsIn(certificateFile(directory, name))
+  const before = readHosts(certificateFile(directory, name))
   const hosts = given ?? before
   if (hosts === null)
     throw new UsageError(
       `cannot read the hosts in ${certificateFile(directory, name)}`,
       'specify the hosts with --hosts',
     )
-  const wrong = hosts.find(
+  const invalidHost = hosts.find(
     (host) => isIP(host) === 0 && !/^(?:\*\.)?[a-z0-9_-]+(?:\.[a-z0-9_-]+)*\.?$/i.test(host),
   )
-  if (wrong !== undefined)
+  if (invalidHost !== undefined)
     throw new UsageError(
-      `${wrong} is not a valid host name or IP address`,
+      `${invalidHost} is not a valid host name or IP address`,
       'list hosts without ports: --hosts 10.0.0.1,n1.example',
     )
   const authority = readAuthority(directory)
-  const daysOfAuthority = daysLeftOf(authority.cert)
-  if (daysOfAuthority < 1)
+  const caDaysLeft = daysLeftOf(authority.cert)
+  if (caDaysLeft < 1)
     throw new UsageError(
       `${certificateFile(directory, AUTHORITY)} has expired`,
       'create a new CA in another directory (--dir), and have all nodes and clients trust both CAs until every certificate is reissued',
     )
   const pair = await createCertificate(authority, {
     name,
-    hosts: [...new Set([...hosts, ...OWN_HOSTS])],
+    hosts: [...new Set([...hosts, ...LOOPBACK_HOSTS])],
     uris: [`${NODE_URI}${name}`],
-    days: Math.min(days ?? daysApart(directory, name), daysOfAuthority),
+    days: Math.min(days ?? staggeredValidityDays(directory, name), caDaysLeft),
   })
   const files = write(directory, name, pair)
-  const after = hostsIn(certificateFile(directory, name)) ?? []
+  const after = readHosts(certificateFile(directory, name)) ?? []
   const dropped = before?.filter((host) => !after.includes(host)) ?? []
   if (given === undefined)
     note(
@@ -86,13 +86,13 @@ export async function makeNodeCertificate(
  * Returns the hosts in a certificate, without those that every certificate gets: none if the file is missing, and null if it is
  * unreadable.
  */
-function hostsIn(file: string): string[] | null {
+function readHosts(file: string): string[] | null {
   if (!existsSync(file)) return []
   try {
     const { subjectAltName = '' } = new X509Certificate(readFileSync(file))
     return [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,]+)/g)]
       .map(([, host = '']) => canonicalHost(host))
-      .filter((host) => !OWN_HOSTS.includes(host))
+      .filter((host) => !LOOPBACK_HOSTS.includes(host))
   } catch {
     return null
   }
@@ -114,19 +114,19 @@ function readAuthority(directory: string): KeyPair {
  * Returns for how long a certificate is to hold, so that those of a directory end one after the other: who forgets to renew them loses one node
  * first, and not all on one day.
  */
-function daysApart(directory: string, name: string): number {
+function staggeredValidityDays(directory: string, name: string): number {
   const own = path.basename(certificateFile(directory, name))
   const others = readdirSync(directory)
     .filter((file) => file.endsWith('.pem') && !file.endsWith('-key.pem') && file !== own)
-    .flatMap((file) => daysIn(path.join(directory, file)))
-  for (const apart of DAYS_APART)
-    for (let days = DAYS_OF_NODE_MAX; days >= DAYS_OF_NODE_MIN; days -= apart)
+    .flatMap((file) => readDaysLeft(path.join(directory, file)))
+  for (const apart of STAGGER_DAYS)
+    for (let days = NODE_VALIDITY_DAYS_MAX; days >= NODE_VALIDITY_DAYS_MIN; days -= apart)
       if (others.every((other) => Math.abs(other - days) >= apart)) return days
-  return DAYS_OF_NODE_MAX
+  return NODE_VALIDITY_DAYS_MAX
 }
 
 /** Whatever else people keep there is passed over. */
-function daysIn(file: string): number[] {
+function readDaysLeft(file: string): number[] {
   try {
     return [daysLeftOf(readFileSync(file, 'utf8'))]
   } catch {

@@ -3,20 +3,20 @@ import { buildVersion } from '@quorate/runtime'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
 import { openDestination } from '../backup/destination.ts'
-import { FORMAT } from '../backup/format.ts'
+import { FORMAT_VERSION } from '../backup/format.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { withNodes } from '../backup/with-nodes.ts'
-import { type BackupCounts, noCounts, writeBackup } from '../backup/write-backup.ts'
+import { withClusterRpc } from '../backup/cluster-rpc.ts'
+import { type BackupCounts, emptyBackupCounts, writeBackup } from '../backup/write-backup.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted, readableBytes, readableTime } from '../operator/sizes.ts'
+import { pluralize, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface BackupFlags extends ClientOptions, SelectionFlags {
   readonly rate: number
@@ -67,19 +67,19 @@ async function backup(
 ): Promise<ExitCode> {
   const { prefix, except, rate, force = false } = options
   const destination = await openDestination(context, file, force)
-  const counts = noCounts()
-  const begunAt = performance.now()
+  const counts = emptyBackupCounts()
+  const startedAt = performance.now()
   const shards = cache.shardMap().groups.length - 1
   const progress = reportProgress(context, () => progressOf(counts, shards))
   try {
-    await withNodes(context, options, cache, (cluster, timeoutMs) =>
+    await withClusterRpc(context, options, cache, (cluster, timeoutMs) =>
       writeBackup(
         {
           cluster,
           timeoutMs,
           destination,
           header: {
-            format: FORMAT,
+            format: FORMAT_VERSION,
             cluster: cluster.map().clusterId,
             createdAt: new Date().toISOString(),
             quorate: buildVersion,
@@ -96,9 +96,9 @@ async function backup(
   } finally {
     progress.end()
   }
-  const seconds = (performance.now() - begunAt) / 1_000
+  const seconds = (performance.now() - startedAt) / 1_000
   const { entries, leftOut, bytes, abandoned } = counts
-  const where = file === '-' ? 'standard output' : visibleLine(file)
+  const where = file === '-' ? 'standard output' : escapeLine(file)
   // Standard output is the backup, so that people and programs read this elsewhere.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
@@ -110,11 +110,11 @@ async function backup(
       abandoned,
       seconds,
     },
-    table: `${counted(entries, 'entry')} in ${where}, ${readableBytes(bytes)} in ${readableTime(seconds * 1_000)}\n`,
+    table: `${pluralize(entries, 'entry')} in ${where}, ${humanBytes(bytes)} in ${humanDuration(seconds * 1_000)}\n`,
     name: file,
   })
   return exitCodes.done
 }
 
 const progressOf = ({ entries, bytes, parts }: BackupCounts, shards: number): string =>
-  `${counted(entries, 'entry')}, ${readableBytes(bytes)}, ${Math.min(parts, shards)} of ${counted(shards, 'shard')}`
+  `${pluralize(entries, 'entry')}, ${humanBytes(bytes)}, ${Math.min(parts, shards)} of ${pluralize(shards, 'shard')}`

@@ -8,13 +8,13 @@ import {
   addClientOptions,
   type ClientOptions,
   openCache,
-  paintsOut,
+  useStdoutColor,
   reportFailure,
 } from '../client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
 import { letHeapGrow } from '../process-tuning.ts'
@@ -33,19 +33,19 @@ const keysMax = 1_000_000
 export const addBench: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('bench'))
     .description('put load on a cluster and print throughput and latencies; exits 1 if an operation fails')
-    .addOption(number('--seconds <count>', 'how long to run', 10, secondsMax))
+    .addOption(integerOption('--seconds <count>', 'how long to run', 10, secondsMax))
     .addOption(
-      number('--operations <count>', 'stop after this many operations', operationsMax, operationsMax),
+      integerOption('--operations <count>', 'stop after this many operations', operationsMax, operationsMax),
     )
-    .addOption(number('--connections <count>', 'number of clients', 4, 256))
-    .addOption(number('--concurrency <count>', 'operations in flight per client', 16, 1024))
+    .addOption(integerOption('--connections <count>', 'number of clients', 4, 256))
+    .addOption(integerOption('--concurrency <count>', 'operations in flight per client', 16, 1024))
     .addOption(
       new Option('--mix <reads:writes>', 'ratio of reads to writes')
         .default(0.9, '90:10')
         .argParser(parseMix),
     )
-    .addOption(number('--value-bytes <count>', 'size of each value', 128, limits.valueBytes, 0))
-    .addOption(number('--keys <count>', 'number of keys', 1000, keysMax))
+    .addOption(integerOption('--value-bytes <count>', 'size of each value', 128, limits.valueBytes, 0))
+    .addOption(integerOption('--keys <count>', 'number of keys', 1000, keysMax))
     .addOption(
       new Option(
         '--prefix <text>',
@@ -71,8 +71,14 @@ export const addBench: AddCommand = (program, context, finish) => {
     })
 }
 
-function number(flags: string, description: string, standard: number, max: number, min: number = 1): Option {
-  return new Option(flags, description).default(standard).argParser(integerBetween(min, max))
+function integerOption(
+  flags: string,
+  description: string,
+  defaultValue: number,
+  max: number,
+  min: number = 1,
+): Option {
+  return new Option(flags, description).default(defaultValue).argParser(integerBetween(min, max))
 }
 
 async function bench(context: CliContext, options: BenchOptions): Promise<ExitCode> {
@@ -87,7 +93,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
     // Connects one after the other, so that the first failure is the one reported.
     while (caches.length < connections) caches.push(await openCache(context, options, call))
     let phase = 'writing each key once'
-    progress = showProgress(context, () => `${phase}, ${counted(load.done, 'operation')}`)
+    progress = showProgress(context, () => `${phase}, ${pluralize(load.done, 'operation')}`)
     if (caches[0] !== undefined) await load.fill(caches[0], call)
     phase = `measuring for ${seconds} s`
     result = await load.run(caches, call)
@@ -97,7 +103,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   }
   await printOne(context, options, {
     record: { ...result },
-    table: table(result, paintsOut(context, options)),
+    table: table(result, useStdoutColor(context, options)),
     name: null,
   })
   if (context.signal.aborted) return exitCodes.interrupted
@@ -121,7 +127,7 @@ function table(result: LoadResult, color: boolean): string {
   ]
   const failed = Object.entries(failures).map(([code, count]) => `${count} failed with ${code}\n`)
   return [
-    `${counted(operations, 'operation')} in ${seconds.toFixed(1)} s: ${operationsPerSecond.toFixed(0)} per second\n`,
+    `${pluralize(operations, 'operation')} in ${seconds.toFixed(1)} s: ${operationsPerSecond.toFixed(0)} per second\n`,
     formatTable([['MS', 'COUNT', 'MEAN', 'P50', 'P90', 'P99', 'P99.9', 'MAX'], ...rows], color),
     ...failed,
   ].join('')

@@ -8,7 +8,7 @@ import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 
-const DAYS_OF_AUTHORITY = 3_650
+const CA_VALIDITY_DAYS = 3_650
 
 interface CertificateOptions {
   readonly dir: string
@@ -40,7 +40,7 @@ export const addCertificate: AddCommand = (program, context, finish) => {
         await report(context, async () => {
           // Loaded here: no other command needs the libraries.
           const { makeAuthority } = await import('../certificate/files.ts')
-          return makeAuthority(options.dir, options.days ?? DAYS_OF_AUTHORITY)
+          return makeAuthority(options.dir, options.days ?? CA_VALIDITY_DAYS)
         }),
       )
     })

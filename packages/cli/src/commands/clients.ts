@@ -1,11 +1,11 @@
 // `quorate clients`
 import type { ClientReport } from '@quorate/node'
-import { paintsOut, reportFailure } from '../client-options.ts'
+import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { readableTime } from '../operator/sizes.ts'
+import { humanDuration } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { formatTable } from '../table.ts'
 
@@ -46,14 +46,14 @@ export const addClients: AddCommand = (program, context, finish) => {
                   address,
                   protocol,
                   token ?? '',
-                  readableTime(connectedMsAgo),
+                  humanDuration(connectedMsAgo),
                   String(underWay),
                   String(done),
-                  heldMs < 1_000 ? '' : readableTime(heldMs),
+                  heldMs < 1_000 ? '' : humanDuration(heldMs),
                 ],
               )
               const heads = ['NODE', 'ADDRESS', 'PROTOCOL', 'TOKEN', 'FOR', 'WAITING', 'DONE', 'HELD BACK']
-              return `${formatTable([heads, ...rows], paintsOut(context, options))}${leftOut(reports)}`
+              return `${formatTable([heads, ...rows], useStdoutColor(context, options))}${truncationNote(reports)}`
             },
           })
           return exitCodes.done
@@ -63,7 +63,7 @@ export const addClients: AddCommand = (program, context, finish) => {
 }
 
 /** Says of which nodes not all clients are shown. */
-const leftOut = (reports: readonly ConnectedClients[]): string =>
+const truncationNote = (reports: readonly ConnectedClients[]): string =>
   reports
     .filter(({ connections, clients }) => connections > clients.length)
     .map(({ node, connections, clients }) => `${node}: ${connections - clients.length} more not shown\n`)

@@ -1,7 +1,7 @@
 // `quorate config print`: the settings that hold, each with its source.
 import type { Command } from 'commander'
 import { addOutputOption, type OutputOptions, reportFailure } from '../client-options.ts'
-import { type Effective, effectiveSettings, type EffectiveSetting } from '../config/effective.ts'
+import { type EffectiveConfig, effectiveSettings, type EffectiveSetting } from '../config/effective.ts'
 import { addSettings } from '../config/setting.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { devSettings } from '../dev/options.ts'
@@ -50,7 +50,7 @@ export const addConfig: AddCommand = (program, context, finish) => {
 }
 
 /** @json config print */
-async function show(context: CliContext, options: OutputOptions, { all }: Effective): Promise<void> {
+async function show(context: CliContext, options: OutputOptions, { all }: EffectiveConfig): Promise<void> {
   const shown = all.filter(({ setting, value }) => !setting.hidden || value !== undefined)
   await printList(context, options, {
     records: shown.map(({ setting, value, source }) => ({
@@ -69,7 +69,7 @@ async function show(context: CliContext, options: OutputOptions, { all }: Effect
 
 /** Formats a value as one would type it. */
 function textOf({ setting, value }: EffectiveSetting): string {
-  if (value === undefined) return setting.required ? '(required)' : (setting.standardOfNew ?? '-')
+  if (value === undefined) return setting.required ? '(required)' : (setting.newClusterDefault ?? '-')
   if (!Array.isArray(value)) return formatValue(value)
   return value
     .map((part: unknown) => (isNamed(part) ? `${part.name}=${part.address}` : String(part)))
@@ -77,7 +77,7 @@ function textOf({ setting, value }: EffectiveSetting): string {
 }
 
 function sourceOf({ setting, value, source }: EffectiveSetting): string {
-  return value === undefined && setting.standardOfNew !== undefined ? 'default of a new cluster' : source
+  return value === undefined && setting.newClusterDefault !== undefined ? 'default of a new cluster' : source
 }
 
 function isNamed(part: unknown): part is { readonly name: string; readonly address: string } {

@@ -4,11 +4,11 @@ import { addClientOptions, type ClientOptions, reportFailure, withCache } from '
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addYes, type ConfirmOptions, refusalOf } from '../operator/confirm.ts'
-import { counted } from '../operator/sizes.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { keyName, nameLine, printOne, reportMiss } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface DelFlags extends ClientOptions, ConfirmOptions {
   readonly prefix?: string
@@ -40,7 +40,7 @@ export const addDel: AddCommand = (program, context, finish) => {
               'specify either the keys to delete or --prefix',
               'see "quorate del --help" for examples',
             )
-          const refused = prefix === undefined ? null : await refusalOfAll(context, options, prefix)
+          const refused = prefix === undefined ? null : await confirmPrefixDelete(context, options, prefix)
           return refused ?? deleteAll(context, options, keys)
         }),
       )
@@ -48,19 +48,18 @@ export const addDel: AddCommand = (program, context, finish) => {
 }
 
 /** Asks a person before all keys with a prefix go. A script has to say that it means it only where the prefix is empty, as a variable may be. */
-async function refusalOfAll(
+async function confirmPrefixDelete(
   context: CliContext,
   options: DelFlags,
   prefix: string,
 ): Promise<ExitCode | null> {
   const { inIsTerminal, errIsTerminal } = context.screen
   const canPrompt = inIsTerminal && errIsTerminal
-  const what =
-    prefix === '' ? 'every key in the cluster' : `every key that begins with ${visibleLine(prefix)}`
+  const what = prefix === '' ? 'every key in the cluster' : `every key that begins with ${escapeLine(prefix)}`
   if (options.yes || (!canPrompt && prefix !== '')) return null
   if (!canPrompt) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')
   context.err(`this deletes ${what}\n`)
-  return refusalOf(context, options)
+  return confirmOrExitCode(context, options)
 }
 
 function deleteAll(context: CliContext, options: DelFlags, keys: readonly string[]): Promise<ExitCode> {
@@ -75,10 +74,12 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     }
     let count = 0
     const kept = { locks: 0 }
-    const progress = showProgress(context, () => `deleted ${counted(count, 'key')} so far`, 1_000)
+    const progress = showProgress(context, () => `deleted ${pluralize(count, 'key')} so far`, 1_000)
     try {
       const batches =
-        prefix === undefined ? [keys.map((one) => Buffer.from(one))] : keysWith(cache, prefix, call, kept)
+        prefix === undefined
+          ? [keys.map((one) => Buffer.from(one))]
+          : scanKeyBatches(cache, prefix, call, kept)
       for await (const batch of batches)
         for (const deleted of await deleteBatch(cache, batch, call)) {
           count += 1
@@ -86,14 +87,16 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
         }
     } catch (error) {
       if (count > 0)
-        context.err(`${counted(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`)
+        context.err(
+          `${pluralize(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`,
+        )
       throw error
     } finally {
       progress.end()
     }
     if (kept.locks > 0)
       context.err(
-        `kept ${counted(kept.locks, 'held lock')}; to force a lock's release, delete it by name: quorate del NAME\n`,
+        `kept ${pluralize(kept.locks, 'held lock')}; to force a lock's release, delete it by name: quorate del NAME\n`,
       )
     const record = {
       deleted: count > 0,
@@ -107,7 +110,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
 }
 
 /** Leaves out held locks, and counts them in `kept`: the next waiter would begin while the holder still works. */
-async function* keysWith(
+async function* scanKeyBatches(
   cache: Cache,
   prefix: string,
   call: CallOptions,

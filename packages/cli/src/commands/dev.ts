@@ -21,10 +21,10 @@ import {
 } from '../dev/plan.ts'
 import { busyPorts, freeFirstPort } from '../dev/ports.ts'
 import { runningNodes } from '../dev/running.ts'
-import type { Secured } from '../dev/secured.ts'
+import type { DevCredentials } from '../dev/credentials.ts'
 import { HintedError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 
 interface DevFlags extends Partial<DevOptions>, RunOptions {
   readonly data: string
@@ -52,7 +52,7 @@ export const addDev: AddCommand = (program, context, finish) => {
       // The parser of each setting has made its value of this type.
       const flags = effective.values as unknown as DevFlags
       const { data, fresh, nodes, shards, port, maxBytes } = flags
-      const typed = {
+      const explicit = {
         ...(nodes === undefined ? {} : { nodes }),
         ...(shards === undefined ? {} : { shards }),
         ...(port === undefined ? {} : { port }),
@@ -62,7 +62,7 @@ export const addDev: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, { output: 'table' }, async () => {
           const stored = readCluster(directory)
-          const chosen = chooseOptions(typed, fresh ? null : stored)
+          const chosen = chooseOptions(explicit, fresh ? null : stored)
           const redisPorts = redisPortsOf(chosen)
           const isFree = redisPorts.length > 0 && (await busyPorts(redisPorts)).length === 0
           const plan = planNodes(chosen, directory, { ...flags, redis: isFree })
@@ -88,32 +88,32 @@ export const addDev: AddCommand = (program, context, finish) => {
 }
 
 /** Loads what makes certificates only where it is wanted. */
-async function secured(directory: string, plan: readonly PlannedNode[]): Promise<Secured> {
-  const { secure } = await import('../dev/secured.ts')
-  return secure(directory, plan)
+async function secured(directory: string, plan: readonly PlannedNode[]): Promise<DevCredentials> {
+  const { ensureDevCredentials } = await import('../dev/credentials.ts')
+  return ensureDevCredentials(directory, plan)
 }
 
 /** Tells the user what the new cluster is like, as some of it may have been chosen for them. */
 function describeCluster({ nodes, shards, maxBytes }: DevOptions): string {
   const kept = maxBytes === 0 ? 'without a limit' : `of ${formatBytes(maxBytes)}`
-  return `a new cluster ${kept}: ${counted(nodes, 'node')}, ${counted(shards, 'shard')}`
+  return `a new cluster ${kept}: ${pluralize(nodes, 'node')}, ${pluralize(shards, 'shard')}`
 }
 
-/** Refuses to start if a port is taken. `there`: the nodes of the cluster that the directory holds. */
+/** Refuses to start if a port is taken. `existingNodes`: the nodes of the cluster that the directory holds. */
 async function refuseBusyPorts(
   chosen: DevOptions,
   ports: ReadonlySet<number>,
-  there: readonly PlannedNode[],
+  existingNodes: readonly PlannedNode[],
 ): Promise<void> {
   const busy = await busyPorts([...ports])
   if (busy.length === 0) return
   const inUse = busy.length === 1 ? `port ${busy[0]} is in use` : `ports ${busy.join(', ')} are in use`
-  const running = runningNodes(there)
+  const running = runningNodes(existingNodes)
   if (running.length > 0)
     throw new Error(
       `${inUse}: this cluster is still running on ${running.map(({ name }) => name).join(', ')}; stop its "quorate dev", or kill ${running.map(({ pid }) => pid).join(' ')}`,
     )
-  const elsewhere = there.length === 0 ? 'another --port' : 'another --port with another --data'
+  const elsewhere = existingNodes.length === 0 ? 'another --port' : 'another --port with another --data'
   const free = await freeFirstPort(chosen)
   throw new HintedError(
     `${inUse}; is another "quorate dev" running? Stop it or choose ${elsewhere}`,

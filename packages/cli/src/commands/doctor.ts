@@ -1,13 +1,13 @@
 // `quorate doctor`
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
-import { paint } from '../color.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import { colorize } from '../color.ts'
 import type { AddCommand } from '../context.ts'
 import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
-import { checks, type Diagnosis, examine } from '../doctor/examine.ts'
+import { checks, type Diagnosis, runChecks } from '../doctor/examine.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printOne } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 export const addDoctor: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('doctor'))
@@ -22,11 +22,11 @@ export const addDoctor: AddCommand = (program, context, finish) => {
     .action(async (options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const findings = examine(await fetchClusterInfo(cache, call))
+          const findings = runChecks(await fetchClusterInfo(cache, call))
           const wrong = findings.filter(({ level }) => level === 'wrong').length
           await printOne(context, options, {
             record: { ok: wrong === 0, findings },
-            table: report(findings, wrong, paintsOut(context, options)),
+            table: report(findings, wrong, useStdoutColor(context, options)),
             name: [...new Set(findings.map(({ check }) => check))].join(', ') || null,
           })
           return wrong === 0 ? exitCodes.done : exitCodes.unhealthy
@@ -38,12 +38,12 @@ export const addDoctor: AddCommand = (program, context, finish) => {
 function report(findings: readonly Diagnosis[], wrong: number, color: boolean): string {
   const advice = findings.length - wrong
   const paragraphs = findings.map(({ level, what, means, do: hint }) => {
-    const head = level === 'wrong' ? paint('wrong:', 'red', color) : paint('advice:', 'yellow', color)
-    return `${head} ${visibleLine(what)}\n    ${visibleLine(means)}\n    ${visibleLine(hint)}\n\n`
+    const head = level === 'wrong' ? colorize('wrong:', 'red', color) : colorize('advice:', 'yellow', color)
+    return `${head} ${escapeLine(what)}\n    ${escapeLine(means)}\n    ${escapeLine(hint)}\n\n`
   })
   const verdict =
     wrong === 0
-      ? paint(`nothing is wrong: ${Object.keys(checks).length} checks`, 'green', color)
-      : paint(`${wrong} ${wrong === 1 ? 'thing is' : 'things are'} wrong`, 'red', color)
+      ? colorize(`nothing is wrong: ${Object.keys(checks).length} checks`, 'green', color)
+      : colorize(`${wrong} ${wrong === 1 ? 'thing is' : 'things are'} wrong`, 'red', color)
   return `${paragraphs.join('')}${verdict}${advice === 0 ? '' : `; ${advice} could be better`}\n`
 }

@@ -2,7 +2,7 @@
 import type { EventsReport, LoggedEvent } from '@quorate/page'
 import { Option } from 'commander'
 import { choiceOption, parseTtl } from '../arguments.ts'
-import { paintsOut, reportFailure } from '../client-options.ts'
+import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { Style } from '../color.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -10,7 +10,7 @@ import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../output.ts'
 import { type LogLevel, logLevels } from '../serve/log-options.ts'
-import { type Cell, fitLast, formatTable } from '../table.ts'
+import { type Cell, truncateLastColumn, formatTable } from '../table.ts'
 
 interface EventsOptions extends ReportOptions {
   /** Milliseconds. */
@@ -49,7 +49,7 @@ export const addEvents: AddCommand = (program, context, finish) => {
             names: events.map(({ code }) => code),
             table: () => {
               const rows = [['TIME', 'NODE', 'LEVEL', 'EVENT', ''], ...events.map(rowOf)]
-              return formatTable(fitLast(rows, context.screen), paintsOut(context, options))
+              return formatTable(truncateLastColumn(rows, context.screen), useStdoutColor(context, options))
             },
           })
           return exitCodes.done

@@ -5,16 +5,16 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { pinnedEntriesOf } from '../files/cluster-notes.ts'
+import { pinnedEntriesOf } from '../files/cluster-stats.ts'
 import { csvFormat } from '../files/csv-writer.ts'
 import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/export-entries.ts'
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
-import { RefusalReporter } from '../files/refusals.ts'
+import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { examples } from '../help.ts'
-import { counted, countLines, perSecond, readableBytes, readableTime } from '../operator/sizes.ts'
+import { pluralize, formatCounts, perSecond, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { visibleLine, visibleText } from '../visible.ts'
+import { escapeLine, escapeText } from '../escape-controls.ts'
 
 interface ExportFlags extends FileFlags {
   readonly force?: true
@@ -66,9 +66,9 @@ async function exportTo(
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, leftOut: 0, refused: 0 }
   const refusals = new RefusalReporter(context, options.output)
-  const begunAt = performance.now()
-  const rate = (): string => perSecond(counts.entries, performance.now() - begunAt)
-  const line = (): string => `${counted(counts.entries, 'entry')}, ${readableBytes(counts.bytes)}, ${rate()}`
+  const startedAt = performance.now()
+  const rate = (): string => perSecond(counts.entries, performance.now() - startedAt)
+  const line = (): string => `${pluralize(counts.entries, 'entry')}, ${humanBytes(counts.bytes)}, ${rate()}`
   // Progress would write over the entries on a terminal.
   const progress = file === '-' && context.screen.outIsTerminal ? null : reportProgress(context, line)
   try {
@@ -77,11 +77,11 @@ async function exportTo(
     progress?.end()
     refusals.end()
   }
-  const ms = performance.now() - begunAt
+  const ms = performance.now() - startedAt
   const { entries, bytes, locks, leftOut, refused } = counts
-  const where = file === '-' ? 'standard output' : visibleLine(file)
-  const table = countLines([
-    [entries, `written to ${where}: ${readableBytes(bytes)} in ${readableTime(ms)}, ${rate()}`],
+  const where = file === '-' ? 'standard output' : escapeLine(file)
+  const table = formatCounts([
+    [entries, `written to ${where}: ${humanBytes(bytes)} in ${humanDuration(ms)}, ${rate()}`],
     [locks, `left out: ${locks === 1 ? 'a lock' : 'locks'}`],
     [leftOut, 'left out by --except'],
     [refused, 'refused; use --format jsonl to export every entry'],
@@ -105,7 +105,7 @@ async function exportTo(
 /** A terminal would obey escape sequences in the cells of CSV. */
 function standardOutput(context: CliContext): Destination {
   const shown = (bytes: Uint8Array): void =>
-    context.out(visibleText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))
+    context.out(escapeText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))
   return outputDestination(context.screen.outIsTerminal ? { ...context, outBytes: shown } : context, 'export')
 }
 
@@ -119,6 +119,6 @@ function warn(
     err('hint: --prefix takes a literal prefix, not a pattern\n')
   if (entries > 0 && unmarkedBytes > 0)
     err(
-      `warning: the cluster has ${readableBytes(unmarkedBytes)} of locks and other entries with evict: false on older nodes, which do not report this option to an export. Upgrade these nodes, or use quorate backup\n`,
+      `warning: the cluster has ${humanBytes(unmarkedBytes)} of locks and other entries with evict: false on older nodes, which do not report this option to an export. Upgrade these nodes, or use quorate backup\n`,
     )
 }

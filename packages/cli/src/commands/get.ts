@@ -1,12 +1,12 @@
 // `quorate get KEY`
 import { Option } from 'commander'
-import { choiceOption, parseAge } from '../arguments.ts'
+import { choiceOption, parseDurationOrZero } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { formatValue, printOne, reportMiss } from '../output.ts'
-import { visibleText } from '../visible.ts'
+import { escapeText } from '../escape-controls.ts'
 
 const levels = ['linearizable', 'lease', 'stale'] as const
 
@@ -30,7 +30,7 @@ export const addGet: AddCommand = (program, context, finish) => {
     )
     .addOption(
       new Option('--max-age <duration>', 'allow a stale answer up to this age')
-        .argParser(parseAge)
+        .argParser(parseDurationOrZero)
         .implies({ consistency: 'stale' }),
     )
     .addHelpText(
@@ -62,7 +62,7 @@ export const addGet: AddCommand = (program, context, finish) => {
           }
           const text = formatValue(value)
           // A pipe or a file gets exactly what was stored; a terminal would obey escape sequences in it.
-          const shown = context.screen.outIsTerminal ? visibleText(text) : text
+          const shown = context.screen.outIsTerminal ? escapeText(text) : text
           await printOne(context, options, { record, table: `${shown}\n`, name: key })
           return exitCodes.done
         }),

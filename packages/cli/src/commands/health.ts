@@ -1,17 +1,17 @@
 // `quorate health`
 import process from 'node:process'
 import { type Command, Option } from 'commander'
-import { accessOf } from '../access.ts'
+import { resolveAccess } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes } from '../cluster-status.ts'
-import { paint } from '../color.ts'
+import { colorize } from '../color.ts'
 import { connectHint } from '../connect-hint.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { type Health, healthOf } from '../health.ts'
 import { examples } from '../help.ts'
-import { healthOfNode, ownAddress } from '../one-node/health.ts'
+import { healthOfNode, localNodeAddress } from '../one-node/health.ts'
 import { printOne } from '../output.ts'
 import { type Cell, formatTable } from '../table.ts'
 
@@ -42,10 +42,10 @@ export const addHealth: AddCommand = (program, context, finish) => {
         return finish(
           await withCache(context, options, (cache, call) => healthOfCluster(context, options, cache, call)),
         )
-      const address = node === true ? ownAddress(process.env, endpoints[0] ?? '') : node
+      const address = node === true ? localNodeAddress(process.env, endpoints[0] ?? '') : node
       const hasExplicitTimeout = command.getOptionValueSource('timeout') !== 'default'
       const timeoutMs = hasExplicitTimeout ? timeout : probeTimeoutMs
-      const health = await healthOfNode(address, timeoutMs, context.signal, accessOf(options))
+      const health = await healthOfNode(address, timeoutMs, context.signal, resolveAccess(options))
       const shown = options.alive ? livenessOnly(health) : health
       finish(await report(context, options, shown))
       const hint = connectHint(shown.checks.find(({ ok }) => !ok)?.detail ?? '', options)
@@ -75,7 +75,7 @@ async function healthOfCluster(
 async function report(context: CliContext, options: ClientOptions, health: Health): Promise<ExitCode> {
   await printOne(context, options, {
     record: { ...health },
-    table: table(health, paintsOut(context, options)),
+    table: table(health, useStdoutColor(context, options)),
     name: health.verdict,
   })
   return health.verdict === 'healthy' ? exitCodes.done : exitCodes.unhealthy
@@ -93,5 +93,5 @@ function table({ verdict, checks }: Health, color: boolean): string {
     detail,
   ])
   const style = verdict === 'healthy' ? 'green' : verdict === 'degraded' ? 'yellow' : 'red'
-  return `${formatTable([['CHECK', '', ''], ...rows], color)}${paint(verdict, style, color)}\n`
+  return `${formatTable([['CHECK', '', ''], ...rows], color)}${colorize(verdict, style, color)}\n`
 }

@@ -2,12 +2,12 @@
 import type { HotReport } from '@quorate/page'
 import { Option } from 'commander'
 import { integerBetween } from '../arguments.ts'
-import { paintsOut, reportFailure } from '../client-options.ts'
+import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { counted, readableBytes } from '../operator/sizes.ts'
+import { pluralize, humanBytes } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { secondsMax } from '../serve/hot-reports.ts'
@@ -37,12 +37,12 @@ export const addHot: AddCommand = (program, context, finish) => {
     .action(async (options: HotOptions) => {
       finish(
         await reportFailure(context, options, async () => {
-          const reports = await countAll(context, options)
+          const reports = await sampleHotKeys(context, options)
           /** @json hot, GET /hot */
           await printList(context, options, {
             records: reports,
             names: reports.flatMap(({ busiestKeys }) => busiestKeys.map(({ key }) => key)),
-            table: () => tables(reports, paintsOut(context, options)),
+            table: () => tables(reports, useStdoutColor(context, options)),
           })
           return exitCodes.done
         }),
@@ -50,7 +50,7 @@ export const addHot: AddCommand = (program, context, finish) => {
     })
 }
 
-async function countAll(context: CliContext, options: HotOptions): Promise<HotReport[]> {
+async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<HotReport[]> {
   const { seconds, timeout } = options
   const progress = showProgress(context, () => `sampling for ${seconds} s`)
   try {
@@ -66,7 +66,7 @@ async function countAll(context: CliContext, options: HotOptions): Promise<HotRe
 }
 
 /** Rows that one table shows. */
-const shown = 10
+const rowsMax = 10
 
 function tables(reports: readonly HotReport[], color: boolean): string {
   const sum = (name: 'operations' | 'entries' | 'entriesSeen'): number =>
@@ -84,7 +84,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   )
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
-    `${reports.map(({ node }) => node).join(', ')}: ${counted(operations, 'key')} read or written in ${seconds} s\n`,
+    `${reports.map(({ node }) => node).join(', ')}: ${pluralize(operations, 'key')} read or written in ${seconds} s\n`,
     table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), percentOf(count)], color),
     table(
       ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE'],
@@ -92,9 +92,9 @@ function tables(reports: readonly HotReport[], color: boolean): string {
       (count) => [String(count), percentOf(count)],
       color,
     ),
-    `${sum('entriesSeen')} of ${counted(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} scanned to find the largest keys\n`,
-    table(['LARGEST KEYS', 'BYTES'], largest, (bytes) => [readableBytes(bytes)], color),
-    table(['LARGEST PREFIXES', 'ABOUT'], largePrefixes, (bytes) => [readableBytes(bytes)], color),
+    `${sum('entriesSeen')} of ${pluralize(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} scanned to find the largest keys\n`,
+    table(['LARGEST KEYS', 'BYTES'], largest, (bytes) => [humanBytes(bytes)], color),
+    table(['LARGEST PREFIXES', 'ABOUT'], largePrefixes, (bytes) => [humanBytes(bytes)], color),
   ]
     .filter((text) => text !== '')
     .join('\n')
@@ -105,7 +105,7 @@ function summed(
 ): [name: string, count: number][] {
   const sums = new Map<string, number>()
   for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count)
-  return [...sums].toSorted(([, one], [, other]) => other - one).slice(0, shown)
+  return [...sums].toSorted(([, one], [, other]) => other - one).slice(0, rowsMax)
 }
 
 const table = (

@@ -10,7 +10,7 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
-import { countEvictions } from '../files/cluster-notes.ts'
+import { countEvictions } from '../files/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
 import { encodingNamed } from '../files/encodings.ts'
 import { openEntryFile } from '../files/entry-file.ts'
@@ -19,19 +19,19 @@ import {
   EntryWriter,
   type ImportCounts,
   type ImportDeps,
-  noCounts,
-  surveyFile,
-  wantedEntries,
+  emptyImportCounts,
+  indexFile,
+  selectedEntries,
 } from '../files/import-entries.ts'
-import type { LastLines } from '../files/last-lines.ts'
-import { RefusalReporter } from '../files/refusals.ts'
+import type { LastLineIndex } from '../files/last-lines.ts'
+import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
 import { examples } from '../help.ts'
-import { counted, countLines, perSecond, readableTime } from '../operator/sizes.ts'
+import { pluralize, formatCounts, perSecond, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface ImportFlags extends FileFlags {
   readonly replace?: true
@@ -53,7 +53,7 @@ interface ImportFlags extends FileFlags {
 /** As many entries a second as a restore writes. */
 const RATE = 5_000
 /** A write may wait for a new leader, or for evictions. */
-const WRITE_MS = 20_000
+const WRITE_TIMEOUT_MS = 20_000
 
 export const addImport: AddCommand = (program, context, finish) => {
   addFileOptions(program.command('import <file>'), RATE)
@@ -124,14 +124,14 @@ function parseTimeZone(text: string): TimeZone {
   }
 }
 
-interface Surveyed extends ImportDeps {
+interface IndexedImport extends ImportDeps {
   readonly refusals: RefusalReporter
-  readonly last: LastLines
-  readonly begunAt: number
+  readonly last: LastLineIndex
+  readonly startedAt: number
 }
 
 async function importFrom(context: CliContext, options: ImportFlags, name: string): Promise<ExitCode> {
-  const begunAt = performance.now()
+  const startedAt = performance.now()
   const handle = await openRereadable(context, name, 'import')
   try {
     const warnings = new Warnings()
@@ -148,42 +148,42 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       file,
       select: selectionOf(options),
       generations: new SavedGenerations(),
-      counts: noCounts(),
+      counts: emptyImportCounts(),
       refusals,
     }
-    const progress = reportProgress(context, () => `checked ${counted(deps.counts.lines, 'line')}`)
-    const last = await surveyFile(deps).finally(() => progress.end())
-    for (const text of warnings.all) context.err(`warning: ${visibleLine(text)}\n`)
-    const surveyed = { ...deps, last, begunAt }
-    if (options.check) return await check(context, options, surveyed)
-    const work = (cache: Cache, call: CallOptions) => write(context, options, surveyed, cache, call)
+    const progress = reportProgress(context, () => `checked ${pluralize(deps.counts.lines, 'line')}`)
+    const last = await indexFile(deps).finally(() => progress.end())
+    for (const text of warnings.all) context.err(`warning: ${escapeLine(text)}\n`)
+    const indexed = { ...deps, last, startedAt }
+    if (options.check) return await check(context, options, indexed)
+    const work = (cache: Cache, call: CallOptions) => write(context, options, indexed, cache, call)
     return await withCache(context, options, work, { codec: 'raw' })
   } finally {
     await handle.close()
   }
 }
 
-async function check(context: CliContext, options: ImportFlags, surveyed: Surveyed): Promise<ExitCode> {
-  const { counts, last } = surveyed
-  for await (const { expiresAt = Infinity } of wantedEntries(surveyed, last))
+async function check(context: CliContext, options: ImportFlags, indexed: IndexedImport): Promise<ExitCode> {
+  const { counts, last } = indexed
+  for await (const { expiresAt = Infinity } of selectedEntries(indexed, last))
     counts[options.ttl === undefined && expiresAt <= Date.now() ? 'expired' : 'written'] += 1
-  return answer(context, options, surveyed, 0)
+  return printSummary(context, options, indexed, 0)
 }
 
 async function write(
   context: CliContext,
   options: ImportFlags,
-  surveyed: Surveyed,
+  indexed: IndexedImport,
   cache: Cache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
-  const { generations, counts, refusals, last } = surveyed
+  const { generations, counts, refusals, last } = indexed
   const { replace = false, evict, ttl } = options
-  const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
+  const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const evictions = await countEvictions(cache, call)
   const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
-  const begunAt = performance.now()
-  const progress = reportProgress(context, () => progressOf(counts, performance.now() - begunAt))
+  const startedAt = performance.now()
+  const progress = reportProgress(context, () => progressOf(counts, performance.now() - startedAt))
   const writer = new EntryWriter({
     cache,
     call,
@@ -195,10 +195,10 @@ async function write(
     evict,
     ttl,
   })
-  const [end] = await Promise.allSettled([writer.writeAll(wantedEntries(surveyed, last))])
+  const [end] = await Promise.allSettled([writer.writeAll(selectedEntries(indexed, last))])
   progress.end()
   // An import that stopped has changed the cluster too, so the answer comes before the error.
-  const code = await answer(context, options, surveyed, await evictions())
+  const code = await printSummary(context, options, indexed, await evictions())
   if (end.status === 'fulfilled') return code
   const failure = await reportFailure(context, options, () => Promise.reject(end.reason))
   return code === exitCodes.unknown && failure !== exitCodes.interrupted ? code : failure
@@ -210,29 +210,29 @@ function doneOf(counts: ImportCounts): number {
 
 function progressOf(counts: ImportCounts, ms: number): string {
   const done = doneOf(counts)
-  const left = done === 0 ? '' : `, about ${readableTime((ms * (counts.lines - done)) / done)} left`
-  return `${done} of ${counted(counts.lines, 'line')}, ${counts.refused} refused, ${perSecond(done, ms)}${left}`
+  const left = done === 0 ? '' : `, about ${humanDuration((ms * (counts.lines - done)) / done)} left`
+  return `${done} of ${pluralize(counts.lines, 'line')}, ${counts.refused} refused, ${perSecond(done, ms)}${left}`
 }
 
-async function answer(
+async function printSummary(
   context: CliContext,
   options: ImportFlags,
-  { counts, refusals, begunAt }: Surveyed,
+  { counts, refusals, startedAt }: IndexedImport,
   evicted: number,
 ): Promise<ExitCode> {
   refusals.end()
-  const ms = performance.now() - begunAt
+  const ms = performance.now() - startedAt
   const notTried = counts.lines - doneOf(counts)
   if (evicted > 0)
     context.err(
-      `warning: the cluster is full and evicted ${counted(evicted, 'entry')} during the import, possibly including imported ones; raise the limit with "quorate rebalance set --max-bytes"\n`,
+      `warning: the cluster is full and evicted ${pluralize(evicted, 'entry')} during the import, possibly including imported ones; raise the limit with "quorate rebalance set --max-bytes"\n`,
     )
-  const table = countLines([
+  const table = formatCounts([
     [
       counts.written,
       options.check
         ? 'to write; nothing was changed'
-        : `written in ${readableTime(ms)}, ${perSecond(counts.written, ms)}`,
+        : `written in ${humanDuration(ms)}, ${perSecond(counts.written, ms)}`,
     ],
     [counts.present, 'skipped because the key exists; use --replace to overwrite'],
     [counts.expired, 'expired; use --ttl to set a new time to live'],

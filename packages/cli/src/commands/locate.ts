@@ -1,6 +1,6 @@
 // `quorate locate KEY...`
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -45,7 +45,7 @@ export const addLocate: AddCommand = (program, context, finish) => {
           await printList(context, options, {
             records: locations,
             names: locations.map(({ leader }) => leader ?? 'NONE'),
-            table: () => table(locations, paintsOut(context, options)),
+            table: () => table(locations, useStdoutColor(context, options)),
           })
           return exitCodes.done
         }),

@@ -1,5 +1,5 @@
 // `quorate moves`
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { shardName } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -27,7 +27,7 @@ export const addMoves: AddCommand = (program, context, finish) => {
             records,
             names: records.map(({ group }) => shardName(group)),
             table: () => {
-              const color = paintsOut(context, options)
+              const color = useStdoutColor(context, options)
               const tables = [moveTable(overview, color), slotTable(overview.view, color)]
               return tables.filter((table) => table !== '').join('\n') || 'no moves in progress\n'
             },

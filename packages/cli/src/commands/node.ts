@@ -5,10 +5,10 @@ import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
-import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from '../operator/confirm.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
 import { byName, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
-import { nodeNamed, parseLabels } from '../operator/names.ts'
-import { counted, readableBytes } from '../operator/sizes.ts'
+import { resolveNode, parseLabels } from '../operator/names.ts'
+import { pluralize, humanBytes } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 
 export const addNode: AddCommand = (program, context, finish) => {
@@ -60,10 +60,10 @@ export const addNode: AddCommand = (program, context, finish) => {
         ['quorate node label n1 zone=', 'remove the zone label'],
       ),
     )
-    .action(async (typed: string, words: readonly string[], options: ChangeOptions) => {
+    .action(async (input: string, words: readonly string[], options: ChangeOptions) => {
       finish(
         await changeCluster(context, options, ({ view }) => {
-          const { name } = nodeNamed(view, typed)
+          const { name } = resolveNode(view, input)
           return { change: { labels: { [name]: spelledAlike(parseLabels(words), view) } }, name }
         }),
       )
@@ -76,25 +76,25 @@ export const addNode: AddCommand = (program, context, finish) => {
       'after',
       examples(['quorate node remove n4', 'remove n4 once it has been drained or replaced']),
     )
-    .action(async (typed: string, options: RemoveOptions) => {
-      finish(await remove(context, options, typed))
+    .action(async (input: string, options: RemoveOptions) => {
+      finish(await remove(context, options, input))
     })
 }
 
-const namesOf = ({ view }: OperatorOverview, typed: readonly string[]): string[] => [
-  ...new Set(typed.flatMap((word) => word.split(',')).map((word) => nodeNamed(view, word).name)),
+const namesOf = ({ view }: OperatorOverview, input: readonly string[]): string[] => [
+  ...new Set(input.flatMap((word) => word.split(',')).map((word) => resolveNode(view, word).name)),
 ]
 
 /** Says what a drained node hosts, who takes it, and when the node can be stopped. */
 function explainDrain(before: OperatorOverview, after: OperatorOverview, name: string): string[] {
-  const { replicas } = nodeNamed(before.view, name)
+  const { replicas } = resolveNode(before.view, name)
   if (replicas === 0) return [`${name} hosts no replicas and will not be assigned any. It can be stopped.`]
   const moves = [...after.view.underWay, ...after.view.next].filter(({ going }) => going.includes(name))
-  const takers = [...new Set(moves.flatMap(({ coming }) => coming))].toSorted(byName)
-  const hosted = `${name} hosts ${counted(replicas, 'replica')}, ${readableBytes(before.sizes.onNode(name))}`
+  const targets = [...new Set(moves.flatMap(({ coming }) => coming))].toSorted(byName)
+  const hosted = `${name} hosts ${pluralize(replicas, 'replica')}, ${humanBytes(before.sizes.onNode(name))}`
   const { waits } = after.view
   if (moves.length === 0) return [`${hosted}. None can move${waits === null ? '' : `: ${waits}`}.`]
-  const where = takers.length === 0 ? '' : ` to ${takers.join(', ')}`
+  const where = targets.length === 0 ? '' : ` to ${targets.join(', ')}`
   if (moves.length < replicas)
     return [
       `${hosted}; ${moves.length} of them will move${where}. The others stay${waits === null ? '' : `: ${waits}`}.`,
@@ -107,18 +107,19 @@ interface RemoveOptions extends ClientOptions, ConfirmOptions {
   readonly lost?: true
 }
 
-function remove(context: CliContext, options: RemoveOptions, typed: string): Promise<ExitCode> {
+function remove(context: CliContext, options: RemoveOptions, input: string): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
     const { view } = await fetchOverview(cache, call)
-    const node = nodeNamed(view, typed)
+    const node = resolveNode(view, input)
     const { name, replicas } = node
     const lost = options.lost === true
     if (replicas > 0 && !lost)
       throw new UsageError(
-        `${name} still hosts ${counted(replicas, 'replica')}`,
+        `${name} still hosts ${pluralize(replicas, 'replica')}`,
         `quorate node drain ${name} --wait`,
       )
-    const hosted = replicas > 0 ? `will be abandoned with ${counted(replicas, 'replica')}` : 'hosts no shards'
+    const hosted =
+      replicas > 0 ? `will be abandoned with ${pluralize(replicas, 'replica')}` : 'hosts no shards'
     const consequence = `${name} ${hosted} and will be removed permanently. It can rejoin only with an empty data directory.`
     if (options.dryRun) {
       /** @json node remove --dry-run */
@@ -127,7 +128,7 @@ function remove(context: CliContext, options: RemoveOptions, typed: string): Pro
     }
     requireAdmin(view)
     if (options.output === 'table') context.err(`${consequence}\n`)
-    const refused = await refusalOf(context, options)
+    const refused = await confirmOrExitCode(context, options)
     if (refused !== null) return refused
     const after = await cache.admin.removeNode(name, { ...call, lost })
     /** @json rebalance, node, shard */

@@ -1,5 +1,5 @@
 // `quorate nodes`
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { type ListedNode, listNodes } from '../cluster-status.ts'
 import { nodeTable } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
@@ -24,7 +24,7 @@ export const addNodes: AddCommand = (program, context, finish) => {
           await printList(context, options, {
             records: nodes.map(recordOf),
             names: nodes.map(({ id }) => id),
-            table: () => nodeTable(nodes, paintsOut(context, options)),
+            table: () => nodeTable(nodes, useStdoutColor(context, options)),
           })
           return exitCodes.done
         }),

@@ -5,7 +5,7 @@ import { leaderRules } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
 import { integerBetween, parseBytes, parseCopies, parseRate } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { decodeText } from '../config/file-text.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -21,17 +21,17 @@ import {
 } from '../operator/change.ts'
 import { waitForMoves } from '../operator/follow.ts'
 import { leftToMove, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
-import { nodeNamed, parseMove } from '../operator/names.ts'
-import { counted } from '../operator/sizes.ts'
+import { resolveNode, parseMove } from '../operator/names.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { explainSlots } from '../operator/slots.ts'
 import { suggestedMoves } from '../operator/suggest.ts'
 import { statusTable } from '../operator/status-table.ts'
-import { suggestSlots } from '../operator/watch-load.ts'
+import { suggestSlots } from '../operator/sample-load.ts'
 
-type OrderedMove = NonNullable<PlanChange['moves']>[number]
+type ManualMove = NonNullable<PlanChange['moves']>[number]
 
 interface MoveOptions {
-  readonly move: readonly OrderedMove[]
+  readonly move: readonly ManualMove[]
 }
 
 export const addRebalance: AddCommand = (program, context, finish) => {
@@ -55,7 +55,7 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       () => ({
         change: { paused: true },
         explain: () => ['no new moves will start until you run "quorate rebalance resume"'],
-        isHarmless: true,
+        skipsConfirmation: true,
       }),
     ],
     ['resume', 'let moves start again', () => ({ change: { paused: false } })],
@@ -75,14 +75,14 @@ export const addRebalance: AddCommand = (program, context, finish) => {
 
 function explainCancel({ view: { underWay, slots } }: OperatorOverview): string[] {
   const ordered = underWay.filter(({ why }) => ['ordered', 'unknown'].includes(why)).length
-  const undone = `, and ${counted(ordered, 'move')} in progress will be rolled back if possible`
+  const undone = `, and ${pluralize(ordered, 'move')} in progress will be rolled back if possible`
   const slotsLeft = slots?.left ?? 0
   return [
     `manually requested moves will be cancelled${ordered === 0 ? '' : undone}`,
     ...(slotsLeft === 0
       ? []
       : [
-          `${counted(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'will stay in its current shard' : 'will stay in their current shards'}`,
+          `${pluralize(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'will stay in its current shard' : 'will stay in their current shards'}`,
         ]),
   ]
 }
@@ -91,7 +91,7 @@ function addMoveOption(command: Command): Command {
   return command.addOption(
     new Option('--move <shard=nodes>', 'put a shard on these nodes, for example 3=n1,n2,n4; repeatable')
       .default([], 'none')
-      .argParser((text: string, before: readonly OrderedMove[]) => [...before, parseMove(text)]),
+      .argParser((text: string, before: readonly ManualMove[]) => [...before, parseMove(text)]),
   )
 }
 
@@ -120,7 +120,7 @@ const addPlan: AddCommand = (group, context, finish) => {
     })
 }
 
-interface Wanted {
+interface ProposedChange {
   readonly change: PlanChange
   readonly explain: (after: OperatorOverview) => readonly string[]
 }
@@ -132,11 +132,11 @@ async function buildMoveRequest(
   options: MoveOptions,
   cache: Cache,
   call: CallOptions,
-): Promise<Wanted> {
+): Promise<ProposedChange> {
   const change = movesFor(before, options)
   const { underWay, paused, slots } = before.view
-  const isAtRest = change.moves === undefined && underWay.length === 0 && !paused && (slots?.left ?? 0) === 0
-  const suggestion = isAtRest ? await suggestSlots(context, before, cache, call) : null
+  const isSettled = change.moves === undefined && underWay.length === 0 && !paused && (slots?.left ?? 0) === 0
+  const suggestion = isSettled ? await suggestSlots(context, before, cache, call) : null
   if (suggestion === null) return { change, explain: explainMoves }
   return { change: suggestion.change, explain: ({ view }) => [suggestion.why, ...explainSlots(view)] }
 }
@@ -144,21 +144,21 @@ async function buildMoveRequest(
 /** Returns the moves that were typed; if none were, those of replicas that the cluster needs. */
 function movesFor({ view }: OperatorOverview, { move }: MoveOptions): PlanChange {
   if (move.length === 0) {
-    const moves = view.replaceAfterMs > 0 ? view.next.map(orderOf) : suggestedMoves(view)
+    const moves = view.replaceAfterMs > 0 ? view.next.map(toManualMove) : suggestedMoves(view)
     // An empty list would undo the moves that are under way.
     return moves.length === 0 ? {} : { moves }
   }
   return {
     moves: move.map(({ group, nodes }) => ({
       group,
-      nodes: nodes.map((name) => nodeNamed(view, name).name),
+      nodes: nodes.map((name) => resolveNode(view, name).name),
     })),
   }
 }
 
-const explainOfSlots = ({ view }: OperatorOverview): string[] => explainSlots(view)
+const explainSlotMoves = ({ view }: OperatorOverview): string[] => explainSlots(view)
 
-const orderOf = ({ group, nodes }: MoveView): OrderedMove => ({ group, nodes })
+const toManualMove = ({ group, nodes }: MoveView): ManualMove => ({ group, nodes })
 
 const addApply: AddCommand = (group, context, finish) => {
   addMoveOption(addChangeOptions(group.command('apply [plan]')))
@@ -183,7 +183,7 @@ const addApply: AddCommand = (group, context, finish) => {
             throw new UsageError('specify a plan file or --move, not both')
           if (file === undefined) return buildMoveRequest(context, before, options, cache, call)
           const plan = readPlan(file)
-          return { ...plan, explain: plan.change.shards === undefined ? explainMoves : explainOfSlots }
+          return { ...plan, explain: plan.change.shards === undefined ? explainMoves : explainSlotMoves }
         }),
       )
     })
@@ -257,7 +257,7 @@ function showStatus(
     const overview = end === null ? before : await fetchOverview(cache, call)
     await printOne(context, options, {
       record: { ...overview.view },
-      table: statusTable(overview, paintsOut(context, options)),
+      table: statusTable(overview, useStdoutColor(context, options)),
       name: null,
     })
     return end?.code ?? exitCodes.done

@@ -3,15 +3,15 @@ import process from 'node:process'
 import type { LostGroup } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import { Option } from 'commander'
-import { type AccessFlags, accessOf, addAccessOptions, wantTls } from '../access.ts'
+import { type AccessFlags, resolveAccess, addAccessOptions, requiresTls } from '../access.ts'
 import { choiceOption, parseDirectory, parseNodeName } from '../arguments.ts'
 import { shardName } from '../cluster-tables.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addYes, type ConfirmOptions, refusalOf } from '../operator/confirm.ts'
-import { knownMaps, type SilentNode } from '../operator/known-maps.ts'
-import { counted } from '../operator/sizes.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
+import { fetchKnownMaps, type SilentNode } from '../operator/known-maps.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { type Cell, formatTable } from '../table.ts'
 
@@ -74,7 +74,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
   const lost = options.lost.flatMap((word) => word.split(',')).filter((word) => word !== '')
   // The nodes are asked at the addresses of their map, which do not say what they speak.
   const endpoints = (process.env['QUORATE_ENDPOINTS'] ?? '').split(',')
-  const access = { ...(wantTls(endpoints) ? { tls: {} } : {}), ...accessOf(options, endpoints) }
+  const access = { ...(requiresTls(endpoints) ? { tls: {} } : {}), ...resolveAccess(options, endpoints) }
   let silent: readonly SilentNode[] = []
   try {
     const recovery = await UnsafeRecovery.open({
@@ -82,42 +82,42 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
       dataDirectory,
       lost,
       askOthers: async (map) => {
-        const known = await knownMaps(context, map, [name, ...lost], access)
+        const known = await fetchKnownMaps(context, map, [name, ...lost], access)
         silent = known.silent
         return known.maps
       },
     })
-    const chosen = choose(recovery.groups, options)
-    const doubt = options.oldMeta ? null : doubtOf(chosen, silent)
-    const say = (text: string, recovered: boolean): Promise<void> =>
+    const chosen = selectGroups(recovery.groups, options)
+    const blocker = options.oldMeta ? null : metaRecoveryBlocker(chosen, silent)
+    const printResult = (text: string, recovered: boolean): Promise<void> =>
       printOne(context, options, {
         record: { node: name, lost, groups: chosen, recovered },
         table: text,
         name,
       })
     if (chosen.length === 0) {
-      await say(
+      await printResult(
         `Nothing to recover: every shard on ${name} has a majority without ${lost.join(', ')}.\n`,
         false,
       )
       return exitCodes.done
     }
     if (options.dryRun) {
-      await say(tableOf(chosen), false)
-      if (doubt !== null) context.err(`${doubt}\n`)
+      await printResult(tableOf(chosen), false)
+      if (blocker !== null) context.err(`${blocker}\n`)
       return exitCodes.changes
     }
-    if (doubt !== null)
+    if (blocker !== null)
       throw new UsageError(
-        doubt,
+        blocker,
         "start these nodes and pass the cluster's token and CA certificate, or add --old-meta to continue anyway",
       )
     context.err(`${tableOf(chosen)}\n${warning(lost)}`)
-    const refusal = await refusalOf(context, options)
+    const refusal = await confirmOrExitCode(context, options)
     if (refusal !== null) return refusal
     await recovery.carryOut(chosen.map(({ group }) => group))
-    await say(
-      `Recovered ${counted(chosen.length, 'group')} with ${name} as the only replica. You can start the node now.\n`,
+    await printResult(
+      `Recovered ${pluralize(chosen.length, 'group')} with ${name} as the only replica. You can start the node now.\n`,
       true,
     )
     return exitCodes.done
@@ -128,7 +128,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
 }
 
 /** Returns why the meta group must not go on yet; null if nothing speaks against it. Nodes delete copies of which it does not know. */
-function doubtOf(chosen: readonly LostGroup[], silent: readonly SilentNode[]): string | null {
+function metaRecoveryBlocker(chosen: readonly LostGroup[], silent: readonly SilentNode[]): string | null {
   if (silent.length === 0 || chosen.every(({ group }) => group !== META_GROUP)) return null
   const reasons = silent.map(({ name, reason }) => `\n  ${name}: ${reason}`)
   return `recovering the meta group requires the latest shard map, but these nodes did not return theirs:${reasons.join('')}`
@@ -138,7 +138,7 @@ function doubtOf(chosen: readonly LostGroup[], silent: readonly SilentNode[]): s
  * Returns the groups to recover. Nobody but the operator can compare two copies of which only one is here: a dry run shows what to compare,
  * and anything else needs the names.
  */
-export function choose(
+export function selectGroups(
   groups: readonly LostGroup[],
   { shards: typed, dryRun }: Pick<RecoverOptions, 'shards' | 'dryRun'>,
 ): readonly LostGroup[] {

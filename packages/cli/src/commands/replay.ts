@@ -6,9 +6,9 @@ import { choiceOption } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { toJson } from '../output.ts'
-import { visibleText } from '../visible.ts'
+import { escapeText } from '../escape-controls.ts'
 
 export const addReplay: AddCommand = (program, context, finish) => {
   program
@@ -35,7 +35,7 @@ export const addReplay: AddCommand = (program, context, finish) => {
         context.out(
           output === 'json'
             ? `${toJson(summary(recording, replay))}\n`
-            : visibleText(formatReplay(recording, replay)),
+            : escapeText(formatReplay(recording, replay)),
         )
         finish(replay.same ? exitCodes.done : exitCodes.failed)
       } catch (error) {
@@ -70,10 +70,10 @@ function formatReplay(recording: Recording, { core, machine, same }: Replay): st
   const { reason, node, at, group, incarnation, machineMissing } = recording
   const lines = [
     `group ${group}, replica ${incarnation} on ${node}, ${new Date(at).toISOString()}: ${reason}`,
-    `core     ${counted(core.inputs, 'input')} -> ${coreEnd(core)}: ${verdict(core.same)}`,
+    `core     ${pluralize(core.inputs, 'input')} -> ${coreEnd(core)}: ${verdict(core.same)}`,
     machine === null
       ? `machine  not recorded: ${machineMissing ?? ''}`
-      : `machine  ${counted(machine.entries, 'entry')} -> ${machine.broken ?? `index ${machine.appliedIndex}, state ${machine.stateHash ?? ''}`}: ${verdict(machine.same)}`,
+      : `machine  ${pluralize(machine.entries, 'entry')} -> ${machine.broken ?? `index ${machine.appliedIndex}, state ${machine.stateHash ?? ''}`}: ${verdict(machine.same)}`,
   ]
   if (machine !== null && !machine.asLive)
     lines.push('         the live state machine had a different state: it diverged in memory, not on disk')

@@ -1,13 +1,13 @@
 // `quorate restore FILE`
 import { Option } from 'commander'
-import { keptBytes } from '../backup/kept-bytes.ts'
+import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import {
   checkBackup,
   type CheckedBackup,
-  noCounts,
+  emptyRestoreCounts,
   raiseVersions,
   type RestoreCounts,
   restoreEntries,
@@ -16,14 +16,14 @@ import { restoredSelectionOf, type SelectionFlags } from '../backup/selection.ts
 import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { withNodes } from '../backup/with-nodes.ts'
+import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted, countLines, readableBytes, readableTime } from '../operator/sizes.ts'
+import { pluralize, formatCounts, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface RestoreFlags extends ClientOptions, SelectionFlags {
   readonly rate: number
@@ -34,7 +34,7 @@ interface RestoreFlags extends ClientOptions, SelectionFlags {
 /** Each byte is written by a majority of nodes, and synced. */
 const RATE = '5MB'
 /** A write may wait for a new leader, or for evictions. */
-const WRITE_MS = 20_000
+const WRITE_TIMEOUT_MS = 20_000
 
 export const addRestore: AddCommand = (program, context, finish) => {
   addSelection(addClientOptions(program.command('restore <file>')))
@@ -113,7 +113,7 @@ async function check(
       /** Entries that a restore with the same flags would take. */
       wanted: wanted.entries,
     },
-    table: `backup is complete: ${counted(totals.entries, 'entry')}, ${madeOf(header)}; ${wanted.entries} selected for restore\n`,
+    table: `backup is complete: ${pluralize(totals.entries, 'entry')}, ${describeOrigin(header)}; ${wanted.entries} selected for restore\n`,
     name: file,
   })
   return exitCodes.done
@@ -127,20 +127,20 @@ async function restore(
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const select = restoredSelectionOf(options)
-  const begunAt = performance.now()
+  const startedAt = performance.now()
   const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
-  const bytesMax = await keptBytes(
+  const bytesMax = await fetchSizeLimit(
     { admin: cache.admin, shardMap: () => cache.shardMap() },
     { signal, timeout },
   )
-  warnOfSize(context, checked, bytesMax)
-  const counts = noCounts()
+  warnIfOverLimit(context, checked, bytesMax)
+  const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
   try {
-    await withNodes(context, options, cache, async (cluster, timeoutMs) => {
+    await withClusterRpc(context, options, cache, async (cluster, timeoutMs) => {
       const clock = await raiseVersions(cluster, checked, timeoutMs)
-      const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
+      const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
       const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true
@@ -153,42 +153,42 @@ async function restore(
     progress.end()
     if (counts.written > 0)
       context.err(
-        `${counted(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,
+        `${pluralize(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,
       )
     throw error
   } finally {
     progress.end()
   }
-  const seconds = (performance.now() - begunAt) / 1_000
-  const isWhole = Object.keys(counts.refused).length === 0
+  const seconds = (performance.now() - startedAt) / 1_000
+  const isComplete = Object.keys(counts.refused).length === 0
   await printOne(context, options, {
     record: { ...counts, seconds },
     table: summaryOf(counts, seconds),
     name: null,
   })
-  return isWhole ? exitCodes.done : exitCodes.failed
+  return isComplete ? exitCodes.done : exitCodes.failed
 }
 
-const madeOf = ({ createdAt, cluster }: BackupHeader): string =>
-  `created at ${visibleLine(createdAt)} from cluster ${visibleLine(cluster)}`
+const describeOrigin = ({ createdAt, cluster }: BackupHeader): string =>
+  `created at ${escapeLine(createdAt)} from cluster ${escapeLine(cluster)}`
 
 /** Entries beyond the limit push others out, and nobody would know why. */
-function warnOfSize(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {
+function warnIfOverLimit(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {
   if (bytesMax === 0 || wanted.bytes <= bytesMax) return
-  const [has, keeps] = [readableBytes(wanted.bytes), readableBytes(bytesMax)]
+  const [has, keeps] = [humanBytes(wanted.bytes), humanBytes(bytesMax)]
   context.err(
     `warning: the backup has ${has} to restore, but the cluster's size limit is ${keeps}: the excess will be evicted\n`,
   )
 }
 
 const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBackup): string =>
-  `processed ${entries} of ${counted(totals.entries, 'entry')}, ${written} written`
+  `processed ${entries} of ${pluralize(totals.entries, 'entry')}, ${written} written`
 
 export function summaryOf(counts: RestoreCounts, seconds: number): string {
   const { written, present, expired, cleared, leftOut, refused } = counts
   const { sessions, locks, keys, loads } = leftOut
   const lines: readonly [number, string][] = [
-    [written, `written, in ${readableTime(seconds * 1_000)}`],
+    [written, `written, in ${humanDuration(seconds * 1_000)}`],
     [
       present,
       present === 1
@@ -207,5 +207,5 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
     [loads, loads === 1 ? 'getOrSet placeholder, left out' : 'getOrSet placeholders, left out'],
     ...Object.entries(refused).map(([code, count]): [number, string] => [count, `refused: ${code}`]),
   ]
-  return countLines(lines)
+  return formatCounts(lines)
 }

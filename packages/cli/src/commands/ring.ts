@@ -1,6 +1,6 @@
 // `quorate ring`
 import type { ShardMap } from '@quorate/client'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -49,13 +49,14 @@ function listRanges(context: CliContext, options: RingFlags, map: ShardMap): Pro
     range.nodes.join(','),
   ])
   const table = (): string =>
-    formatTable([['SLOTS', 'COUNT', 'SHARD', 'NODES'], ...rows], paintsOut(context, options))
+    formatTable([['SLOTS', 'COUNT', 'SHARD', 'NODES'], ...rows], useStdoutColor(context, options))
   return printList(context, options, { records, names: records.map(slotsOf), table })
 }
 
 function listShards(context: CliContext, options: RingFlags, map: ShardMap): Promise<void> {
   const records = shardSlots(map)
   const rows = records.map(({ shard, slots, nodes }) => [nameOf(shard), String(slots), nodes.join(',')])
-  const table = (): string => formatTable([['SHARD', 'SLOTS', 'NODES'], ...rows], paintsOut(context, options))
+  const table = (): string =>
+    formatTable([['SHARD', 'SLOTS', 'NODES'], ...rows], useStdoutColor(context, options))
   return printList(context, options, { records, names: records.map(({ shard }) => nameOf(shard)), table })
 }

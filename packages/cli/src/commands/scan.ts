@@ -1,14 +1,14 @@
 // `quorate scan [PREFIX]`
 import { isUtf8 } from 'node:buffer'
 import { integerBetween } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext, ScannedKey } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
 import { formatValue, jsonToYaml, keyName, nameLine, type OutputFormat, toJson } from '../output.ts'
-import { fitLast, formatTable } from '../table.ts'
+import { truncateLastColumn, formatTable } from '../table.ts'
 
 interface ScanFlags extends ClientOptions {
   readonly limit?: number
@@ -48,7 +48,7 @@ export const addScan: AddCommand = (program, context, finish) => {
 function hintForPattern(pattern: string): string {
   const start = pattern.slice(0, pattern.indexOf('*'))
   const command = shellCommand(['quorate', 'scan', ...(start === '' ? [] : [start])])
-  return `hint: scan takes a literal prefix, not a pattern: ${visibleLine(command)}\n`
+  return `hint: scan takes a literal prefix, not a pattern: ${escapeLine(command)}\n`
 }
 
 /** Prints entries while more arrive, as their number is not known before. Resolves with how many were printed. */
@@ -61,7 +61,7 @@ async function printEntries(
   const print = async (rows: readonly Row[]): Promise<boolean> => {
     context.out(await textOf(context, options, rows, printed.rows === 0))
     printed.rows += rows.length
-    return context.wantsMore()
+    return context.drainOutput()
   }
   if (options.output === 'json') context.out('[')
   let rows: Row[] = []
@@ -112,7 +112,7 @@ async function textOf(
     case 'table': {
       const cells = rows.map(({ key, version, text }) => [keyName(key), String(version), text])
       const table = isFirst ? [['KEY', 'VERSION', 'VALUE'], ...cells] : cells
-      return formatTable(fitLast(table, context.screen), paintsOut(context, options))
+      return formatTable(truncateLastColumn(table, context.screen), useStdoutColor(context, options))
     }
     case 'name':
       return rows.map(({ key }) => nameLine(context, keyName(key))).join('')

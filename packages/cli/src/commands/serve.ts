@@ -1,6 +1,6 @@
 // `quorate serve`: one node of a cluster in this process.
 import type { Command } from 'commander'
-import { effectiveSettings, refuseMissing } from '../config/effective.ts'
+import { effectiveSettings, checkRequired } from '../config/effective.ts'
 import type { AddCommand } from '../context.ts'
 import { examples } from '../help.ts'
 import { checkServeSettings } from '../serve/check-settings.ts'
@@ -28,11 +28,11 @@ export const addServe: AddCommand = (program, context, finish) => {
     )
     .action(async (_: object, command: Command) => {
       const effective = await effectiveSettings(command, serveSettings)
-      refuseMissing(effective)
+      checkRequired(effective)
       checkServeSettings(effective)
       // Loaded here: `get` starts quickly because it loads neither a server nor a database.
       const { serve } = await import('../serve/serve.ts')
-      // `refuseMissing` has checked the required settings, and the parser of each has made its value of this type.
+      // `checkRequired` has checked the required settings, and the parser of each has made its value of this type.
       finish(await serve(effective.values as unknown as ServeFlags, context))
     })
 }

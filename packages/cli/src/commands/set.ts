@@ -54,7 +54,7 @@ export const addSet: AddCommand = (program, context, finish) => {
     .addOption(new Option('--if-present', 'only if the key exists'))
     .action(async (key: string, text: string, options: SetFlags) => {
       const { ifVersion, ifAbsent, ifPresent, ttl, evict } = options
-      const how = {
+      const writeOptions = {
         ...(evict ? {} : { evict: false as const }),
         ...(ttl === undefined ? {} : { ttl }),
         ...(ifVersion === undefined ? {} : { ifVersion }),
@@ -66,7 +66,7 @@ export const addSet: AddCommand = (program, context, finish) => {
           const given = text === '-' ? await readInputValue(context) : text
           const value = typeof given === 'string' ? valueOf(context, given, options) : given
           return withCache(context, options, async (cache, call) =>
-            report(context, options, key, await cache.set(key, value, { ...call, ...how })),
+            report(context, options, key, await cache.set(key, value, { ...call, ...writeOptions })),
           )
         }),
       )

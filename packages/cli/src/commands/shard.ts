@@ -6,7 +6,7 @@ import { shardName } from '../cluster-tables.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { checkShard, nodeNamed, parseShard } from '../operator/names.ts'
+import { checkShard, resolveNode, parseShard } from '../operator/names.ts'
 import { printOne } from '../output.ts'
 import { nodesOf } from '../ring.ts'
 import { addShardSlots } from './shard-slots.ts'
@@ -59,14 +59,17 @@ async function transfer(
   const to = options.to === undefined ? undefined : await hostNamed(cache, call, shard, options.to)
   const before = await leaderOf(cache, call, shard)
   const label = `shard ${shardName(shard)}`
-  const say = (leader: string | null, text: string): Promise<void> =>
+  const printResult = (leader: string | null, text: string): Promise<void> =>
     printOne(context, options, { record: { shard, before, leader }, table: `${text}\n`, name: leader })
   if (before !== null && before === to) {
-    await say(before, `${label} is already led by ${before}`)
+    await printResult(before, `${label} is already led by ${before}`)
     return exitCodes.done
   }
   if (options.dryRun) {
-    await say(to ?? null, `${label} is led by ${before ?? 'nobody'}; ${to ?? 'another node'} would lead it`)
+    await printResult(
+      to ?? null,
+      `${label} is led by ${before ?? 'nobody'}; ${to ?? 'another node'} would lead it`,
+    )
     return exitCodes.changes
   }
   await cache.admin.transferLeader(shard, to, call)
@@ -76,12 +79,15 @@ async function transfer(
       `${label} is led by ${leader ?? before ?? 'nobody'}${to === undefined ? '' : `, not by ${to}`}`,
       'the node may not have caught up in time: try again',
     )
-  await say(leader, `${label} is led by ${leader}${before === null ? '' : `, previously by ${before}`}`)
+  await printResult(
+    leader,
+    `${label} is led by ${leader}${before === null ? '' : `, previously by ${before}`}`,
+  )
   return exitCodes.done
 }
 
 async function hostNamed(cache: Cache, call: CallOptions, shard: number, typed: string): Promise<string> {
-  const { name } = nodeNamed(await cache.admin.view(call), typed)
+  const { name } = resolveNode(await cache.admin.view(call), typed)
   const hosts = nodesOf(cache.shardMap(), shard)
   if (hosts.includes(name)) return name
   throw new UsageError(`${name} does not host shard ${shardName(shard)}`, `its nodes are ${hosts.join(', ')}`)

@@ -1,5 +1,5 @@
 // `quorate shards`
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import { shardName, shardTable } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
@@ -27,7 +27,7 @@ export const addShards: AddCommand = (program, context, finish) => {
           await printList(context, options, {
             records: shards.map((shard) => ({ ...shard, nodes: nodesOf(map, shard.group) })),
             names: shards.map(({ group }) => shardName(group)),
-            table: () => shardTable(shards, paintsOut(context, options), context.screen),
+            table: () => shardTable(shards, useStdoutColor(context, options), context.screen),
           })
           return exitCodes.done
         }),

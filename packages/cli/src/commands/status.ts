@@ -1,6 +1,6 @@
 // `quorate status`
 import { unservedGroups } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import { nodeTable, shardTable } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
@@ -30,7 +30,7 @@ export const addStatus: AddCommand = (program, context, finish) => {
             records: nodes,
             names: nodes.map(({ id }) => id),
             table: () => {
-              const color = paintsOut(context, options)
+              const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
               return `${tables}${movingSlotsTable(moving, color)}`
             },

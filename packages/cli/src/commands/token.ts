@@ -7,11 +7,11 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from '../operator/confirm.ts'
-import { readableTime } from '../operator/sizes.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
+import { humanDuration } from '../operator/sizes.ts'
 import { printList, printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface CreateOptions extends ClientOptions {
   readonly rights: readonly Right[]
@@ -100,7 +100,7 @@ function revoke(
     const unknown = names.find((name) => !tokens.some((token) => token.name === name))
     if (unknown !== undefined) throw new UsageError(`unknown token ${unknown}`, `quorate token list`)
     if (options.output === 'table') context.err(`clients using ${names.join(', ')} will lose access\n`)
-    const refused = await refusalOf(context, options)
+    const refused = await confirmOrExitCode(context, options)
     if (refused !== null) return refused
     const after = await admin.apply({ tokens: { revoke: names } }, call)
     const record = { revoked: names, tokens: after.tokens ?? [] }
@@ -127,15 +127,15 @@ function show(
           name,
           given.join(','),
           lastUse(use),
-          prefixes.length === 0 ? 'all' : prefixes.map((prefix) => `${visibleLine(prefix)}*`).join(' '),
+          prefixes.length === 0 ? 'all' : prefixes.map((prefix) => `${escapeLine(prefix)}*`).join(' '),
         ]),
       ]),
   })
 }
 
 function lastUse({ usedMsAgo, knownMs }: TokenUse): string {
-  if (usedMsAgo !== null) return `${readableTime(usedMsAgo)} ago`
-  return knownMs === null ? 'unknown' : `not in the last ${readableTime(knownMs)}`
+  if (usedMsAgo !== null) return `${humanDuration(usedMsAgo)} ago`
+  return knownMs === null ? 'unknown' : `not in the last ${humanDuration(knownMs)}`
 }
 
 function parseRights(text: string): Right[] {

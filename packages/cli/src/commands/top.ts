@@ -2,14 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
 import { parseDuration } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes } from '../cluster-status.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { movingSlots } from '../moving-slots.ts'
 import { printOne } from '../output.ts'
-import { frame } from '../top/frame.ts'
+import { renderFrame } from '../top/frame.ts'
 import { ratesBetween, type Sample } from '../top/sample.ts'
 
 interface TopOptions extends ClientOptions {
@@ -70,7 +70,7 @@ async function once(
   const rates = ratesBetween(before, await takeSample(cache, call))
   await printOne(context, options, {
     record: { ...rates },
-    table: frame(rates, null, paintsOut(context, options)),
+    table: renderFrame(rates, null, useStdoutColor(context, options)),
     name: null,
   })
   return exitCodes.done
@@ -89,7 +89,11 @@ async function watch(
       const now = await takeSample(cache, call)
       // The abort cut off this status request: its answers show no real state of the cluster.
       if (context.signal.aborted) break
-      const rendered = frame(ratesBetween(before, now), context.screen.rows, paintsOut(context, options))
+      const rendered = renderFrame(
+        ratesBetween(before, now),
+        context.screen.rows,
+        useStdoutColor(context, options),
+      )
       context.out(`${home}${rendered.replaceAll('\n', `${eraseLine}\n`)}${eraseBelow}`)
       before = now
       await sleep(options.interval, undefined, { signal: context.signal }).catch(() => undefined)

@@ -7,7 +7,7 @@ import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { formatValue, keyName, nameLine, toJson, toYaml } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 interface WatchFlags extends ClientOptions {
   readonly key?: true
@@ -86,12 +86,12 @@ async function printEvents(
     context.out(await textOf(context, options, event))
     if (event.type === 'gap' && options.output === 'name') context.err('gap: changes may be missing\n')
     if ('key' in event) left -= 1
-    if (left === 0 || !(await context.wantsMore())) return
+    if (left === 0 || !(await context.drainOutput())) return
   }
 }
 
 async function textOf(context: CliContext, { output }: WatchFlags, event: RawWatchEvent): Promise<string> {
-  if (output === 'table') return `${visibleLine(lineOf(event))}\n`
+  if (output === 'table') return `${escapeLine(lineOf(event))}\n`
   if (output === 'name') return 'key' in event ? nameLine(context, keyName(event.key)) : ''
   const record =
     'key' in event ? { ...event, key: isUtf8(event.key) ? keyName(event.key) : event.key } : event

@@ -5,7 +5,7 @@ import { InvalidArgumentError } from 'commander'
 import { type Document, LineCounter, parseDocument } from 'yaml'
 import { UsageError } from '../exit-code.ts'
 import { decodeText } from './file-text.ts'
-import { nearest } from './nearest.ts'
+import { closestMatch } from './closest-match.ts'
 import { parserOf, type Setting } from './setting.ts'
 import { entriesOf, type Entry } from './yaml-entries.ts'
 
@@ -23,27 +23,27 @@ export interface ConfigFile {
 export function readConfigFile(file: string, settings: readonly Setting[]): ConfigFile {
   const values = new Map<string, unknown>()
   const lineNumbers = new Map<string, number>()
-  const complaints: string[] = []
+  const errors: string[] = []
   let hint: string | undefined
   for (const entry of readEntries(file, settings)) {
-    const complain = (words: string) => complaints.push(`${file}:${entry.line}: ${words}`)
-    const setting = settings.find(({ path }) => plainName(path) === plainName(entry.name))
+    const addError = (words: string) => errors.push(`${file}:${entry.line}: ${words}`)
+    const setting = settings.find(({ path }) => normalizeName(path) === normalizeName(entry.name))
     const before = setting === undefined ? undefined : lineNumbers.get(setting.path)
     if (setting === undefined) {
-      complain(`unknown key ${entry.name}`)
+      addError(`unknown key ${entry.name}`)
       hint ??= hintFor(entry.name, settings)
-    } else if (before !== undefined) complain(`${setting.path} is set twice, first on line ${before}`)
+    } else if (before !== undefined) addError(`${setting.path} is set twice, first on line ${before}`)
     else {
       lineNumbers.set(setting.path, entry.line)
       try {
         if (entry.text !== '') values.set(setting.path, valueOf(setting, entry))
       } catch (error) {
         if (!(error instanceof InvalidArgumentError)) throw error
-        complain(`${setting.path}: ${error.message}`)
+        addError(`${setting.path}: ${error.message}`)
       }
     }
   }
-  if (complaints.length > 0) throw new UsageError(complaints.join('\n'), hint)
+  if (errors.length > 0) throw new UsageError(errors.join('\n'), hint)
   return { values, locationOf: (path) => `${file}:${lineNumbers.get(path) ?? 1}` }
 }
 
@@ -51,15 +51,15 @@ export function readConfigFile(file: string, settings: readonly Setting[]): Conf
  * Reduces a name to its letters, as people write `max-bytes`, `maxBytes` and `MAX_BYTES`, `log.level` and `logLevel`. No two
  * settings have the same letters.
  */
-function plainName(name: string): string {
+function normalizeName(name: string): string {
   return name.replaceAll(/[-_. ]/g, '').toLowerCase()
 }
 
 function hintFor(name: string, settings: readonly Setting[]): string {
   const known = settings.filter(({ hidden }) => !hidden).map(({ path }) => path)
   const below = known.filter((path) => path.startsWith(`${name}.`))
-  const meant = below.length > 0 ? below.join(' or ') : nearest(name, known)
-  return meant === null ? `valid keys are ${known.join(', ')}` : `did you mean ${meant}?`
+  const suggestion = below.length > 0 ? below.join(' or ') : closestMatch(name, known)
+  return suggestion === null ? `valid keys are ${known.join(', ')}` : `did you mean ${suggestion}?`
 }
 
 /** @throws InvalidArgumentError for a value that the flag would refuse too. */
@@ -84,11 +84,11 @@ function readEntries(file: string, settings: readonly Setting[]): readonly Entry
   const lines = new LineCounter()
   const document = parseFile(file, lines)
   const sections = new Set(
-    settings.flatMap(({ path }) => (path.includes('.') ? [plainName(path.split('.', 1)[0] ?? '')] : [])),
+    settings.flatMap(({ path }) => (path.includes('.') ? [normalizeName(path.split('.', 1)[0] ?? '')] : [])),
   )
   let entries: Entry[] | null
   try {
-    entries = entriesOf(document, lines, (name) => sections.has(plainName(name)))
+    entries = entriesOf(document, lines, (name) => sections.has(normalizeName(name)))
   } catch (error) {
     throw new UsageError(`${file}:1: not YAML: ${messageOf(error)}`)
   }
@@ -106,11 +106,11 @@ function parseFile(file: string, lineCounter: LineCounter): Document {
   }
   const document = parseDocument(text, { lineCounter, prettyErrors: false })
   // Warnings count as errors: YAML would read the text as something else than was meant.
-  const [wrong] = [...document.errors, ...document.warnings]
-  if (wrong !== undefined)
+  const [problem] = [...document.errors, ...document.warnings]
+  if (problem !== undefined)
     throw new UsageError(
-      `${file}:${lineCounter.linePos(wrong.pos[0]).line}: not YAML: ${wrong.message}`,
-      strangeBlank.test(text)
+      `${file}:${lineCounter.linePos(problem.pos[0]).line}: not YAML: ${problem.message}`,
+      unicodeSpace.test(text)
         ? 'the file contains non-breaking or other Unicode spaces; replace them with plain spaces'
         : form,
     )
@@ -118,5 +118,5 @@ function parseFile(file: string, lineCounter: LineCounter): Document {
 }
 
 /** YAML takes these blanks for letters, and a person cannot see the difference. */
-const strangeBlank = /[\u00A0\u1680\u2000-\u200B\u202F\u205F\u3000]/
+const unicodeSpace = /[\u00A0\u1680\u2000-\u200B\u202F\u205F\u3000]/
 const form = 'write each setting as a name, a colon, a space and its value: "id: n1"'

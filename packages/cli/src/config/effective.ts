@@ -13,20 +13,24 @@ export interface EffectiveSetting {
   readonly source: string
 }
 
-export interface Effective {
+export interface EffectiveConfig {
   readonly all: readonly EffectiveSetting[]
   /** The settings that have a value, by commander's names, and the flags that are no settings. */
   readonly values: Readonly<Record<string, unknown>>
 }
 
 /** @throws UsageError if the file or the variable of a switch has a value that is not allowed. */
-export async function effectiveSettings(command: Command, settings: readonly Setting[]): Promise<Effective> {
-  const typed: Record<string, unknown> = command.opts()
-  const file = typeof typed['config'] === 'string' ? await readFile(typed['config'], settings) : null
-  const all = settings.map((setting) => ({ setting, ...effective(command, setting, typed, file) }))
+export async function effectiveSettings(
+  command: Command,
+  settings: readonly Setting[],
+): Promise<EffectiveConfig> {
+  const cliOptions: Record<string, unknown> = command.opts()
+  const file =
+    typeof cliOptions['config'] === 'string' ? await readFile(cliOptions['config'], settings) : null
+  const all = settings.map((setting) => ({ setting, ...effective(command, setting, cliOptions, file) }))
   const values = all.map(({ setting, value }) => [attributeOf(setting), value] as const)
   const known = values.filter(([, value]) => value !== undefined)
-  return { all, values: { ...typed, ...Object.fromEntries(known) } }
+  return { all, values: { ...cliOptions, ...Object.fromEntries(known) } }
 }
 
 /** Loads YAML and schemas only if there is a file. */
@@ -38,18 +42,18 @@ async function readFile(file: string, settings: readonly Setting[]): Promise<Con
 function effective(
   command: Command,
   setting: Setting,
-  typed: Readonly<Record<string, unknown>>,
+  cliOptions: Readonly<Record<string, unknown>>,
   file: ConfigFile | null,
 ): Omit<EffectiveSetting, 'setting'> {
-  const { path, variable, standard } = setting
+  const { path, variable, defaultValue } = setting
   const attribute = attributeOf(setting)
   const from = command.getOptionValueSource(attribute)
-  if (from === 'cli') return { value: typed[attribute], source: `flag ${flagOf(setting)}` }
-  if (from === 'env') return { value: typed[attribute], source: `environment ${variable}` }
+  if (from === 'cli') return { value: cliOptions[attribute], source: `flag ${flagOf(setting)}` }
+  if (from === 'env') return { value: cliOptions[attribute], source: `environment ${variable}` }
   const text = variable === null || !isSwitch(setting) ? undefined : process.env[variable]
   if (text !== undefined) return { value: switchOf(setting, text), source: `environment ${variable}` }
   if (file?.values.has(path)) return { value: file.values.get(path), source: `file ${file.locationOf(path)}` }
-  return { value: standard, source: standard === undefined ? 'not set' : 'default' }
+  return { value: defaultValue, source: defaultValue === undefined ? 'not set' : 'default' }
 }
 
 function switchOf(setting: Setting, text: string): unknown {
@@ -62,7 +66,7 @@ function switchOf(setting: Setting, text: string): unknown {
 }
 
 /** @throws UsageError for a required setting without a value. */
-export function refuseMissing({ all }: Effective): void {
+export function checkRequired({ all }: EffectiveConfig): void {
   const missing = all.filter(({ setting, value }) => setting.required && value === undefined)
   const [first] = missing
   if (first === undefined) return
@@ -74,7 +78,7 @@ export function refuseMissing({ all }: Effective): void {
 }
 
 /** @throws UsageError if some of these settings have a value and others have none: they only make sense together. */
-export function refuseIncomplete({ all }: Effective, paths: readonly string[]): void {
+export function checkAllOrNone({ all }: EffectiveConfig, paths: readonly string[]): void {
   const [given, missing] = [true, false].map((isGiven) =>
     all.filter(({ setting, value }) => paths.includes(setting.path) && (value !== undefined) === isGiven),
   )
@@ -87,7 +91,7 @@ export function refuseIncomplete({ all }: Effective, paths: readonly string[]): 
 }
 
 /** @throws UsageError if both are set, whatever the source of each. */
-export function refuseBoth({ all }: Effective, one: string, other: string): void {
+export function checkMutuallyExclusive({ all }: EffectiveConfig, one: string, other: string): void {
   const [left, right] = [one, other].map((path) =>
     all.find(({ setting, value }) => setting.path === path && value !== undefined),
   )

@@ -8,16 +8,16 @@ const serviceAddress = /^(?:tcp|udp|sctp):\/\//
  * in a compose file. A line end or quotes around a value, as files for Docker leave them, are removed. Removes variables that
  * Kubernetes sets for a service named quorate (`QUORATE_PORT=tcp://10.0.0.1:7400`), and returns their names.
  */
-export function tidyEnvironment(environment: NodeJS.ProcessEnv): readonly string[] {
-  const ofService: string[] = []
+export function normalizeEnvironment(environment: NodeJS.ProcessEnv): readonly string[] {
+  const serviceVariables: string[] = []
   for (const [name, value = ''] of Object.entries(environment)) {
     if (!name.startsWith('QUORATE_')) continue
     const text = value.trim().replace(/^(["'])(.*)\1$/s, '$2')
     if (text === '') delete environment[name]
     else if (name.endsWith('_PORT') && serviceAddress.test(text)) {
       delete environment[name]
-      ofService.push(name)
+      serviceVariables.push(name)
     } else if (text !== value) environment[name] = text
   }
-  return ofService
+  return serviceVariables
 }

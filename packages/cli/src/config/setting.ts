@@ -15,11 +15,11 @@ export interface Setting {
   readonly choices?: readonly string[]
   /** The form that a file may use besides a text or a number: a list, or a mapping of names to texts. */
   readonly inFile?: 'list' | 'mapping'
-  readonly standard?: string | number
+  readonly defaultValue?: string | number
   /** The default as one would type it, if that is another text. */
-  readonly standardText?: string
+  readonly defaultText?: string
   /** The default of a new cluster, as one would type it. An existing one remembers its own value. */
-  readonly standardOfNew?: string
+  readonly newClusterDefault?: string
   readonly required?: true
   /** Hides the flag from `--help`, as it is for tests and for readers of the documentation. */
   readonly hidden?: true
@@ -52,8 +52,8 @@ export function addSettings(command: Command, settings: readonly Setting[]): Com
 
 function optionOf(setting: Setting): Option {
   const { flags, description, variable, parse, choices, hidden, required } = setting
-  const { standard, standardText = standard } = setting
-  const shown = standard === undefined ? '' : ` (default: ${standardText})`
+  const { defaultValue, defaultText = defaultValue } = setting
+  const shown = defaultValue === undefined ? '' : ` (default: ${defaultText})`
   const needed = required ? ' (required)' : ''
   // Commander would turn a switch on for the variable `false` too, so `effectiveSettings` reads the variables of switches.
   const inEnvironment = isSwitch(setting) && variable !== null ? ` (env: ${variable}=true)` : ''

@@ -13,7 +13,7 @@ export interface Entry {
 }
 
 /** Replaces each scalar of the document, to keep the text as typed. */
-class Typed {
+class RawScalar {
   readonly text: string
   readonly number: string | null
   readonly offset: number
@@ -35,13 +35,13 @@ export function entriesOf(
 ): Entry[] | null {
   visit(document, {
     Scalar: (_, scalar) => {
-      scalar.value = new Typed(scalar)
+      scalar.value = new RawScalar(scalar)
     },
   })
   // Maps instead of objects: an object would put numeric keys first, and lose a key `__proto__`.
-  const whole: unknown = document.toJS({ mapAsMap: true })
-  if (whole === null || (whole instanceof Typed && whole.text === '')) return []
-  return whole instanceof Map ? [...entriesBelow(whole, '', lines, isSection)] : null
+  const root: unknown = document.toJS({ mapAsMap: true })
+  if (root === null || (root instanceof RawScalar && root.text === '')) return []
+  return root instanceof Map ? [...entriesBelow(root, '', lines, isSection)] : null
 }
 
 function* entriesBelow(
@@ -57,16 +57,16 @@ function* entriesBelow(
     else
       yield {
         name,
-        line: lines.linePos(key instanceof Typed ? key.offset : 0).line,
+        line: lines.linePos(key instanceof RawScalar ? key.offset : 0).line,
         form: value instanceof Map ? 'mapping' : Array.isArray(value) ? 'list' : 'text',
         text: textOf(value),
-        number: value instanceof Typed ? value.number : null,
+        number: value instanceof RawScalar ? value.number : null,
       }
   }
 }
 
 function textOf(value: unknown): string {
-  if (value instanceof Typed) return value.text
+  if (value instanceof RawScalar) return value.text
   const items = Array.isArray(value)
     ? value.map(textOf)
     : value instanceof Map

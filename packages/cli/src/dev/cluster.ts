@@ -2,7 +2,7 @@
 import { messageOf } from '@quorate/runtime'
 import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { formatError } from '../output.ts'
 import { onStopSignals } from '../stop-signals.ts'
 import { fetchReports } from '../one-node/fetch-reports.ts'
@@ -10,23 +10,23 @@ import type { HttpPort } from '../serve/http-port.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
 import { DevNodes } from './nodes.ts'
 import type { PlannedNode } from './plan.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { waitUntilServed } from './readiness.ts'
 import { runningNodes } from './running.ts'
-import type { Secured } from './secured.ts'
+import type { DevCredentials } from './credentials.ts'
 
 /**
  * A node that has not stopped by then is killed, which loses nothing: what it acknowledged is on disk. Longer than a node's own deadline.
  */
 const stopDeadlineMs = 15_000
 /** The page says that no node answers after this time. */
-const CONNECT_MS = 3000
+const CONNECT_TIMEOUT_MS = 3000
 /** Counting hot keys takes a while. */
-const REPORT_MS = 9000
+const REPORT_TIMEOUT_MS = 9000
 
 export interface DevClusterDeps {
   readonly plan: readonly PlannedNode[]
-  readonly secured: Secured | null
+  readonly secured: DevCredentials | null
   /** Where the page is served, `127.0.0.1:port`; null if there is no port for it. */
   readonly pageAddress: string | null
   /** Names under which the page may be asked for, besides those of this machine. */
@@ -41,7 +41,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   let ready = false
   const nodes = new DevNodes(plan, (process) => {
     if (code !== null) return
-    context.err(obituary(process))
+    context.err(formatExitNotice(process))
     // Without all of its nodes a cluster never finishes forming, so `dev` ends instead of hanging.
     if (!ready) stop(exitCodes.failed)
   })
@@ -54,7 +54,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   }
   onStopSignals({
     stop: (signal) => {
-      context.err(`${signal === 'SIGINT' ? '\n' : ''}stopping ${counted(nodes.living.length, 'node')}\n`)
+      context.err(`${signal === 'SIGINT' ? '\n' : ''}stopping ${pluralize(nodes.running.length, 'node')}\n`)
       stop(exitCodes.done)
     },
     force: () => {
@@ -98,13 +98,13 @@ async function openPage(
   nodes: DevNodes,
 ): Promise<HttpPort | null> {
   if (pageAddress === null) return null
-  const { openDevPage } = await import('./page-port.ts')
+  const { openDevPage } = await import('./page-server.ts')
   const token = secured?.token() ?? null
   const access = { ...secured?.access, ...(token === null ? {} : { token }) }
   const addresses = plan.map(({ clientAddress }) => clientAddress)
   const reports = {
     node: plan.map(({ httpAddress }) => httpAddress),
-    timeout: REPORT_MS,
+    timeout: REPORT_TIMEOUT_MS,
     output: 'json',
     color: 'never',
     ...secured?.accessFlags,
@@ -116,7 +116,8 @@ async function openPage(
       nodes,
       token,
       queryNodes: (path) => fetchReports({ ...context, err: () => undefined }, reports, path),
-      connect: () => context.connect(addresses, { timeout: CONNECT_MS, signal: context.signal, ...access }),
+      connect: () =>
+        context.connect(addresses, { timeout: CONNECT_TIMEOUT_MS, signal: context.signal, ...access }),
     })
     context.err(`page http://${page.address}/\n`)
     return page
@@ -126,11 +127,11 @@ async function openPage(
   }
 }
 
-function obituary(process: NodeProcess): string {
+function formatExitNotice(process: NodeProcess): string {
   const { node, pid, ended } = process
   return [
     `${node.id} (pid ${pid ?? '-'}) has exited: ${ended}`,
-    `  its log ${node.logFile} ends with: ${visibleLine(lastLogLine(node))}`,
+    `  its log ${node.logFile} ends with: ${escapeLine(lastLogLine(node))}`,
     '  to start it again (it then runs on its own until you stop it):',
     `  ${node.command}`,
     '',

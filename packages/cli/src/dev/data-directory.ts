@@ -25,9 +25,9 @@ export function readCluster(directory: string): DevOptions | null {
 }
 
 /** Combines typed flags, what the directory remembers, and defaults, in this order. Refuses flags that contradict the directory. */
-export function chooseOptions(typed: Partial<DevOptions>, stored: DevOptions | null): DevOptions {
-  if (stored === null) return chooseNew(typed)
-  const chosen = { ...stored, ...typed }
+export function chooseOptions(explicit: Partial<DevOptions>, stored: DevOptions | null): DevOptions {
+  if (stored === null) return chooseNew(explicit)
+  const chosen = { ...stored, ...explicit }
   for (const name of ['nodes', 'shards', 'port', 'maxBytes'] as const)
     if (chosen[name] !== stored[name])
       throw new UsageError(
@@ -38,12 +38,13 @@ export function chooseOptions(typed: Partial<DevOptions>, stored: DevOptions | n
 }
 
 /** Chooses the options of a new cluster. The number of shards follows from `maxBytes`, and the reverse, if only one is typed. */
-function chooseNew(typed: Partial<DevOptions>): DevOptions {
-  const { maxBytes = Math.max(devDefaults.maxBytes, (typed.shards ?? 0) * limits.shardBytesMin) } = typed
-  const { shards = defaultShards(maxBytes) } = typed
+function chooseNew(explicit: Partial<DevOptions>): DevOptions {
+  const { maxBytes = Math.max(devDefaults.maxBytes, (explicit.shards ?? 0) * limits.shardBytesMin) } =
+    explicit
+  const { shards = defaultShards(maxBytes) } = explicit
   const fault = faultOfMaxBytes(maxBytes, shards)
   if (fault !== null) throw new UsageError(fault)
-  return { ...devDefaults, ...typed, maxBytes, shards }
+  return { ...devDefaults, ...explicit, maxBytes, shards }
 }
 
 function flagOf(name: keyof DevOptions, options: DevOptions): string {
@@ -65,8 +66,8 @@ export function writeCluster(directory: string, { nodes, shards, port, maxBytes 
 }
 
 function parseMarker(text: string, directory: string): DevOptions {
-  const refuse = (why: string) =>
-    new UsageError(`${path.join(directory, markerName)} ${why}`, 'choose another directory with --data')
+  const refuse = (reason: string) =>
+    new UsageError(`${path.join(directory, markerName)} ${reason}`, 'choose another directory with --data')
   let parsed: unknown
   try {
     parsed = JSON.parse(text)

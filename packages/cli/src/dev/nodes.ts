@@ -13,34 +13,34 @@ export class DevNodes {
   /** Resolves when every node has ended and the page is not to start one again. */
   readonly allEnded: Promise<void>
   readonly #plan: readonly PlannedNode[]
-  readonly #died: (process: NodeProcess) => void
+  readonly #onUnexpectedExit: (process: NodeProcess) => void
   readonly #processes = new Map<string, NodeProcess>()
   /** Nodes that the page has killed and not started again. */
   readonly #killed = new Set<string>()
   #isStopping = false
   #end: () => void = () => undefined
 
-  /** Starts all nodes. `died` is called for each one that ends without an order of the page. */
-  constructor(plan: readonly PlannedNode[], died: (process: NodeProcess) => void) {
+  /** Starts all nodes. `onUnexpectedExit` is called for each one that ends without an order of the page. */
+  constructor(plan: readonly PlannedNode[], onUnexpectedExit: (process: NodeProcess) => void) {
     this.#plan = plan
-    this.#died = died
+    this.#onUnexpectedExit = onUnexpectedExit
     this.allEnded = new Promise((resolve) => (this.#end = resolve))
     for (const node of plan) this.#run(node)
   }
 
-  get living(): readonly NodeProcess[] {
+  get running(): readonly NodeProcess[] {
     return [...this.#processes.values()].filter(({ ended }) => ended === null)
   }
 
   /** Asks all to stop; the page starts none from now on. */
   stop(): void {
     this.#isStopping = true
-    for (const process of this.living) process.signal('SIGTERM')
-    this.#endIfOver()
+    for (const process of this.running) process.signal('SIGTERM')
+    this.#resolveIfAllExited()
   }
 
   killAll(): void {
-    for (const process of this.living) process.signal('SIGKILL')
+    for (const process of this.running) process.signal('SIGKILL')
   }
 
   /** What the page may order of each node. */
@@ -80,8 +80,8 @@ export class DevNodes {
     const process = startNode(node)
     this.#processes.set(node.id, process)
     void process.end.then(() => {
-      if (!this.#killed.has(node.id)) this.#died(process)
-      this.#endIfOver()
+      if (!this.#killed.has(node.id)) this.#onUnexpectedExit(process)
+      this.#resolveIfAllExited()
     })
   }
 
@@ -89,7 +89,7 @@ export class DevNodes {
     return this.#processes.get(id)?.ended === null
   }
 
-  #endIfOver(): void {
-    if (this.living.length === 0 && (this.#isStopping || this.#killed.size === 0)) this.#end()
+  #resolveIfAllExited(): void {
+    if (this.running.length === 0 && (this.#isStopping || this.#killed.size === 0)) this.#end()
   }
 }

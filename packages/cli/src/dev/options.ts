@@ -12,7 +12,7 @@ export const devSettings: readonly Setting[] = [
     description: `number of nodes (default: ${devDefaults.nodes})`,
     variable: 'QUORATE_NODES',
     parse: integerBetween(1, nodesMax),
-    standardOfNew: String(devDefaults.nodes),
+    newClusterDefault: String(devDefaults.nodes),
   },
   {
     path: 'shards',
@@ -27,7 +27,7 @@ export const devSettings: readonly Setting[] = [
     description: `size above which the cluster evicts entries; 0: no limit (default: ${formatBytes(devDefaults.maxBytes)})`,
     variable: 'QUORATE_MAX_BYTES',
     parse: parseBytes,
-    standardOfNew: formatBytes(devDefaults.maxBytes),
+    newClusterDefault: formatBytes(devDefaults.maxBytes),
   },
   {
     path: 'port',
@@ -35,7 +35,7 @@ export const devSettings: readonly Setting[] = [
     description: `client port of the first node; peer ports start 100 higher, operator ports 200 higher (default: ${devDefaults.port})`,
     variable: 'QUORATE_PORT',
     parse: integerBetween(1, 65_535),
-    standardOfNew: String(devDefaults.port),
+    newClusterDefault: String(devDefaults.port),
   },
   {
     path: 'data',
@@ -43,7 +43,7 @@ export const devSettings: readonly Setting[] = [
     description: 'directory for the data of all nodes',
     variable: 'QUORATE_DATA',
     parse: parseDirectory,
-    standard: '.quorate',
+    defaultValue: '.quorate',
   },
   {
     path: 'tls',

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { binPath, shellCommand } from '../bin-path.ts'
 import { UsageError } from '../exit-code.ts'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 import type { LogLevel } from '../serve/log-options.ts'
 import { tlsFlags } from './tls-flags.ts'
 
@@ -72,7 +72,7 @@ export function planNodes(
 ): PlannedNode[] {
   if (port + httpPortOffset + nodes - 1 > portMax)
     throw new UsageError(
-      `--port ${port} is too high for ${counted(nodes, 'node')}`,
+      `--port ${port} is too high for ${pluralize(nodes, 'node')}`,
       `operator ports are ${httpPortOffset} above client ports, and the highest port is ${portMax}`,
     )
   const names = clientAddresses({ nodes, port }).map((clientAddress, index) => ({

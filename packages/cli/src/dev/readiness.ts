@@ -6,7 +6,7 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Access } from '../access.ts'
 import type { CallOptions, CliContext } from '../context.ts'
 import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
-import { counted } from '../operator/sizes.ts'
+import { pluralize } from '../operator/sizes.ts'
 import { showProgress } from '../progress.ts'
 
 const pollMs = 100
@@ -24,15 +24,15 @@ export async function waitUntilServed(
   const call = { timeout: attemptTimeoutMs, signal, ...access }
   let missing: string | null = 'waiting for the nodes'
   const progress = showProgress(context, () => `starting: ${missing}`)
-  let speakAt = performance.now() + logIntervalMs
+  let nextLogAt = performance.now() + logIntervalMs
   try {
     while (!signal.aborted) {
-      missing = await whatIsMissing(context, addresses, call)
+      missing = await readinessBlocker(context, addresses, call)
       if (missing === null) return true
       // A terminal shows the progress line all the time.
-      if (performance.now() >= speakAt && !context.screen.errIsTerminal) {
+      if (performance.now() >= nextLogAt && !context.screen.errIsTerminal) {
         context.err(`still waiting: ${missing}\n`)
-        speakAt = performance.now() + logIntervalMs
+        nextLogAt = performance.now() + logIntervalMs
       }
       await sleep(pollMs, undefined, { signal }).catch(() => undefined)
     }
@@ -43,7 +43,7 @@ export async function waitUntilServed(
 }
 
 /** Returns what is missing; null if all nodes are members and every group is served. */
-async function whatIsMissing(
+async function readinessBlocker(
   context: CliContext,
   addresses: readonly string[],
   call: CallOptions & Access,
@@ -51,7 +51,7 @@ async function whatIsMissing(
   try {
     const { nodes, map } = await fetchState(context, addresses, call)
     if (nodes.length < addresses.length)
-      return `the cluster has ${nodes.length} of ${counted(addresses.length, 'node')}`
+      return `the cluster has ${nodes.length} of ${pluralize(addresses.length, 'node')}`
     const absent = nodes.filter(({ state }) => state !== 'serving')
     if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
     // The founder opens the shards when all nodes are in.
@@ -64,7 +64,7 @@ async function whatIsMissing(
   }
 }
 
-interface Seen {
+interface ObservedState {
   readonly nodes: readonly ListedNode[]
   /** Names the groups: their ids are not the first ones any more once shards were retired. */
   readonly map: ShardMap
@@ -74,7 +74,7 @@ async function fetchState(
   context: CliContext,
   addresses: readonly string[],
   call: CallOptions & Access,
-): Promise<Seen> {
+): Promise<ObservedState> {
   const cache = await context.connect(addresses, call)
   try {
     const nodes = listNodes(await cache.status(call))

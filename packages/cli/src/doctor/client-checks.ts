@@ -1,15 +1,15 @@
 // Checks of the programs that use the cluster.
-import { counted, readableTime } from '../operator/sizes.ts'
+import { pluralize, humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
 
 /** After a network fault every program may be on the list, so only the worst are named. */
-const NAMED_MAX = 5
+const LISTED_MAX = 5
 
-const programAt = (address: string, token: string | null): string =>
+const describeClient = (address: string, token: string | null): string =>
   `the client at ${address} (${token === null ? 'no token' : `token ${token}`})`
 
 /** Names the programs whose near caches have delayed answers to others, the most frequent first. */
-export const delayingPrograms: Check = ({ nodes }) =>
+export const slowNearCaches: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
       node.state === 'unreachable'
@@ -17,14 +17,14 @@ export const delayingPrograms: Check = ({ nodes }) =>
         : (node.near?.delays ?? []).map((delay) => ({ node: node.id, ...delay })),
     )
     .toSorted((one, other) => other.recalls - one.recalls || one.lastMsAgo - other.lastMsAgo)
-    .slice(0, NAMED_MAX)
+    .slice(0, LISTED_MAX)
     .map(({ node, address, token, recalls, longestMs, lastMsAgo }): Finding => {
-      const program = programAt(address, token)
+      const program = describeClient(address, token)
       return {
         level: 'advice',
         node,
         what: `${program} delayed responses from ${node} by up to ${longestMs} ms`,
-        means: `writes wait for its near cache, which was slow to acknowledge ${counted(recalls, 'invalidation')}, most recently ${readableTime(lastMsAgo)} ago`,
+        means: `writes wait for its near cache, which was slow to acknowledge ${pluralize(recalls, 'invalidation')}, most recently ${humanDuration(lastMsAgo)} ago`,
         do:
           recalls === 1
             ? 'if the program was killed or has exited, make it call close() first; otherwise check its event loop and network'
@@ -33,7 +33,7 @@ export const delayingPrograms: Check = ({ nodes }) =>
     })
 
 /** Names the programs that nodes have held to their shares, the longest first. */
-export const greedyPrograms: Check = ({ nodes }) =>
+export const throttledClients: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
       node.state === 'unreachable'
@@ -41,14 +41,14 @@ export const greedyPrograms: Check = ({ nodes }) =>
         : (node.heldClients ?? []).map((held) => ({ node: node.id, ...held })),
     )
     .toSorted((one, other) => other.heldMs - one.heldMs)
-    .slice(0, NAMED_MAX)
+    .slice(0, LISTED_MAX)
     .map(({ node, address, protocol, token, heldMs, lastMsAgo }): Finding => {
       const port = protocol === 'redis' ? `the Redis port of ${node}` : node
       return {
         level: 'advice',
         node,
-        what: `${programAt(address, token)} was throttled by ${port} for exceeding its fair share`,
-        means: `its requests waited for ${readableTime(heldMs)} while other clients were served, most recently ${readableTime(lastMsAgo)} ago`,
+        what: `${describeClient(address, token)} was throttled by ${port} for exceeding its fair share`,
+        means: `its requests waited for ${humanDuration(heldMs)} while other clients were served, most recently ${humanDuration(lastMsAgo)} ago`,
         do: 'no action is needed for a bulk job; otherwise check the client for a runaway loop, or reduce its concurrency',
       }
     })

@@ -9,10 +9,10 @@ export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise
   const [view, reports] = await Promise.all([viewOf(cache, call), cache.status(call)])
   const nodes = listNodes(reports)
   const map = cache.shardMap()
-  const older = reports
+  const outdatedNodes = reports
     .filter(({ features }) => features !== undefined && (features & FEATURE_CLUSTER_PLAN) === 0)
     .map(({ name }) => name)
-  return { map, nodes, shards: summariseShards(nodes, map), older, view }
+  return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes, view }
 }
 
 /** Resolves with the plan, or with why it cannot be seen: the other checks are worth the more then. */

@@ -8,7 +8,7 @@ export interface ClusterInfo {
   readonly nodes: readonly ListedNode[]
   readonly shards: readonly ShardSummary[]
   /** Names of the nodes whose version knows no plan. */
-  readonly older: readonly string[]
+  readonly outdatedNodes: readonly string[]
   /** The plan; the reason if it cannot be seen from here. */
   readonly view: ClusterView | string
 }
@@ -33,10 +33,10 @@ export const withPlan =
     typeof info.view === 'string' ? [] : check(info.view, info)
 
 /** Names shards: `shard 3`, `shards 3, 5 and 7 more`. */
-export function shardsNamed(groups: readonly number[]): string {
-  const most = 5
+export function formatShards(groups: readonly number[]): string {
+  const listedMax = 5
   const names = groups.map((group) => (group === 0 ? 'meta' : String(group)))
-  const more = names.length - most
-  const shown = names.slice(0, most).join(', ')
+  const more = names.length - listedMax
+  const shown = names.slice(0, listedMax).join(', ')
   return `${names.length === 1 ? 'shard' : 'shards'} ${shown}${more > 0 ? ` and ${more} more` : ''}`
 }

@@ -1,15 +1,15 @@
 // Checks of what each node tells of its machine: certificates, clock, speed of the disk.
 import { limits } from '@quorate/protocol'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from '@quorate/transport'
-import { readableTime } from '../operator/sizes.ts'
+import { humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
 
 /** No write is acknowledged sooner. Disks that hold a cluster well take one to ten. */
 const SLOW_WRITE_MS = 100
 /** The part of a container's memory that should not be passed. */
-const SCARCE_MEMORY = 0.9
+const MEMORY_WARN_RATIO = 0.9
 
-export const endingCertificates: Check = ({ nodes }) =>
+export const expiringCertificates: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] =>
     certificatesOf(node).flatMap(({ between, daysLeft, authorityDaysLeft = Infinity }) => [
       ...(daysLeft > CERTIFICATE_WARN_DAYS
@@ -18,7 +18,7 @@ export const endingCertificates: Check = ({ nodes }) =>
             {
               level: 'wrong' as const,
               node: node.id,
-              what: `the certificate that ${node.id} presents to ${between} ${ends(daysLeft)}`,
+              what: `the certificate that ${node.id} presents to ${between} ${formatExpiry(daysLeft)}`,
               means: 'new TLS connections to the node fail once the certificate has expired',
               do: 'issue a new certificate and overwrite the old files; the node reloads them without a restart',
             },
@@ -29,7 +29,7 @@ export const endingCertificates: Check = ({ nodes }) =>
             {
               level: 'wrong' as const,
               node: node.id,
-              what: `the CA of the certificate that ${node.id} presents to ${between} ${ends(authorityDaysLeft)}`,
+              what: `the CA of the certificate that ${node.id} presents to ${between} ${formatExpiry(authorityDaysLeft)}`,
               means: 'every certificate signed by an expired CA is rejected',
               do: 'have all nodes and clients trust a new CA as well, then reissue the certificates; see docs/operations/security.md',
             },
@@ -37,7 +37,7 @@ export const endingCertificates: Check = ({ nodes }) =>
     ]),
   )
 
-export const doubtedCertificates: Check = ({ nodes }) =>
+export const invalidCertificates: Check = ({ nodes }) =>
   nodes.flatMap((node) =>
     certificatesOf(node)
       // The end of a certificate is found above, and is among its objections, too.
@@ -52,7 +52,7 @@ export const doubtedCertificates: Check = ({ nodes }) =>
       })),
   )
 
-export const wrongClocks: Check = ({ nodes }) =>
+export const skewedClocks: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
     const { clockAheadMs } = node
@@ -61,7 +61,7 @@ export const wrongClocks: Check = ({ nodes }) =>
       {
         level: 'wrong',
         node: node.id,
-        what: `the clock of ${node.id} is ${readableTime(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
+        what: `the clock of ${node.id} is ${humanDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
         means:
           "the other nodes' clocks compensate for now; if one of those nodes fails, keys may expire early or late",
         do: 'synchronize the clock with NTP; check it with "chronyc tracking" or "timedatectl"',
@@ -85,11 +85,11 @@ export const slowDisks: Check = ({ nodes }) =>
     ]
   })
 
-export const scarceMemory: Check = ({ nodes }) =>
+export const lowMemory: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
     const { limitBytes = null, usedBytes = null } = node.memory ?? {}
-    if (limitBytes === null || usedBytes === null || usedBytes < SCARCE_MEMORY * limitBytes) return []
+    if (limitBytes === null || usedBytes === null || usedBytes < MEMORY_WARN_RATIO * limitBytes) return []
     return [
       {
         level: 'wrong',
@@ -105,5 +105,5 @@ export const scarceMemory: Check = ({ nodes }) =>
 const certificatesOf = (node: Parameters<Check>[0]['nodes'][number]) =>
   node.state === 'unreachable' ? [] : (node.certificates ?? [])
 
-const ends = (days: number): string =>
+const formatExpiry = (days: number): string =>
   days < 0 ? 'has expired' : `expires ${days === 0 ? 'today' : `in ${days} ${days === 1 ? 'day' : 'days'}`}`

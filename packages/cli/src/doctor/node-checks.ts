@@ -1,7 +1,7 @@
 // Checks of single nodes: whether they are there, sound, and of one version.
 import type { ClusterView, ShardMap } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
-import { readableTime } from '../operator/sizes.ts'
+import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 
 /** A node that the other nodes do not hear. */
@@ -29,7 +29,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
           do: 'restart the node and check its log; if it is gone for good, start a new node with --join',
         },
       ]
-    const after = readableTime(view.replaceAfterMs)
+    const after = humanDuration(view.replaceAfterMs)
     if (state === 'lost')
       return [
         {
@@ -50,11 +50,11 @@ export const silentNodes: Check = withPlan((view, { map }) =>
 
 /** Returns true if for each shard of the node there is another one that may take a copy and has none. */
 function isReplaceable({ nodes }: ClusterView, { groups }: ShardMap, lost: string): boolean {
-  const takers = nodes.filter(({ state, drained }) => state === 'up' && !drained)
+  const candidates = nodes.filter(({ state, drained }) => state === 'up' && !drained)
   return groups
     .filter(({ group }) => group !== META_GROUP)
     .map(({ replicas }) => replicas.map(({ node }) => node))
-    .every((hosts) => !hosts.includes(lost) || takers.some(({ dirId }) => !hosts.includes(dirId)))
+    .every((hosts) => !hosts.includes(lost) || candidates.some(({ dirId }) => !hosts.includes(dirId)))
 }
 
 /** A node that does not answer this client. Those that nobody hears are found by `silentNodes`. */
@@ -75,7 +75,7 @@ export const unreachableNodes: Check = ({ nodes, view }) =>
   })
 
 /** A node that answers and does not do its part. */
-export const idleNodes: Check = ({ nodes }) =>
+export const nonServingNodes: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable' || node.state === 'serving') return []
     const what = `${node.id} is ${node.state}`
@@ -115,7 +115,7 @@ export const fullDisks: Check = ({ nodes }) =>
         ],
   )
 
-export const unfitDisks: Check = withPlan(({ nodes }) =>
+export const unhealthyDisks: Check = withPlan(({ nodes }) =>
   nodes
     .filter(({ state }) => state === 'unfit')
     .map(({ name }) => ({
@@ -128,20 +128,20 @@ export const unfitDisks: Check = withPlan(({ nodes }) =>
 )
 
 /** Nodes of several versions: an upgrade that was begun and not ended. */
-export const mixedVersions: Check = ({ nodes, older }) =>
-  older.length === 0 || older.length === nodes.length
+export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
+  outdatedNodes.length === 0 || outdatedNodes.length === nodes.length
     ? []
     : [
         {
           level: 'wrong',
-          what: `${older.join(', ')} ${older.length === 1 ? 'runs' : 'run'} an older version`,
+          what: `${outdatedNodes.join(', ')} ${outdatedNodes.length === 1 ? 'runs' : 'run'} an older version`,
           means: 'until all nodes are upgraded, the cluster plan cannot be changed',
           do: 'upgrade the remaining nodes, one at a time',
         },
       ]
 
 /** A drained node that is empty: somebody wanted to stop or remove it. */
-export const emptiedNodes: Check = withPlan(({ nodes }) =>
+export const drainedNodes: Check = withPlan(({ nodes }) =>
   nodes
     .filter(({ drained, replicas, state }) => drained && replicas === 0 && state !== 'leaving')
     .map(({ name }) => ({

@@ -2,9 +2,9 @@
 import { META_GROUP } from '@quorate/protocol'
 import { type Check, withPlan } from './finding.ts'
 
-export const hiddenPlan: Check = ({ view, nodes, older, shards }) => {
+export const unreadablePlan: Check = ({ view, nodes, outdatedNodes, shards }) => {
   if (typeof view !== 'string') return []
-  if (nodes.length > 0 && older.length === nodes.length)
+  if (nodes.length > 0 && outdatedNodes.length === nodes.length)
     return [
       {
         level: 'advice',
@@ -14,13 +14,13 @@ export const hiddenPlan: Check = ({ view, nodes, older, shards }) => {
       },
     ]
   // Only the leader of the meta group has the plan. During an outage, advice about rights would send the operator the wrong way.
-  const isLed = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
+  const hasMetaLeader = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   return [
     {
       level: 'advice',
       what: 'cannot read the cluster plan',
       means: `the plan checks were skipped: ${view}`,
-      do: isLed
+      do: hasMetaLeader
         ? "use an admin token; if tokens are disabled, run this on a node's machine with its address in --endpoints"
         : 'start the missing nodes, and leave the others running: the plan can be read once the meta group has a leader',
     },
@@ -40,7 +40,7 @@ export const pausedMoves: Check = withPlan(({ paused, next }) =>
     : [],
 )
 
-export const waitingPlan: Check = withPlan(({ paused, waits, slots }) => {
+export const blockedMoves: Check = withPlan(({ paused, waits, slots }) => {
   if (paused) return []
   const replicas = {
     level: 'wrong',
@@ -72,7 +72,7 @@ export const singleCopies: Check = withPlan(({ copies, nodes }, { map }) => {
   ]
 })
 
-export const keptNodes: Check = withPlan(({ replaceAfterMs }) =>
+export const replacementDisabled: Check = withPlan(({ replaceAfterMs }) =>
   replaceAfterMs > 0
     ? []
     : [

@@ -1,8 +1,8 @@
 // Checks of shards: whether they are served and whole, and who leads them.
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
-import { counted } from '../operator/sizes.ts'
-import { type Check, type ClusterInfo, shardsNamed, withPlan } from './finding.ts'
+import { pluralize } from '../operator/sizes.ts'
+import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 
 /** Returns the shards of the map, without the meta group, with the names of their nodes. */
 const shardsOf = ({
@@ -19,7 +19,7 @@ export const unservedShards: Check = ({ nodes, map }) => {
   return [
     {
       level: 'wrong',
-      what: `${shardsNamed(unserved)} ${unserved.length === 1 ? 'has' : 'have'} no leader`,
+      what: `${formatShards(unserved)} ${unserved.length === 1 ? 'has' : 'have'} no leader`,
       means:
         unserved[0] === META_GROUP && unserved.length === 1
           ? 'keys are still served, but the cluster configuration cannot be changed'
@@ -29,7 +29,7 @@ export const unservedShards: Check = ({ nodes, map }) => {
   ]
 }
 
-export const formingSlots: Check = ({ map }) =>
+export const unassignedSlots: Check = ({ map }) =>
   map.slots.every((shard) => shard !== 0)
     ? []
     : [
@@ -47,32 +47,34 @@ export const failingReplicas: Check = ({ shards }) =>
     .filter(({ failing }) => failing.length > 0)
     .map(({ group, failing }) => ({
       level: 'wrong',
-      what: `${shardsNamed([group])}: ${failing.join('; ')}`,
+      what: `${formatShards([group])}: ${failing.join('; ')}`,
       means: 'this replica is out of service; the other replicas are not affected',
       do: 'if the replica is stopped, restart the node; if it is condemned (quarantined) or stops again, restart with an empty data directory, but only while all shards are available',
     }))
 
-export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, replaceAfterMs }, info) => {
-  const able = nodes.filter(({ drained, state }) => !drained && state === 'up').map(({ name }) => name)
-  const isMoving = new Set([...underWay, ...next].map(({ group }) => group))
-  const short = shardsOf(info).filter(
-    ({ hosts }) => hosts.length < copies && able.some((name) => !hosts.includes(name)),
-  )
-  const [first] = short
-  if (first === undefined) return []
-  const isUnderWay = short.every(({ group }) => isMoving.has(group))
-  return [
-    {
-      level: 'wrong',
-      what: `${shardsNamed(short.map(({ group }) => group))} ${short.length === 1 ? 'has' : 'have'} fewer than ${copies} copies`,
-      means: 'under-replicated shards tolerate fewer node failures',
-      do:
-        isUnderWay || replaceAfterMs > 0
-          ? 'replicas are being added automatically; to follow them: quorate moves'
-          : 'quorate rebalance apply',
-    },
-  ]
-})
+export const underReplicatedShards: Check = withPlan(
+  ({ copies, nodes, underWay, next, replaceAfterMs }, info) => {
+    const eligible = nodes.filter(({ drained, state }) => !drained && state === 'up').map(({ name }) => name)
+    const isMoving = new Set([...underWay, ...next].map(({ group }) => group))
+    const short = shardsOf(info).filter(
+      ({ hosts }) => hosts.length < copies && eligible.some((name) => !hosts.includes(name)),
+    )
+    const [first] = short
+    if (first === undefined) return []
+    const isRepairing = short.every(({ group }) => isMoving.has(group))
+    return [
+      {
+        level: 'wrong',
+        what: `${formatShards(short.map(({ group }) => group))} ${short.length === 1 ? 'has' : 'have'} fewer than ${copies} copies`,
+        means: 'under-replicated shards tolerate fewer node failures',
+        do:
+          isRepairing || replaceAfterMs > 0
+            ? 'replicas are being added automatically; to follow them: quorate moves'
+            : 'quorate rebalance apply',
+      },
+    ]
+  },
+)
 
 /** One node that leads much more than its share although leaders are to be spread: its clients wait for it while others idle. */
 export const unevenLeaders: Check = (info) => {
@@ -93,7 +95,7 @@ export const unevenLeaders: Check = (info) => {
         {
           level: 'advice',
           node: busiest,
-          what: `${busiest} leads ${led.length} of ${counted(total, 'shard')}`,
+          what: `${busiest} leads ${led.length} of ${pluralize(total, 'shard')}`,
           means: 'the node carries more load than the others; leaders rebalance automatically within minutes',
           do: `quorate shard transfer-leader ${shard} --to ${idle}`,
         },

@@ -14,22 +14,22 @@ const HEX_ESCAPES = new Map(
 export async function* withHexEscapes(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = ''
   for await (const text of chunks) {
-    const whole = rest + text
+    const buffered = rest + text
     const parts: string[] = []
-    let [from, end] = [0, whole.length]
-    for (let at = whole.indexOf('\\'); at !== -1; at = whole.indexOf('\\', at + 2)) {
-      const escaped = whole.startsWith('\r\n', at + 1) ? '\r\n' : whole.charAt(at + 1)
+    let [from, end] = [0, buffered.length]
+    for (let at = buffered.indexOf('\\'); at !== -1; at = buffered.indexOf('\\', at + 2)) {
+      const escaped = buffered.startsWith('\r\n', at + 1) ? '\r\n' : buffered.charAt(at + 1)
       const hex = HEX_ESCAPES.get(escaped)
       // The next piece has the rest of this escape, or perhaps the LF of its CRLF.
-      if (escaped === '' || (escaped === '\r' && at + 2 === whole.length)) end = at
+      if (escaped === '' || (escaped === '\r' && at + 2 === buffered.length)) end = at
       else if (hex !== undefined) {
-        if (at > from) parts.push(whole.slice(from, at))
+        if (at > from) parts.push(buffered.slice(from, at))
         parts.push(hex)
         from = at + 1 + escaped.length
       }
     }
-    rest = whole.slice(end)
-    yield parts.join('') + whole.slice(from, end)
+    rest = buffered.slice(end)
+    yield parts.join('') + buffered.slice(from, end)
   }
   if (rest !== '') yield rest
 }

@@ -45,7 +45,7 @@ const LINES_MAX = 20
 const STRAY_QUOTES: Options = { relax_quotes: true }
 
 /** `head` is the beginning of the file's text. @throws UsageError if the file could be read in two ways, or in none. */
-export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
+export function detectLayout(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
   const all = head.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? []
   // Excel reads the delimiter from this line.
   const [, declaredDelimiter] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
@@ -54,31 +54,32 @@ export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) 
     throw new UsageError(`--skip-lines ${skipped} skips too many lines to detect the file's layout`)
   const named = flags.delimiter ?? declaredDelimiter
   const delimiters = named === undefined ? DELIMITERS : [named]
-  const behind = (lines: number) => ({ lines, characters: all.slice(0, lines).join('').length })
+  const offsetAfter = (lines: number) => ({ lines, characters: all.slice(0, lines).join('').length })
   const lines = all.slice(skipped)
   const first = lines.findIndex((line) => /[^\s,;|"]/.test(line))
-  if (first === -1) return { delimiter: ',', columns: ['key', 'value'], isPadded: false, ...behind(skipped) }
+  if (first === -1)
+    return { delimiter: ',', columns: ['key', 'value'], isPadded: false, ...offsetAfter(skipped) }
   // With --columns every line is an entry, unless the first one is clearly a header.
   for (const [at, line] of lines.slice(0, first + (flags.columns === undefined ? LINES_MAX : 1)).entries()) {
-    const delimiter = delimiters.find((one) => isHeader(rowsIn(line, one, { trim: true })[0] ?? []))
+    const delimiter = delimiters.find((one) => isHeader(parseRows(line, one, { trim: true })[0] ?? []))
     if (delimiter === undefined) continue
     if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are ignored`)
-    const [names = []] = rowsIn(line, delimiter, { trim: true })
+    const [names = []] = parseRows(line, delimiter, { trim: true })
     if (names.length > CELLS_MAX) throw tooManyCells(skipped + at + 1)
     const columns = columnsOf(flags.columns ?? names, note)
     const isPadded = line.replaceAll(/"[^"]*"/g, '""').includes(`${delimiter} `)
-    return { delimiter, columns, isPadded, ...behind(skipped + at + 1) }
+    return { delimiter, columns, isPadded, ...offsetAfter(skipped + at + 1) }
   }
   const text = lines.join('')
   const cells = flags.columns?.length ?? 2
-  const delimiter = named ?? delimiterOf(text, cells, {}) ?? delimiterOf(text, cells, STRAY_QUOTES)
+  const delimiter = named ?? detectDelimiter(text, cells, {}) ?? detectDelimiter(text, cells, STRAY_QUOTES)
   if (
     delimiter === undefined ||
-    (flags.columns === undefined && !beginsWithPairs(rowsIn(text, delimiter, STRAY_QUOTES)))
+    (flags.columns === undefined && !beginsWithPairs(parseRows(text, delimiter, STRAY_QUOTES)))
   )
     throw noHeader(lines[first] ?? '', skipped + first + 1, flags)
   const columns = columnsOf(flags.columns ?? ['key', 'value'], note)
-  return { delimiter, columns, isPadded: false, ...behind(skipped) }
+  return { delimiter, columns, isPadded: false, ...offsetAfter(skipped) }
 }
 
 export function isHeader(cells: readonly string[]): boolean {
@@ -87,7 +88,7 @@ export function isHeader(cells: readonly string[]): boolean {
 }
 
 /** Returns the first rows, up to a fault: the text may end within a cell. */
-function rowsIn(text: string, delimiter: string, options: Options): string[][] {
+function parseRows(text: string, delimiter: string, options: Options): string[][] {
   const rows: string[][] = []
   const keep = (cells: string[]): null => {
     if (cells.some((cell) => cell.trim() !== '')) rows.push(cells)
@@ -109,9 +110,9 @@ function rowsIn(text: string, delimiter: string, options: Options): string[][] {
 }
 
 /** Returns the only delimiter that gives most rows so many cells. A file with `a;1,5` has two. */
-function delimiterOf(text: string, cells: number, options: Options): string | undefined {
+function detectDelimiter(text: string, cells: number, options: Options): string | undefined {
   const [only, other] = DELIMITERS.filter((delimiter) => {
-    const rows = rowsIn(text, delimiter, options)
+    const rows = parseRows(text, delimiter, options)
     return rows.filter(({ length }) => length === cells).length * 2 > rows.length
   })
   return other === undefined ? only : undefined
@@ -151,9 +152,11 @@ function columnsOf(names: readonly string[], note: (text: string) => void): Layo
     if (name !== '-') note(`the column ${quoted(name)} is ignored`)
     return 'other'
   })
-  const twice = columns.find((one, at) => one !== 'other' && one !== 'unnamed' && columns.indexOf(one) < at)
-  if (twice !== undefined)
-    throw new UsageError(`two columns are called ${twice}`, 'name the columns with --columns')
+  const duplicate = columns.find(
+    (one, at) => one !== 'other' && one !== 'unnamed' && columns.indexOf(one) < at,
+  )
+  if (duplicate !== undefined)
+    throw new UsageError(`two columns are called ${duplicate}`, 'name the columns with --columns')
   if (!isHeader(columns))
     throw new UsageError('--columns must name key and value', 'for example: --columns key,-,value,ttl')
   return columns

@@ -4,24 +4,24 @@ import { limits } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'
 import { escapedLineEnds, unescaped, withHexEscapes } from './backslash-escapes.ts'
-import { type CellType, cellTypes, type DecimalMark, keyInCell, valueInCell } from './csv-cells.ts'
+import { type CellType, cellTypes, type DecimalMark, parseKeyCell, parseValueCell } from './csv-cells.ts'
 import {
   CELLS_MAX,
   isHeader,
   type Layout,
   type LayoutFlags,
-  layoutOf,
+  detectLayout,
   rowOptions,
   tooManyCells,
 } from './csv-layout.ts'
 import { CellWarnings } from './csv-warnings.ts'
-import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, InvalidEntryError } from './entry.ts'
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, type Field, fieldOf, isMissing } from './fields.ts'
-import { storedOf } from './stored-value.ts'
+import { encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
-export interface CsvReading extends LayoutFlags {
+export interface CsvReadOptions extends LayoutFlags {
   /** The codec, and the type, of rows that name none. */
   readonly codec: CodecName
   readonly type?: CellType | undefined
@@ -36,39 +36,42 @@ export interface CsvReading extends LayoutFlags {
 }
 
 /** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up, or the file is cut off. */
-export async function* readCsv(chunks: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
-  let rows: Rows | null = null
+export async function* readCsv(
+  chunks: AsyncIterable<string>,
+  options: CsvReadOptions,
+): AsyncGenerator<Line[]> {
+  let rows: CsvRowParser | null = null
   /** The line of a header that the first piece ends in. Only the end of the file may follow it. */
   let openHeader: number | null = null
-  for await (const text of reading.backslashEscapes ? withHexEscapes(chunks) : chunks) {
+  for await (const text of options.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     if (openHeader !== null && text !== '')
       throw new HintedError(
         `line ${openHeader} is too long for a header`,
         'check that the file has line breaks',
       )
-    if (rows !== null) yield await rows.take(text)
+    if (rows !== null) yield await rows.push(text)
     else {
-      const layout = layoutOf(text, reading, reading.note)
+      const layout = detectLayout(text, options, options.note)
       if (layout.lines > 0 && layout.characters === text.length && !endsLine(text)) openHeader = layout.lines
-      rows = new Rows(layout, reading)
-      yield await rows.take(text.slice(layout.characters))
+      rows = new CsvRowParser(layout, options)
+      yield await rows.push(text.slice(layout.characters))
     }
   }
-  if (rows !== null) yield await rows.take(null)
+  if (rows !== null) yield await rows.push(null)
 }
 
 /**
  * Resolves with false if a quote is an ordinary character in this file. Databases and scripts put tabs or `|` between cells without any
  * quoting, and a spreadsheet that writes a quote at all also begins a cell with one. With `,` and `;` a stray quote is a mistake.
  */
-export async function usesQuotes(chunks: AsyncIterable<string>, reading: CsvReading): Promise<boolean> {
+export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvReadOptions): Promise<boolean> {
   let layout: Layout | null = null
   let previous = '\n'
-  for await (const text of reading.backslashEscapes ? withHexEscapes(chunks) : chunks) {
-    layout ??= layoutOf(text, reading, reading.note)
+  for await (const text of options.backslashEscapes ? withHexEscapes(chunks) : chunks) {
+    layout ??= detectLayout(text, options, options.note)
     const { delimiter, isPadded } = layout
     if (delimiter === ',' || delimiter === ';') return true
-    if (reading.backslashEscapes && delimiter === '\t') return false
+    if (options.backslashEscapes && delimiter === '\t') return false
     const searched = previous + (isPadded ? text.replaceAll(' ', '') : text)
     if ([delimiter, '\n', '\r'].some((before) => searched.includes(`${before}"`))) return true
     previous = searched.slice(-1)
@@ -81,14 +84,14 @@ const endsLine = (text: string): boolean => text.endsWith('\n') || text.endsWith
 /** The last line of what `psql` prints. */
 const ROW_COUNT = /^\(\d+ rows?\)$/
 
-class Rows {
+class CsvRowParser {
   readonly #layout: Layout
-  readonly #reading: CsvReading
+  readonly #options: CsvReadOptions
   readonly #parser: ReturnType<typeof parse>
   readonly #warnings: CellWarnings
   /** How many columns have a name, and how many cells a row needs to reach the last of those. */
   readonly #namedColumns: number
-  readonly #wholeRowCells: number
+  readonly #completeRowCells: number
   #lines: Line[] = []
   /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
   #line: number
@@ -98,18 +101,18 @@ class Rows {
   /** The empty lines that the parser has skipped, as far as `#line` includes them. */
   #emptyLines = 0
 
-  constructor(layout: Layout, reading: CsvReading) {
+  constructor(layout: Layout, options: CsvReadOptions) {
     this.#layout = layout
-    this.#reading = reading
-    this.#warnings = new CellWarnings(reading.note)
+    this.#options = options
+    this.#warnings = new CellWarnings(options.note)
     this.#namedColumns = layout.columns.filter((column) => column !== 'unnamed').length
-    this.#wholeRowCells = layout.columns.findLastIndex((column) => column !== 'unnamed') + 1
+    this.#completeRowCells = layout.columns.findLastIndex((column) => column !== 'unnamed') + 1
     this.#line = layout.lines + 1
     this.#parser = parse({
       ...rowOptions,
       // MySQL does not escape a CR within a value.
-      ...(reading.backslashEscapes && { record_delimiter: ['\r\n', '\n'] }),
-      quote: reading.quotes === false ? null : '"',
+      ...(options.backslashEscapes && { record_delimiter: ['\r\n', '\n'] }),
+      quote: options.quotes === false ? null : '"',
       delimiter: layout.delimiter,
       trim: layout.isPadded,
       max_record_size: LINE_CHARACTERS_MAX,
@@ -117,17 +120,17 @@ class Rows {
       skip_empty_lines: true,
       on_record: (cells: string[]) => this.#add(cells),
     })
-    // `take` gets the same error.
+    // `push` gets the same error.
     this.#parser.on('error', () => undefined)
   }
 
   /** Returns the rows that end in this text; null is the end of the file. */
-  async take(text: string | null): Promise<Line[]> {
+  async push(text: string | null): Promise<Line[]> {
     const error = await new Promise<unknown>((resolve) =>
       text === null ? this.#parser.end(resolve) : this.#parser.write(text, resolve),
     )
     this.#countEmptyLines()
-    if (error instanceof CsvError) throw brokenRow(error, this.#line)
+    if (error instanceof CsvError) throw malformedRowError(error, this.#line)
     if (error instanceof Error) throw error
     if (text === null && !this.#hasLineEnd) this.#checkLastRow()
     if (text !== null && text !== '') this.#hasLineEnd = endsLine(text)
@@ -149,8 +152,8 @@ class Rows {
     const isEmpty =
       cells.every((cell) => cell.trim() === '') || (cells.length === 1 && ROW_COUNT.test(cells[0] ?? ''))
     if (!isEmpty) this.#lines.push(this.#lineOf(cells))
-    this.#latest = isEmpty ? null : { line: this.#line, isShort: cells.length < this.#wholeRowCells }
-    const lineEndsIn = this.#reading.backslashEscapes ? escapedLineEnds : lineEnds
+    this.#latest = isEmpty ? null : { line: this.#line, isShort: cells.length < this.#completeRowCells }
+    const lineEndsIn = this.#options.backslashEscapes ? escapedLineEnds : lineEnds
     this.#line += cells.reduce((lines, cell) => lines + lineEndsIn(cell), 1)
     return null
   }
@@ -159,8 +162,8 @@ class Rows {
   #checkLastRow(): void {
     if (this.#latest === null) return
     const { line, isShort } = this.#latest
-    if (isShort) throw cutOff(line)
-    this.#reading.note(
+    if (isShort) throw truncatedError(line)
+    this.#options.note(
       `the row in line ${line} has no trailing newline: if the file was cut off, its last cell may be incomplete`,
     )
   }
@@ -168,7 +171,7 @@ class Rows {
   /** Behind a header with other columns, every row would be read wrongly, so such a header ends the whole import. */
   #refuseHeader(cells: readonly string[]): never {
     const isSame = cells.every((cell, at) => [undefined, this.#layout.columns[at]].includes(fieldOf(cell)))
-    if (isSame) throw new UnfitError('the row repeats the header')
+    if (isSame) throw new InvalidEntryError('the row repeats the header')
     throw new HintedError(
       `line ${this.#line} is a second header, and its columns differ from the first`,
       'import the two parts of the file separately',
@@ -177,7 +180,7 @@ class Rows {
 
   #lineOf(cells: readonly string[]): Line {
     const { columns, delimiter } = this.#layout
-    const { codec, decimal, timeZone, note } = this.#reading
+    const { codec, decimal, timeZone, note } = this.#options
     const given: Partial<Record<Field | 'other' | 'unnamed', string>> = {}
     for (const [at, cell] of cells.entries()) {
       const column = columns[at] ?? 'unnamed'
@@ -186,32 +189,32 @@ class Rows {
     const readKey = (): string => {
       // Files that were joined repeat their header. An export's entry `key` has a type, and the header has none.
       if (isHeader(cells) && fieldOf(given.type ?? 'type') !== undefined) this.#refuseHeader(cells)
-      const key = keyInCell(this.#contentOf('key', given.key ?? '', cells))
-      if (this.#reading.quotes === false && key.startsWith('"') && key.endsWith('"'))
+      const key = parseKeyCell(this.#contentOf('key', given.key ?? '', cells))
+      if (this.#options.quotes === false && key.startsWith('"') && key.endsWith('"'))
         this.#warnings.quotedKey(this.#line)
       if (key !== key.trim()) note('some keys begin or end with whitespace, which is kept as part of the key')
       return key
     }
     return readLine(this.#line, readKey, () => {
       if (given.unnamed !== undefined)
-        throw new UnfitError(
+        throw new InvalidEntryError(
           `${quoted(given.unnamed)} is outside the named columns: a cell that contains ${quoted(delimiter)} needs quotes`,
         )
       // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
       if (cells.length > columns.length && this.#namedColumns > 2)
-        throw new UnfitError(
+        throw new InvalidEntryError(
           `the row has ${cells.length} cells for ${columns.length} columns: put quotes around a cell with ${quoted(delimiter)}, or remove the ${quoted(delimiter)} at the end`,
         )
-      if (given.value === undefined) throw new UnfitError('the row ends before its value')
+      if (given.value === undefined) throw new InvalidEntryError('the row ends before its value')
       const value = this.#valueOf(this.#contentOf('value', given.value, cells), typeIn(given.type))
       for (const field of ['ttlMs', 'ttlSeconds'] as const) {
         // Much of Europe writes a day as 86.400 seconds.
         const cell = given[field] ?? ''
         if (/^\s*\d+[.,]\d/.test(cell))
-          given[field] = String(valueInCell(cell, 'number', { delimiter, decimal }))
+          given[field] = String(parseValueCell(cell, 'number', { delimiter, decimal }))
       }
       return {
-        stored: storedOf(value, codecOf(given, codec)),
+        stored: encodeStored(value, codecOf(given, codec)),
         ...parseExpiry(given, timeZone),
         ...evictOf(given, note),
       }
@@ -220,22 +223,24 @@ class Rows {
 
   /** Returns a key or value without its backslash escapes, or warns if it seems to have some. @throws UnfitError */
   #contentOf(field: 'key' | 'value', cell: string, row: readonly string[]): string {
-    const { backslashEscapes, quotes } = this.#reading
+    const { backslashEscapes, quotes } = this.#options
     // An escape has up to four characters for a byte, and an apostrophe may stand before a text. Later steps are slow on longer cells.
     if (cell.length > (backslashEscapes ? 4 : 1) * limits.valueBytes + 1)
-      throw new UnfitError(`the ${field} is too long: the limit for a value is ${limits.valueBytes} bytes`)
+      throw new InvalidEntryError(
+        `the ${field} is too long: the limit for a value is ${limits.valueBytes} bytes`,
+      )
     const isPlainTsv = quotes === false && this.#layout.delimiter === '\t'
     if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)
-    if (backslashEscapes && cell === '\\N') throw new UnfitError(`the ${field} is NULL`)
+    if (backslashEscapes && cell === '\\N') throw new InvalidEntryError(`the ${field} is NULL`)
     if (backslashEscapes) return unescaped(cell)
     if (isPlainTsv || row.includes('\\N')) this.#warnings.keptBackslashes(this.#line, cell)
     return cell
   }
 
   #valueOf(cell: string, ownType: CellType | undefined): string | number {
-    const { decimal } = this.#reading
-    const type = ownType ?? this.#reading.type
-    const value = valueInCell(cell, type, { delimiter: this.#layout.delimiter, decimal })
+    const { decimal } = this.#options
+    const type = ownType ?? this.#options.type
+    const value = parseValueCell(cell, type, { delimiter: this.#layout.delimiter, decimal })
     if (type === undefined) this.#warnings.guessedType(this.#line, cell, value, decimal)
     return value
   }
@@ -252,19 +257,19 @@ function typeIn(cell: string = ''): CellType | undefined {
   const name = cell.trim().toLowerCase()
   const type = cellTypes.find((one) => one === name)
   if (type === undefined && name !== '')
-    throw new UnfitError(`type must be text or number, got ${quoted(cell)}`)
+    throw new InvalidEntryError(`type must be text or number, got ${quoted(cell)}`)
   return type
 }
 
 /** Such a row may have lost its deadline, or digits of its value. */
-const cutOff = (line: number): HintedError =>
+const truncatedError = (line: number): HintedError =>
   new HintedError(
     `the file seems cut off in line ${line}: the row has missing cells and no trailing newline`,
     'export or copy the file again; if the row is complete, add a newline',
   )
 
 /** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
-function brokenRow({ code, index }: CsvError, line: number): HintedError {
+function malformedRowError({ code, index }: CsvError, line: number): HintedError {
   if (typeof index === 'number' && index >= CELLS_MAX) return tooManyCells(line)
   if (code === 'CSV_MAX_RECORD_SIZE')
     return new HintedError(

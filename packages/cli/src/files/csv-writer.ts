@@ -1,8 +1,14 @@
 // Writes texts and numbers as CSV that a spreadsheet opens, and saves again, without changing them.
 import { isUtf8 } from 'node:buffer'
-import { cellOfNumber, cellOfText, type CellStyle, type CellType, valueInCell } from './csv-cells.ts'
-import { type Format, UnfitError } from './entry.ts'
-import { exactly, type Notation } from './stored-value.ts'
+import {
+  formatNumberCell,
+  escapeTextCell,
+  type CellStyle,
+  type CellType,
+  parseValueCell,
+} from './csv-cells.ts'
+import { type Format, InvalidEntryError } from './entry.ts'
+import { formatLossless, type ValueSerializer } from './stored-value.ts'
 
 /** Without it, Excel reads the file in the code page of Windows. */
 const BYTE_ORDER_MARK = '\ufeff'
@@ -12,29 +18,29 @@ const inQuotes = (cell: string): string => `"${cell.replaceAll('"', '""')}"`
 /** Only a file that needs the column `evict` gets it, because programs rely on the five other columns. */
 export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictColumn: boolean): Format {
   const row = (...cells: string[]): string => `${cells.join(delimiter)}\r\n`
-  const notation: Notation<{ readonly cell: string; readonly type: CellType }> = {
+  const notation: ValueSerializer<{ readonly cell: string; readonly type: CellType }> = {
     write: (value) => {
-      if (typeof value === 'string') return { cell: cellOfText(value), type: 'text' }
-      if (typeof value === 'number') return { cell: cellOfNumber(value, decimal), type: 'number' }
-      throw new UnfitError('the value is neither a string nor a number')
+      if (typeof value === 'string') return { cell: escapeTextCell(value), type: 'text' }
+      if (typeof value === 'number') return { cell: formatNumberCell(value, decimal), type: 'number' }
+      throw new InvalidEntryError('the value is neither a string nor a number')
     },
-    read: ({ cell, type }) => valueInCell(cell, type, { delimiter }),
+    read: ({ cell, type }) => parseValueCell(cell, type, { delimiter }),
   }
   return {
     head:
       BYTE_ORDER_MARK +
       row('key', 'value', 'type', 'expiresAt', 'codec', ...(hasEvictColumn ? ['evict'] : [])),
     lineOf: ({ key, stored, expiresAt, evict }) => {
-      if (!isUtf8(key)) throw new UnfitError('CSV cannot hold a binary key')
-      const value = exactly(stored, notation)
-      if (value === null) throw new UnfitError('CSV can hold only strings and numbers')
+      if (!isUtf8(key)) throw new InvalidEntryError('CSV cannot hold a binary key')
+      const value = formatLossless(stored, notation)
+      if (value === null) throw new InvalidEntryError('CSV can hold only strings and numbers')
       if (evict === false && !hasEvictColumn)
-        throw new UnfitError(
+        throw new InvalidEntryError(
           'the entry has evict: false, but the export started without an evict column: run the export again',
         )
       const { cell, type } = value.written
       return row(
-        inQuotes(cellOfText(Buffer.from(key).toString())),
+        inQuotes(escapeTextCell(Buffer.from(key).toString())),
         type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell,
         type,
         // A spreadsheet would round milliseconds since 1970, and leaves this form alone.

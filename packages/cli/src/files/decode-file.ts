@@ -9,7 +9,7 @@ import { TextLineSplitter } from './line-splitter.ts'
 export type Chunks = () => AsyncIterable<Uint8Array>
 
 /** Files that people take for text, by their first bytes. */
-const others: readonly (readonly [start: string, what: string, hint: string])[] = [
+const unsupportedFormats: readonly (readonly [start: string, what: string, hint: string])[] = [
   ['\x1f\x8b', 'is compressed', 'gunzip -c FILE | quorate import -'],
   ['PK\x03\x04', 'is a workbook or a ZIP archive', 'save the sheet as CSV'],
   ['\xd0\xcf\x11\xe0', 'is a workbook', 'save the sheet as CSV'],
@@ -18,16 +18,16 @@ const others: readonly (readonly [start: string, what: string, hint: string])[] 
   ['\xff\xfe\0\0', 'is UTF-32', 'save it as UTF-8'],
   ['\0\0\xfe\xff', 'is UTF-32', 'save it as UTF-8'],
 ]
-const marks = { '\xef\xbb\xbf': 'utf-8', '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }
+const byteOrderMarks = { '\xef\xbb\xbf': 'utf-8', '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }
 /** Every file of entries has some of these characters. In UTF-16 they show which byte of a pair comes first. */
 const SEPARATORS = new Set(Buffer.from('\n\r\t,;"'))
 
 /** Returns the encoding of a file that begins with `head`. A byte-order mark outranks `named`. @throws UsageError */
-export function encodingOf(head: Uint8Array, named: string | undefined): string {
+export function detectEncoding(head: Uint8Array, named: string | undefined): string {
   const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
-  const other = others.find(([bytes]) => start.startsWith(bytes))
+  const other = unsupportedFormats.find(([bytes]) => start.startsWith(bytes))
   if (other !== undefined) throw new UsageError(`the file ${other[1]}`, other[2])
-  const certain = Object.entries(marks).find(([mark]) => start.startsWith(mark))?.[1] ?? named
+  const certain = Object.entries(byteOrderMarks).find(([mark]) => start.startsWith(mark))?.[1] ?? named
   if (certain !== undefined) return certain
   if (!head.includes(0)) return 'utf-8'
   let [little, big] = [0, 0]
@@ -53,7 +53,7 @@ export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGene
     try {
       return decoder(chunk)
     } catch {
-      throw notDecoded(await lineOfFault(chunks, encoding, decoded), encoding)
+      throw decodeError(await findInvalidLine(chunks, encoding, decoded), encoding)
     }
   }
   for await (const chunk of chunks()) {
@@ -63,7 +63,7 @@ export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGene
   yield await decode()
 }
 
-function notDecoded(line: number, encoding: string): HintedError {
+function decodeError(line: number, encoding: string): HintedError {
   const iconv = iconvNameOf(encoding)
   if (iconv !== undefined)
     return new HintedError(
@@ -77,7 +77,7 @@ function notDecoded(line: number, encoding: string): HintedError {
 }
 
 /** A decoder does not say where it failed. This reads the file again, and goes byte by byte behind the `good` bytes. */
-async function lineOfFault(chunks: Chunks, encoding: string, good: number): Promise<number> {
+async function findInvalidLine(chunks: Chunks, encoding: string, good: number): Promise<number> {
   const decoder = decoderOf(encoding)
   const splitter = new TextLineSplitter()
   let [line, read] = [1, 0]
@@ -86,7 +86,7 @@ async function lineOfFault(chunks: Chunks, encoding: string, good: number): Prom
     read += chunk.length
     try {
       for (let at = 0; at < chunk.length; at += step)
-        line += splitter.take(decoder(chunk.subarray(at, at + step))).length
+        line += splitter.push(decoder(chunk.subarray(at, at + step))).length
       // Only the number of lines is needed.
       splitter.rest = ''
     } catch {
@@ -150,7 +150,7 @@ async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
 async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
   const splitter = new TextLineSplitter()
   for await (const chunk of chunks()) {
-    yield splitter.take(Buffer.from(chunk).toString('latin1'))
+    yield splitter.push(Buffer.from(chunk).toString('latin1'))
     if (splitter.rest.length > LINE_CHARACTERS_MAX) return
   }
   yield [splitter.rest]

@@ -3,13 +3,13 @@ import type { Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { QuorateError } from '@quorate/protocol'
 import { HintedError, UsageError } from '../exit-code.ts'
-import type { CsvReading } from './csv-reader.ts'
+import type { CsvReadOptions } from './csv-reader.ts'
 import type { Line } from './entry.ts'
-import { encodingOf, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
+import { detectEncoding, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
 import type { FormatName } from './format-options.ts'
 import { readJsonLines } from './json-lines.ts'
 
-export interface Reading extends CsvReading {
+export interface FileReadOptions extends CsvReadOptions {
   /** Missing: the first line tells. */
   readonly format?: FormatName | undefined
   readonly encoding?: string | undefined
@@ -28,31 +28,31 @@ export const interrupted = (): QuorateError => new QuorateError('ABORTED', 'not-
 /** The caller closes the handle. @throws UsageError if the file is no text, or in neither format. */
 export async function openEntryFile(
   handle: FileHandle,
-  reading: Reading,
+  options: FileReadOptions,
   signal: AbortSignal,
 ): Promise<EntryFile> {
   const stats = await handle.stat()
   const chunks = (): AsyncGenerator<Uint8Array> => chunksOf(handle, stats, signal)
   const { value: head = new Uint8Array(0) } = await chunks().next()
-  const encoding = encodingOf(head, reading.encoding)
-  await refuseUtf8AsCodePage(chunks, encoding, reading.note)
+  const encoding = detectEncoding(head, options.encoding)
+  await refuseUtf8AsCodePage(chunks, encoding, options.note)
   const start = new TextDecoder(encoding).decode(head).trimStart()
-  if (reading.format !== 'csv' && /^\[\s*[{\]]/.test(start))
+  if (options.format !== 'csv' && /^\[\s*[{\]]/.test(start))
     throw new UsageError('the file is a JSON array, not JSON lines', `jq -c '.[]' FILE | quorate import -`)
   // A key in CSV may begin with a hash tag, such as {user7}.
-  const format = reading.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
+  const format = options.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
   const textChunks = (): AsyncGenerator<string> => decodeChunks(chunks, encoding)
   if (format === 'jsonl') {
-    if (reading.backslashEscapes)
+    if (options.backslashEscapes)
       throw new UsageError(
         '--backslash-escapes applies only to CSV, but the file contains JSON lines',
         'psql -At and mysql --raw write JSON without further escapes',
       )
-    return { bytes: stats.size, lines: () => readJsonLines(textChunks(), reading) }
+    return { bytes: stats.size, lines: () => readJsonLines(textChunks(), options) }
   }
   const { readCsv, usesQuotes } = await import('./csv-reader.ts')
-  const quotes = reading.quotes ?? (await usesQuotes(textChunks(), reading))
-  return { bytes: stats.size, lines: () => readCsv(textChunks(), { ...reading, quotes }) }
+  const quotes = options.quotes ?? (await usesQuotes(textChunks(), options))
+  return { bytes: stats.size, lines: () => readCsv(textChunks(), { ...options, quotes }) }
 }
 
 async function* chunksOf(

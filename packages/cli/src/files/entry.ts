@@ -2,11 +2,11 @@
 import { assertKey, encodeKey, limits, QuorateError } from '@quorate/protocol'
 
 /** A value as the cluster keeps it, and as a client with the codec `raw` sees it: an integer, or the bytes that a codec made. */
-export type Stored = number | Uint8Array
+export type StoredValue = number | Uint8Array
 
 export interface FileEntry {
   readonly key: Uint8Array
-  readonly stored: Stored
+  readonly stored: StoredValue
   /** The version in the cluster that was exported. An import needs it only for Keyv's generations. */
   readonly version?: number | undefined
   /** Ms of the log clock, which follows the nodes' wall clocks. It outranks `ttl`. */
@@ -37,7 +37,7 @@ export interface Format {
 }
 
 /** One line is no entry, or one entry fits in no line. The rest of the file is not affected. */
-export class UnfitError extends Error {}
+export class InvalidEntryError extends Error {}
 
 /** No entry needs a longer line: escapes and base64 make at most seven characters of a stored byte. */
 export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes
@@ -59,7 +59,7 @@ export function readLine(
     const rest = readRest()
     return rest === 'lock' ? { type: 'lock', line, key } : { type: 'entry', line, key, ...rest }
   } catch (error) {
-    if (!(error instanceof UnfitError || error instanceof QuorateError)) throw error
+    if (!(error instanceof InvalidEntryError || error instanceof QuorateError)) throw error
     return { type: 'invalid', line, key, reason: shortened(error.message, REASON_MAX) }
   }
 }

@@ -6,9 +6,9 @@ import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import type { CallOptions } from '../context.ts'
-import { type ExportedEntry, type Format, type Stored, UnfitError } from './entry.ts'
+import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
 import { interrupted } from './entry-file.ts'
-import type { RefusalReporter } from './refusals.ts'
+import type { RefusalReporter } from './refusal-reporter.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
 export interface ExportCounts {
@@ -86,7 +86,7 @@ async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
         yield format.lineOf(entry)
         counts.entries += 1
       } catch (error) {
-        if (!(error instanceof UnfitError)) throw error
+        if (!(error instanceof InvalidEntryError)) throw error
         counts.refused += 1
         refusals.add(null, entry.key, error.message)
       }
@@ -104,8 +104,8 @@ async function* entriesOf({
   try {
     const scanned = scanSelected(cache, selection.prefix ?? [''], call)
     for await (const { key, value, version, expiresAt, evict } of scanned) {
-      const stored = value as Stored
-      const waitMs = rateLimiter.passedOne(sizeOf(key, stored))
+      const stored = value as StoredValue
+      const waitMs = rateLimiter.consumeOne(sizeOf(key, stored))
       if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       if (call.signal.aborted) throw interrupted()
       yield { key, stored, version, expiresAt, evict }

@@ -1,6 +1,6 @@
 // The members of a JSON line and the columns of CSV: their names, and the fields that both formats read alike.
 import type { CodecName } from '@quorate/client'
-import { type FileEntry, quoted, UnfitError } from './entry.ts'
+import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
 import { codecNames } from './stored-value.ts'
 
 export const fields = [
@@ -16,19 +16,20 @@ export const fields = [
   'version',
 ] as const
 export type Field = (typeof fields)[number]
-export type Given = Partial<Record<Field, unknown>>
+export type RawFields = Partial<Record<Field, unknown>>
 
-const plain = (name: string): string => name.toLowerCase().replaceAll(/[\s_()-]/g, '')
+const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/[\s_()-]/g, '')
 const byName = new Map<string, Field>(
-  fields.flatMap((field) => [[field, field] as const, [plain(field), field] as const]),
+  fields.flatMap((field) => [[field, field] as const, [normalizeName(field), field] as const]),
 )
 
 /** Returns the field of a name in any letter case: `expiresAt`, `Expires At`, `EXPIRES_AT`. */
-export const fieldOf = (name: string): Field | undefined => byName.get(name) ?? byName.get(plain(name))
+export const fieldOf = (name: string): Field | undefined =>
+  byName.get(name) ?? byName.get(normalizeName(name))
 
 /** Whether an unknown name may mean a time to live. If such a field were ignored, its entries would never expire. */
 export const resemblesExpiryField = (name: string): boolean =>
-  /^p?ttl|ttl$|^exp$|expir|deadline|until|tolive|lifetime|maxage/.test(plain(name))
+  /^p?ttl|ttl$|^exp$|expir|deadline|until|tolive|lifetime|maxage/.test(normalizeName(name))
 
 export const EXPIRY_FIELDS = 'expiresAt, ttl, ttlMs or ttlSeconds'
 
@@ -44,11 +45,11 @@ export function textOf(given: unknown): string {
 }
 
 /** @throws UnfitError */
-export function codecOf({ codec }: Given, otherwise: CodecName): CodecName {
+export function codecOf({ codec }: RawFields, otherwise: CodecName): CodecName {
   if (isMissing(codec)) return otherwise
   const name = codecNames.find((one) => one === textOf(codec).toLowerCase())
   if (name === undefined)
-    throw new UnfitError(`codec must be msgpack, json or raw, got ${quoted(textOf(codec))}`)
+    throw new InvalidEntryError(`codec must be msgpack, json or raw, got ${quoted(textOf(codec))}`)
   return name
 }
 
@@ -57,7 +58,7 @@ const TRUE = /^(?:true|t|yes|1)$/i
 const FALSE = /^(?:false|f|no|0)$/i
 
 /** Another value only causes a warning, because earlier releases imported files with any column of this name. */
-export function evictOf({ evict }: Given, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
+export function evictOf({ evict }: RawFields, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
   if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
   if (FALSE.test(textOf(evict))) return { evict: false }
   warn('evict values other than true or false are ignored, so the cluster may evict those entries')

@@ -9,8 +9,8 @@ import type { KeySelection } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import type { FileEntry, Line } from './entry.ts'
 import { type EntryFile, interrupted } from './entry-file.ts'
-import { LastLines } from './last-lines.ts'
-import type { RefusalReporter } from './refusals.ts'
+import { LastLineIndex } from './last-lines.ts'
+import type { RefusalReporter } from './refusal-reporter.ts'
 import { ShardClocks } from './shard-clocks.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
@@ -35,7 +35,7 @@ export interface ImportCounts {
   unknown: number
 }
 
-export const noCounts = (): ImportCounts => ({
+export const emptyImportCounts = (): ImportCounts => ({
   lines: 0,
   written: 0,
   present: 0,
@@ -51,7 +51,7 @@ export const noCounts = (): ImportCounts => ({
 export interface ImportDeps {
   readonly file: EntryFile
   readonly select: KeySelection
-  /** `surveyFile` fills this. */
+  /** `indexFile` fills this. */
   readonly generations: SavedGenerations
   readonly counts: ImportCounts
   readonly refusals: Pick<RefusalReporter, 'add'>
@@ -60,8 +60,8 @@ export interface ImportDeps {
 type EntryLine = Extract<Line, { type: 'entry' }>
 
 /** Reads the whole file, and counts its lines. @throws HintedError for a fault that concerns more than one line. */
-export async function surveyFile({ file, select, generations, counts }: ImportDeps): Promise<LastLines> {
-  const last = new LastLines(file.bytes)
+export async function indexFile({ file, select, generations, counts }: ImportDeps): Promise<LastLineIndex> {
+  const last = new LastLineIndex(file.bytes)
   for await (const lines of file.lines()) {
     counts.lines += lines.length
     for (const { key, line } of lines) if (key !== null && select({ key }) === null) last.add(key, line)
@@ -71,7 +71,7 @@ export async function surveyFile({ file, select, generations, counts }: ImportDe
 }
 
 /** Reads the file again, and yields the entries that are to be written. Counts all other lines. */
-export async function* wantedEntries(deps: ImportDeps, last: LastLines): AsyncGenerator<EntryLine> {
+export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): AsyncGenerator<EntryLine> {
   const { file, select, counts, refusals } = deps
   for await (const lines of file.lines()) {
     for (const line of lines) {
@@ -109,7 +109,7 @@ const GRACE_MS = 2_000
 /** No two entries have the same key, so the order in which writes arrive does not matter, even after an unknown outcome. */
 export class EntryWriter {
   readonly #deps: EntryWriterDeps
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   readonly #call: CallOptions
   readonly #clocks: ShardClocks
   readonly #keyv: KeyvWriter
@@ -123,8 +123,8 @@ export class EntryWriter {
   constructor(deps: EntryWriterDeps) {
     this.#deps = deps
     // Every write listens to this signal.
-    setMaxListeners(0, this.#ending.signal)
-    this.#call = { timeout: deps.call.timeout, signal: this.#ending.signal }
+    setMaxListeners(0, this.#abortController.signal)
+    this.#call = { timeout: deps.call.timeout, signal: this.#abortController.signal }
     this.#clocks = new ShardClocks(deps.cache, this.#call)
     this.#keyv = new KeyvWriter(deps.cache, deps.replace)
   }
@@ -134,30 +134,30 @@ export class EntryWriter {
     const { call, rateLimiter } = this.#deps
     let grace: NodeJS.Timeout | undefined
     const interrupt = (): void => {
-      grace = setTimeout(() => this.#ending.abort(), GRACE_MS)
+      grace = setTimeout(() => this.#abortController.abort(), GRACE_MS)
     }
     call.signal.addEventListener('abort', interrupt)
     try {
       for await (const entry of entries) {
-        while (this.#writes >= WRITES_MAX || this.#bytes >= WRITE_BYTES_MAX) await this.#nextEnd()
+        while (this.#writes >= WRITES_MAX || this.#bytes >= WRITE_BYTES_MAX) await this.#nextCompletion()
         if (call.signal.aborted) throw interrupted()
         if (this.#failure !== null) throw this.#failure
         const bytes = sizeOf(entry.key, entry.stored)
         void this.#track(entry, bytes)
-        const waitMs = rateLimiter.passedOne(bytes)
+        const waitMs = rateLimiter.consumeOne(bytes)
         // Ctrl-C ends the wait, and the next turn of the loop reports it.
         if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       }
     } finally {
-      while (this.#writes > 0) await this.#nextEnd()
+      while (this.#writes > 0) await this.#nextCompletion()
       call.signal.removeEventListener('abort', interrupt)
       clearTimeout(grace)
     }
-    if (this.#ending.signal.aborted) throw interrupted()
+    if (this.#abortController.signal.aborted) throw interrupted()
     if (this.#failure !== null) throw this.#failure
   }
 
-  #nextEnd(): Promise<void> {
+  #nextCompletion(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve
     })

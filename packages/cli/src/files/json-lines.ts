@@ -5,26 +5,26 @@ import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import { toJson } from '../output.ts'
-import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, InvalidEntryError } from './entry.ts'
 import { parseExpiry } from './expiry.ts'
-import { codecOf, evictOf, fieldOf, type Given, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
+import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
 import { TextLineSplitter } from './line-splitter.ts'
-import { exactly, type Notation, storedOf } from './stored-value.ts'
+import { formatLossless, type ValueSerializer, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
-const notation: Notation<string> = {
+const notation: ValueSerializer<string> = {
   write: toJson,
   read: (json, codec) => {
     const parsed: unknown = JSON.parse(json)
-    return isLock(parsed) ? undefined : valueIn(parsed, codec, json)
+    return isLock(parsed) ? undefined : reviveValue(parsed, codec, json)
   },
 }
 
 export const jsonLines: Format = {
   head: '',
   lineOf: ({ key, stored, version, expiresAt, evict }) => {
-    const { written, codec } = exactly(stored, notation) ?? {
+    const { written, codec } = formatLossless(stored, notation) ?? {
       written: notation.write(plain(stored)),
       codec: 'raw',
     }
@@ -40,7 +40,7 @@ export const jsonLines: Format = {
 const plain = (bytes: Uint8Array | number): Uint8Array | number =>
   typeof bytes === 'number' ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 
-export interface JsonReading {
+export interface JsonReadOptions {
   /** The codec of lines that name none. */
   readonly codec: CodecName
   /** The zone of times that name none. */
@@ -52,14 +52,14 @@ export interface JsonReading {
 /** Yields the lines of each piece of text. @throws HintedError if the file is cut off, or has an endless line. */
 export async function* readJsonLines(
   chunks: AsyncIterable<string>,
-  reading: JsonReading,
+  options: JsonReadOptions,
 ): AsyncGenerator<Line[]> {
   const splitter = new TextLineSplitter()
   let count = 0
   let hasRounded = false
   const rounded = (token: string): void => {
     if (!hasRounded)
-      reading.note(
+      options.note(
         `line ${count}: the number ${quoted(token)} is rounded to ${Number(token)}; write such numbers as strings to keep their digits`,
       )
     hasRounded = true
@@ -68,15 +68,15 @@ export async function* readJsonLines(
     count += 1
     // `trim` also removes the byte-order mark of a file that was appended to another one.
     const json = text.trim()
-    return json === '' ? [] : [lineIn(json, count, reading, rounded)]
+    return json === '' ? [] : [parseLine(json, count, options, rounded)]
   }
   for await (const text of chunks) {
-    yield splitter.take(text).flatMap(read)
+    yield splitter.push(text).flatMap(read)
     if (splitter.rest.length > LINE_CHARACTERS_MAX)
       throw new HintedError(`line ${count + 1} exceeds the limit of ${LINE_CHARACTERS_MAX} characters`)
   }
   const rest = splitter.rest.trim()
-  if (rest.startsWith('{') && isCutOff(rest))
+  if (rest.startsWith('{') && isTruncated(rest))
     throw new HintedError(
       `the file is cut off in line ${count + 1}`,
       'export or copy it again; to import only the preceding lines, delete this line',
@@ -87,7 +87,7 @@ export async function* readJsonLines(
 /** Each part of a value takes a stored byte at least. Millions of parts would take `JSON.parse` gigabytes, so they are counted first. */
 const ELEMENTS_MAX = limits.valueBytes + 1_000
 
-function isCutOff(json: string): boolean {
+function isTruncated(json: string): boolean {
   if (hasMoreElementsThan(json, ELEMENTS_MAX)) return !json.endsWith('}')
   try {
     JSON.parse(json)
@@ -97,49 +97,56 @@ function isCutOff(json: string): boolean {
   }
 }
 
-function lineIn(json: string, line: number, reading: JsonReading, rounded: (token: string) => void): Line {
-  const given: Given = {}
+function parseLine(
+  json: string,
+  line: number,
+  options: JsonReadOptions,
+  rounded: (token: string) => void,
+): Line {
+  const given: RawFields = {}
   let fault: string | null = null
   return readLine(
     line,
     () => {
-      fault = takeMembers(objectIn(json), given, reading)
+      fault = collectFields(parseObject(json), given, options)
       // A database writes a numeric ID as a number.
       if (Number.isSafeInteger(given.key)) return String(given.key)
-      const key = typeof given.key === 'string' ? given.key : bytesIn(given.key)
+      const key = typeof given.key === 'string' ? given.key : parseBase64(given.key)
       if (key === null)
-        throw new UnfitError(
+        throw new InvalidEntryError(
           'the line needs a "key": a string, an integer of up to 15 digits, or {"base64":"..."}',
         )
       return key
     },
     () => {
-      if (fault !== null) throw new UnfitError(fault)
-      if (given.value === undefined) throw new UnfitError('the line has no "value"')
-      const codec = codecOf(given, reading.codec)
+      if (fault !== null) throw new InvalidEntryError(fault)
+      if (given.value === undefined) throw new InvalidEntryError('the line has no "value"')
+      const codec = codecOf(given, options.codec)
       if (isLock(given.value)) return 'lock'
       return {
-        stored: storedOf(valueIn(given.value, codec, json, rounded), codec),
+        stored: encodeStored(reviveValue(given.value, codec, json, rounded), codec),
         version: typeof given.version === 'number' ? given.version : undefined,
-        ...parseExpiry(given, reading.timeZone),
-        ...evictOf(given, reading.note),
+        ...parseExpiry(given, options.timeZone),
+        ...evictOf(given, options.note),
       }
     },
   )
 }
 
-function objectIn(json: string): object {
+function parseObject(json: string): object {
   if (hasMoreElementsThan(json, ELEMENTS_MAX))
-    throw new UnfitError(`the line has more elements than fit in a value of ${limits.valueBytes} bytes`)
+    throw new InvalidEntryError(
+      `the line has more elements than fit in a value of ${limits.valueBytes} bytes`,
+    )
   let parsed: unknown
   try {
     parsed = JSON.parse(json)
   } catch (error) {
-    throw new UnfitError(`expected one complete JSON object per line: ${messageOf(error)}`)
+    throw new InvalidEntryError(`expected one complete JSON object per line: ${messageOf(error)}`)
   }
-  if (!isRecord(parsed)) throw new UnfitError('not an object with "key" and "value"')
+  if (!isRecord(parsed)) throw new InvalidEntryError('not an object with "key" and "value"')
   if (Object.keys(parsed).length > MEMBERS_MAX)
-    throw new UnfitError(`the line has more than ${MEMBERS_MAX} fields`)
+    throw new InvalidEntryError(`the line has more than ${MEMBERS_MAX} fields`)
   return parsed
 }
 
@@ -147,7 +154,7 @@ function objectIn(json: string): object {
 const MEMBERS_MAX = 16_384
 
 /** Fills `given`. Returns why the line is refused; null if its members are in order. */
-function takeMembers(members: object, given: Given, { note }: JsonReading): string | null {
+function collectFields(members: object, given: RawFields, { note }: JsonReadOptions): string | null {
   let fault: string | null = null
   for (const [name, member] of Object.entries(members)) {
     const field = fieldOf(name)
@@ -168,12 +175,12 @@ const isLock = (value: unknown): boolean =>
   isRecord(value) && 'quorateLock' in value && Object.keys(value).join() === 'quorateLock,ttl,holder'
 
 /** Returns the bytes of `{"base64":"..."}`; null for any other value. @throws UnfitError */
-function bytesIn(value: unknown): Uint8Array | null {
+function parseBase64(value: unknown): Uint8Array | null {
   if (!isRecord(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
   const bytes = Buffer.from(value['base64'], 'base64')
   // Node skips whatever is no base64. PostgreSQL and MySQL begin a new line after 76 characters.
   if (bytes.toString('base64') !== value['base64'].replaceAll('\n', ''))
-    throw new UnfitError(`${quoted(value['base64'])} is not base64 with padding`)
+    throw new InvalidEntryError(`${quoted(value['base64'])} is not base64 with padding`)
   return bytes
 }
 
@@ -184,7 +191,7 @@ const DEPTH_MAX = 100
  * Returns the parsed value with its bytes. The codec `json` has no bytes. `json` is the text that was parsed, and `rounded` gets each
  * decimal in it that has lost digits. @throws UnfitError
  */
-function valueIn(
+function reviveValue(
   parsed: unknown,
   codec: CodecName,
   json: string,
@@ -195,7 +202,7 @@ function valueIn(
     hasNumber ||= typeof part === 'number'
     if (typeof part === 'number') hasLargeNumber ||= Math.abs(part) > Number.MAX_SAFE_INTEGER
     if (typeof part !== 'object' || part === null || depth > DEPTH_MAX) return part
-    const bytes = codec === 'json' ? null : bytesIn(part)
+    const bytes = codec === 'json' ? null : parseBase64(part)
     if (bytes !== null) return bytes
     const container = part as Record<string, unknown>
     for (const name of Array.isArray(part) ? part.keys() : Object.keys(container))
@@ -206,7 +213,7 @@ function valueIn(
   for (const token of hasNumber ? roundedNumbersIn(json) : []) {
     // `JSON.parse` rounds an ID of 64 bits, as programs in other languages write them, without a word.
     if (hasLargeNumber && (isInteger(token) || !Number.isFinite(Number(token))))
-      throw new UnfitError(`the number ${quoted(token)} would lose digits: write it as a string`)
+      throw new InvalidEntryError(`the number ${quoted(token)} would lose digits: write it as a string`)
     rounded?.(token)
   }
   return value

@@ -1,5 +1,5 @@
 // Looks at the text of JSON for what `JSON.parse` does not report: how many parts it has, and which numbers it rounds.
-import { significant } from './csv-cells.ts'
+import { significantDigits } from './csv-cells.ts'
 
 /** Yields each number, comma and opening bracket that is outside of strings. The text need not be valid. */
 function* tokensOf(json: string): Generator<string> {
@@ -40,6 +40,8 @@ function isRounded(token: string): boolean {
   const number = Number(token)
   if (!Number.isFinite(number)) return true
   if (isInteger(token)) return String(number) !== token
-  const digits = significant(token.toLowerCase())
-  return ![String(number), number.toPrecision(DOUBLE_DIGITS)].some((kept) => significant(kept) === digits)
+  const digits = significantDigits(token.toLowerCase())
+  return ![String(number), number.toPrecision(DOUBLE_DIGITS)].some(
+    (kept) => significantDigits(kept) === digits,
+  )
 }

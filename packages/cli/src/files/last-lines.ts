@@ -9,7 +9,7 @@ const HASHES = 4
 const REPEATED_BYTES_MAX = 268_435_456
 const MAP_ENTRY_BYTES = 100
 
-export class LastLines {
+export class LastLineIndex {
   /** A Bloom filter of all keys so far. It never misses a key, and a key that it claims wrongly only takes a place in `#last`. */
   readonly #filter: Uint8Array
   /** Holds every key that came more than once, with its last line so far. */

@@ -7,7 +7,7 @@ export class TextLineSplitter {
   #endedWithCr = false
 
   /** Returns the lines that end in this piece, without their line ends. */
-  take(piece: string): string[] {
+  push(piece: string): string[] {
     if (piece === '') return []
     const lines = (this.#endedWithCr && piece.startsWith('\n') ? piece.slice(1) : piece).split(/\r\n|\n|\r/)
     this.#endedWithCr = piece.endsWith('\r')

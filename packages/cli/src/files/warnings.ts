@@ -1,7 +1,7 @@
 // Collects the warnings about a file. An import reads its file several times, and a file may have a million unknown members.
 
 /** An import shows at most this many warnings that differ only in what they quote. */
-const ALIKE_MAX = 10
+const SIMILAR_MAX = 10
 
 export class Warnings {
   /** By the text without its quoted parts and digits, so that many warnings of one kind never hide another kind. */
@@ -9,11 +9,11 @@ export class Warnings {
 
   readonly add = (text: string): void => {
     const kind = text.replaceAll(/"(?:[^"\\]|\\.)*"|\d/g, '')
-    const alike = this.#byKind.get(kind) ?? new Set()
-    if (alike.size < ALIKE_MAX) this.#byKind.set(kind, alike.add(text))
+    const similar = this.#byKind.get(kind) ?? new Set()
+    if (similar.size < SIMILAR_MAX) this.#byKind.set(kind, similar.add(text))
   }
 
   get all(): string[] {
-    return [...this.#byKind.values()].flatMap((alike) => [...alike])
+    return [...this.#byKind.values()].flatMap((similar) => [...similar])
   }
 }

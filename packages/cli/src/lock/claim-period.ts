@@ -4,7 +4,7 @@ import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 
 /** A run is due after this part of the period: cron starts a little earlier in one hour than in the hour before. */
-const DUE_PART = 0.9
+const DUE_FRACTION = 0.9
 /** The record of a start lives for so many periods, so that it is still there if the log clock jumps. */
 const KEPT_PERIODS = 2
 
@@ -17,7 +17,7 @@ export interface Period {
 }
 
 /** The value of the key `NAME:once`. */
-interface Start {
+interface StartRecord {
   /** The time of the host that started the command. */
   readonly startedAt: number
   /** The time to live that the key was given. */
@@ -48,9 +48,9 @@ export async function claimPeriod(
         'give the lock another name',
       )
     const { startedAt, keptMs } = last.value
-    if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_PART * periodMs) return null
+    if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_FRACTION * periodMs) return null
   }
-  const start: Start = { startedAt: wallMs, keptMs: Math.min(KEPT_PERIODS * periodMs, limits.ttlMs) }
+  const start: StartRecord = { startedAt: wallMs, keptMs: Math.min(KEPT_PERIODS * periodMs, limits.ttlMs) }
   const condition = last === undefined ? { ifAbsent: true } : { ifVersion: last.version }
   const written = await cache
     .set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
@@ -76,7 +76,7 @@ function explained(error: unknown, key: string): unknown {
   return new QuorateError(error.code, error.outcome, message, { cause: error, hint: error.hint })
 }
 
-function isStart(value: unknown): value is Start {
-  const { startedAt, keptMs } = (value ?? {}) as Partial<Record<keyof Start, unknown>>
+function isStart(value: unknown): value is StartRecord {
+  const { startedAt, keptMs } = (value ?? {}) as Partial<Record<keyof StartRecord, unknown>>
   return typeof startedAt === 'number' && typeof keptMs === 'number'
 }

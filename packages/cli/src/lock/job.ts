@@ -1,14 +1,14 @@
 // A job is the command of `quorate lock` with every process that it starts, directly or not (docs/guide/locks.md, "On the command line").
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Marks, openProcessTable, type ProcessRow, type ProcessTable } from './process-table.ts'
+import { type JobMarkers, openProcessTable, type ProcessRow, type ProcessTable } from './process-table.ts'
 
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 10_000
 const STOP_POLL_MS = 50
 
 /** All that another process needs to find a job. */
-export interface JobIdentity extends Marks {
+export interface JobIdentity extends JobMarkers {
   /** The process of `quorate lock`. No process of the job is older. */
   readonly wrapper: ProcessRow
   /** Null until the command has been started. */

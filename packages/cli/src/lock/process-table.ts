@@ -13,7 +13,7 @@ export interface ProcessRow {
 }
 
 /** What a process inherits from the command of its job, even after all its ancestors have ended. */
-export interface Marks {
+export interface JobMarkers {
   /** A random id in the variable `JOBS_VARIABLE`. */
   readonly id: string
   /** An open socket. Null where the command gets none. */
@@ -32,7 +32,7 @@ export interface ProcessTable {
    */
   list(since: number): readonly ProcessRow[] | null
   /** Takes a process of the last list. */
-  isMarked(pid: number, marks: Marks): boolean
+  isMarked(pid: number, marks: JobMarkers): boolean
 }
 
 export const openProcessTable = (): ProcessTable =>
@@ -75,7 +75,7 @@ export function procTable(): ProcessTable {
   }
 }
 
-const hasMark = (pid: number, { id, socket }: Marks): boolean =>
+const hasMark = (pid: number, { id, socket }: JobMarkers): boolean =>
   (socket !== null &&
     attempt(() => readlinkSync(`/proc/${pid}/fd/${socket.fd}`)) === `socket:[${socket.inode}]`) ||
   hasId(attempt(() => readFileSync(`/proc/${pid}/environ`, 'latin1')) ?? '', id)

@@ -5,13 +5,13 @@ import process from 'node:process'
 /** `name` shows in `ps`. An image may have no shell, so a failure to start only emits `close`. */
 export function startShell(
   script: string,
-  [name, ...words]: readonly [name: string, ...words: string[]],
+  [name, ...args]: readonly [name: string, ...words: string[]],
   options: Pick<SpawnOptions, 'stdio' | 'detached'>,
 ): ChildProcess {
   const PATH = [process.env['PATH'], '/bin'].filter(Boolean).join(':')
   // Where `sh` is bash, these two would give `read` a timeout, or end the script at a failure.
   const env = { ...process.env, PATH, TMOUT: undefined, SHELLOPTS: undefined }
-  const shell = spawn('sh', ['-c', script, name, ...words], { ...options, env })
+  const shell = spawn('sh', ['-c', script, name, ...args], { ...options, env })
   shell.on('error', () => {})
   shell.stdin?.on('error', () => {})
   return shell

@@ -7,7 +7,7 @@ import { constants, devNull } from 'node:os'
 import process from 'node:process'
 import { QuorateError } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
-import { accessOf } from '../access.ts'
+import { resolveAccess } from '../access.ts'
 import { binPath } from '../bin-path.ts'
 import { decodeText } from '../config/file-text.ts'
 import type { CliContext } from '../context.ts'
@@ -71,19 +71,19 @@ function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
 /** Node would pass high descriptors on to the keeper, where they would outlive the job's copies. /dev/null takes their places. */
 function startSupervisor(token: string | undefined, inherited: readonly number[]): ChildProcess {
   const own = ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])] as const
-  const nothing = openSync(devNull, 'r')
+  const devNullFd = openSync(devNull, 'r')
   try {
     return spawn(process.execPath, [binPath, SUPERVISOR_ARGUMENT], {
       stdio: Array.from(
         { length: Math.max(own.length - 1, ...inherited) + 1 },
-        (_, fd) => own[fd] ?? (inherited.includes(fd) ? nothing : 'ignore'),
+        (_, fd) => own[fd] ?? (inherited.includes(fd) ? devNullFd : 'ignore'),
       ),
       env: { ...process.env, QUORATE_TOKEN: token },
       detached: true,
       windowsHide: true,
     })
   } finally {
-    closeSync(nothing)
+    closeSync(devNullFd)
   }
 }
 
@@ -123,7 +123,7 @@ class Wrapper {
     const hasTerminal = screen.inIsTerminal || screen.outIsTerminal || screen.errIsTerminal
     this.#isDetached = isUnix && (!hasTerminal || isUnderNohup(this.#environment, screen))
     // The token's file may be a pipe or standard input, which only this process can read.
-    const { token } = accessOf(flags)
+    const { token } = resolveAccess(flags)
     const { tokenFile: _, ...supervisorFlags } = flags
     this.#supervisor = startSupervisor(token, this.#descriptors)
     let fd = JOB_SOCKET_FD_MIN
@@ -193,12 +193,12 @@ class Wrapper {
 
   #start(token: number): void {
     if (this.#state.phase !== 'waiting') return
-    const [program = '', ...words] = this.#command
+    const [program = '', ...args] = this.#command
     const jobs = [this.#environment[JOBS_VARIABLE] ?? [], this.#job.id].flat().join(',')
     const env = { ...this.#environment, QUORATE_LOCK_TOKEN: String(token), [JOBS_VARIABLE]: jobs }
     let child: ChildProcess
     try {
-      child = spawn(program, words, { env, stdio: this.#stdio(), detached: this.#isDetached })
+      child = spawn(program, args, { env, stdio: this.#stdio(), detached: this.#isDetached })
     } catch (error) {
       // Node throws some errors, such as ENOTDIR, and emits others.
       return this.#cannotStart(error as NodeJS.ErrnoException)

@@ -4,16 +4,16 @@ import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { canBeBearer, Credentials, isLoopback } from '@quorate/transport'
 import { type Command, Option } from 'commander'
-import { type Access, type AccessFlags, accessOf, addAccessOptions } from '../access.ts'
+import { type Access, type AccessFlags, resolveAccess, addAccessOptions } from '../access.ts'
 import { parseAddresses, parseDuration, parseEndpoints } from '../arguments.ts'
 import { addOutputOption, type OutputOptions } from '../client-options.ts'
 import { connectHint } from '../connect-hint.ts'
 import type { CliContext } from '../context.ts'
 import { devDefaults, httpAddresses } from '../dev/plan.ts'
 import { UsageError } from '../exit-code.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { badRequest, request, upgradeRequired } from './probe-http.ts'
-import { ownAddress } from './health.ts'
+import { localNodeAddress } from './health.ts'
 import { findOperatorPorts } from './operator-ports.ts'
 
 export interface ReportOptions extends OutputOptions, AccessFlags {
@@ -24,7 +24,7 @@ export interface ReportOptions extends OutputOptions, AccessFlags {
 }
 
 /** A thousand events with long facts. */
-const lettersMax = 16_777_216
+const lengthMax = 16_777_216
 const timeoutMsDefault = 5000
 const nodeHint = 'use --node to specify the operator ports, which nodes open with --http'
 
@@ -58,7 +58,7 @@ export async function fetchReports(
   path: string,
   timeoutMs: number = options.timeout,
 ): Promise<unknown[]> {
-  const access = accessOf(options)
+  const access = resolveAccess(options)
   const addresses = await addressesOf(context, options)
   const end = new AbortController()
   const abort = (): void => end.abort()
@@ -75,10 +75,10 @@ export async function fetchReports(
     )
     const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []))
     const lines = failures.map(({ error, address }) => {
-      const why = end.signal.aborted
+      const reason = end.signal.aborted
         ? `no answer within ${timeoutMs} ms`
         : (connectCodeOf(error, address) ?? messageOf(error))
-      return `${address}: ${why}`
+      return `${address}: ${reason}`
     })
     const [first] = failures
     if (first !== undefined && failures.length === answers.length)
@@ -87,7 +87,7 @@ export async function fetchReports(
         : new QuorateError('CANNOT_CONNECT', 'not-done', lines.join('; '), {
             hint: connectHint(messageOf(first.error), options) ?? nodeHint,
           })
-    for (const line of lines) context.err(`${visibleLine(line)}\n`)
+    for (const line of lines) context.err(`${escapeLine(line)}\n`)
     return answers.flatMap((answer) => ('report' in answer ? [answer.report] : []))
   } finally {
     clearTimeout(timer)
@@ -98,14 +98,15 @@ export async function fetchReports(
 async function addressesOf(context: CliContext, options: ReportOptions): Promise<readonly string[]> {
   if (options.node !== undefined) return options.node
   const { QUORATE_HTTP, QUORATE_ENDPOINTS } = process.env
-  if (options.endpoints === undefined && QUORATE_HTTP !== undefined) return [ownAddress(process.env, '')]
+  if (options.endpoints === undefined && QUORATE_HTTP !== undefined)
+    return [localNodeAddress(process.env, '')]
   const endpoints =
     options.endpoints ?? (QUORATE_ENDPOINTS === undefined ? null : endpointsIn(QUORATE_ENDPOINTS))
   if (endpoints === null) return httpAddresses(devDefaults)
   const { addresses, missing } = await findOperatorPorts(context, { ...options, endpoints })
   if (addresses.length === 0)
     throw new QuorateError('CANNOT_CONNECT', 'not-done', missing.join('; '), { hint: nodeHint })
-  for (const line of missing) context.err(`${visibleLine(line)}\n`)
+  for (const line of missing) context.err(`${escapeLine(line)}\n`)
   return addresses
 }
 
@@ -132,7 +133,7 @@ async function fetchReport(
   const isSafe = isSecure || given === false || isLoopback(address)
   const secret = access.token?.trim()
   const token = isSafe && secret !== undefined && canBeBearer(secret) ? { token: secret } : {}
-  const { status, body } = await request(address, path, signal, tls, { ...token, lettersMax })
+  const { status, body } = await request(address, path, signal, tls, { ...token, lengthMax })
   if (status === upgradeRequired) throw new Error(`${address} is a client port, not an operator port`)
   if (status === 401 || status === 403) {
     const hint =

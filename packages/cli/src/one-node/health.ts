@@ -6,7 +6,7 @@ import type { Access } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
 import type { Health } from '../health.ts'
 import { probeHttp } from './probe-http.ts'
-import type { OneNode } from './judge.ts'
+import type { NodeHealth } from './evaluate-health.ts'
 
 /** Resolves with `degraded` if the node lives but is not ready. */
 export async function healthOfNode(
@@ -26,30 +26,30 @@ export async function healthOfNode(
     const checks = [alive, ...ready]
     return { verdict: !alive.ok ? 'unhealthy' : ready.every(({ ok }) => ok) ? 'healthy' : 'degraded', checks }
   } catch (error) {
-    const why = end.signal.aborted
+    const reason = end.signal.aborted
       ? `no answer within ${timeoutMs} ms`
       : (connectCodeOf(error, address) ?? messageOf(error))
-    return { verdict: 'unhealthy', checks: [healthCheck('alive', false, `${address}: ${why}`)] }
+    return { verdict: 'unhealthy', checks: [healthCheck('alive', false, `${address}: ${reason}`)] }
   } finally {
     clearTimeout(timer)
     aborted.removeEventListener('abort', abort)
   }
 }
 
-async function probe(address: string, signal: AbortSignal, { tls, token }: Access): Promise<OneNode> {
+async function probe(address: string, signal: AbortSignal, { tls, token }: Access): Promise<NodeHealth> {
   const credentials = tls === undefined || tls === false ? null : new Credentials(tls)
   const answer = await probeHttp(address, signal, credentials?.context ?? null)
   if (typeof answer === 'object') return answer
   // Most probes ask the port for operators, so the protocol of clients is loaded only here.
   const { probeClientPort } = await import('./probe-client-port.ts')
   // A probe on the node's own machine names no authority. It believes whoever listens there, and tells him no token.
-  const isBelieved = answer === 'tls' && credentials === null
+  const skipsVerification = answer === 'tls' && credentials === null
   const secure = {
     credentials: credentials ?? new Credentials({}),
     between: 'clients',
-    believesLoopback: isBelieved,
+    believesLoopback: skipsVerification,
   } as const
-  const isSafe = answer === 'tls' ? !isBelieved : tls === false || isLoopback(address)
+  const isSafe = answer === 'tls' ? !skipsVerification : tls === false || isLoopback(address)
   const network = createWebSocketNetwork({
     tls: answer === 'tls' ? secure : null,
     token: () => (isSafe ? (token ?? null) : null),
@@ -61,7 +61,7 @@ async function probe(address: string, signal: AbortSignal, { tls, token }: Acces
 }
 
 /** Returns where the node of this machine or container listens, from the settings in its environment. */
-export function ownAddress(environment: NodeJS.ProcessEnv, otherwise: string): string {
+export function localNodeAddress(environment: NodeJS.ProcessEnv, otherwise: string): string {
   const { QUORATE_HTTP, QUORATE_LISTEN } = environment
   const address = parseAddress(QUORATE_HTTP ?? QUORATE_LISTEN ?? otherwise.replace(/^quorates:\/\//, ''))
   // A node that listens on every address of its machine is reached at localhost.

@@ -10,13 +10,13 @@ import {
   type ServerFrame,
   type ShardMap,
 } from '@quorate/protocol'
-import { judge, type OneNode } from './judge.ts'
+import { evaluateHealth, type NodeHealth } from './evaluate-health.ts'
 
 /** Rejects with the reason why no answer came: the network's error, or bytes that no node sends to clients. */
-export function probeClientPort(address: string, signal: AbortSignal, network: Network): Promise<OneNode> {
+export function probeClientPort(address: string, signal: AbortSignal, network: Network): Promise<NodeHealth> {
   return new Promise((resolve, reject) => {
     let map: ShardMap | null = null
-    const answer = (node: OneNode): void => {
+    const answer = (node: NodeHealth): void => {
       resolve(node)
       connection.close()
     }
@@ -24,7 +24,7 @@ export function probeClientPort(address: string, signal: AbortSignal, network: N
       reject(asError(error))
       connection.close()
     }
-    const take = (frame: ServerFrame): void => {
+    const handleFrame = (frame: ServerFrame): void => {
       if (frame.type === 'unwelcome')
         answer({
           alive: healthCheck('alive', true, 'answers'),
@@ -34,7 +34,7 @@ export function probeClientPort(address: string, signal: AbortSignal, network: N
         map = frame.map
         connection.send(encodeClientFrame({ type: 'status', requestId: 1 }))
       } else if (frame.type === 'status' && map !== null)
-        answer(judge(JSON.parse(frame.json) as NodeStatus, map))
+        answer(evaluateHealth(JSON.parse(frame.json) as NodeStatus, map))
     }
     const connection = network.dial(address, {
       opened: () => {
@@ -43,7 +43,7 @@ export function probeClientPort(address: string, signal: AbortSignal, network: N
       },
       frame: (bytes) => {
         try {
-          take(decodeServerFrame(bytes))
+          handleFrame(decodeServerFrame(bytes))
         } catch (error) {
           fail(error)
         }

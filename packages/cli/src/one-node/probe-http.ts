@@ -4,7 +4,7 @@ import { get as getSecurely } from 'node:https'
 import type { SecureContextOptions } from 'node:tls'
 import { healthCheck } from '@quorate/protocol'
 import { isLoopback } from '@quorate/transport'
-import type { OneNode } from './judge.ts'
+import type { NodeHealth } from './evaluate-health.ts'
 
 /** Room for a line for each of a thousand shards, and more. */
 const bodyBytesMax = 1_048_576
@@ -23,7 +23,7 @@ export async function probeHttp(
   address: string,
   signal: AbortSignal,
   credentials: SecureContextOptions | null,
-): Promise<OneNode | 'plain' | 'tls'> {
+): Promise<NodeHealth | 'plain' | 'tls'> {
   // A probe is told an address, and need not be told what the node was told.
   let health = await request(address, '/healthz', signal, null)
   const isSecure = health.status === badRequest
@@ -47,30 +47,30 @@ export function request(
   path: string,
   signal: AbortSignal,
   tls: SecureContextOptions | null,
-  { token, lettersMax = bodyBytesMax }: { readonly token?: string; readonly lettersMax?: number } = {},
+  { token, lengthMax = bodyBytesMax }: { readonly token?: string; readonly lengthMax?: number } = {},
 ): Promise<{ readonly status: number; readonly body: string }> {
   return new Promise((resolve, reject) => {
-    const take = (response: IncomingMessage): void => {
+    const onResponse = (response: IncomingMessage): void => {
       let body = ''
       response
         .setEncoding('utf8')
         .on('data', (text: string) => {
           body += text
-          if (body.length > lettersMax) response.destroy(new Error('the response is too large'))
+          if (body.length > lengthMax) response.destroy(new Error('the response is too large'))
         })
         .on('error', reject)
         .on('end', () => resolve({ status: response.statusCode ?? 0, body }))
     }
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const options = { agent: false, signal, headers } as const
-    const believes = isLoopback(address) && token === undefined
+    const skipsVerification = isLoopback(address) && token === undefined
     const httpRequest =
       tls === null
-        ? get(`http://${address}${path}`, options, take)
+        ? get(`http://${address}${path}`, options, onResponse)
         : getSecurely(
             `https://${address}${path}`,
-            { ...options, ...tls, ...(believes ? { rejectUnauthorized: false } : {}) },
-            take,
+            { ...options, ...tls, ...(skipsVerification ? { rejectUnauthorized: false } : {}) },
+            onResponse,
           )
     httpRequest.on('error', reject)
   })

@@ -2,12 +2,12 @@
 import type { ClusterView, PlanChange } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
-import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne } from '../output.ts'
-import { visibleLine } from '../visible.ts'
-import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from './confirm.ts'
+import { escapeLine } from '../escape-controls.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
 import { waitForMoves } from './follow.ts'
 import {
   labelText,
@@ -17,7 +17,7 @@ import {
   moveTable,
   summaryOf,
 } from './overview.ts'
-import { counted, readableBytes, readableTime } from './sizes.ts'
+import { pluralize, humanBytes, humanDuration } from './sizes.ts'
 import { slotTable } from './slots.ts'
 import { suggestedMoves } from './suggest.ts'
 
@@ -33,7 +33,7 @@ export interface ClusterChangeRequest {
   /** Says in plain words what follows from the change. `after` is the cluster with the moves that would follow. */
   readonly explain?: (after: OperatorOverview) => readonly string[]
   /** True for what moves nothing and can be taken back at once: nobody is asked. */
-  readonly isHarmless?: boolean
+  readonly skipsConfirmation?: boolean
   /** What `-o name` prints. */
   readonly name?: string
 }
@@ -59,7 +59,7 @@ export function changeCluster(
     const {
       change,
       basis,
-      isHarmless = false,
+      skipsConfirmation = false,
       name = null,
       ...request
     } = await buildRequest(before, cache, call)
@@ -73,16 +73,16 @@ export function changeCluster(
     const explained = request.explain?.(after) ?? [
       ...explainLimit(after.view),
       ...explainMoves(after),
-      ...explainStay(after.view),
+      ...explainManualMoves(after.view),
     ]
-    const sentences = explained.map(visibleLine)
+    const sentences = explained.map(escapeLine)
     if (options.dryRun) {
       await printPlan(context, options, after, change, sentences)
       return isNew || leftToMove(after.view) > 0 ? exitCodes.changes : exitCodes.done
     }
     requireAdmin(before.view)
     if (options.output === 'table') context.err(sentences.map((sentence) => `${sentence}\n`).join(''))
-    const refused = isNew && !isHarmless ? await refusalOf(context, options) : null
+    const refused = isNew && !skipsConfirmation ? await confirmOrExitCode(context, options) : null
     if (refused !== null) return refused
     // A change that is made already is not made again, but may still be waited for.
     const changed = isNew ? await cache.admin.apply(change, { ...call, ...condition }) : before.view
@@ -90,7 +90,7 @@ export function changeCluster(
       ? await waitForMoves(context, options, cache, before.sizes)
       : { view: changed, code: exitCodes.done }
     if (view !== null && !(options.wait && options.output === 'jsonl'))
-      await printOne(context, options, { record: { ...view }, table: endOf(view, isNew, code), name })
+      await printOne(context, options, { record: { ...view }, table: formatResult(view, isNew, code), name })
     return code
   })
 }
@@ -107,7 +107,7 @@ export async function printPlan(
   sentences: readonly string[],
 ): Promise<void> {
   const lines = sentences.map((sentence) => `${sentence}\n`).join('')
-  const color = paintsOut(context, options)
+  const color = useStdoutColor(context, options)
   await printOne(context, options, {
     record: {
       /** The change, in the form that `cache.admin.apply` takes. */
@@ -124,7 +124,7 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
   const slotsLeft = slots?.left ?? 0
   const parts = [
     summaryOf(next, sizes) ?? [],
-    slotsLeft === 0 ? [] : `${counted(slotsLeft, 'slot')} will move to other shards`,
+    slotsLeft === 0 ? [] : `${pluralize(slotsLeft, 'slot')} will move to other shards`,
   ].flat()
   const summary = parts.join('; ') || 'nothing will move'
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
@@ -141,16 +141,16 @@ function explainLimit({ forecast }: ClusterView): string[] {
   return bytes === 0
     ? ['nothing will be evicted']
     : [
-        `about ${readableBytes(bytes)} will be evicted; that takes about ${readableTime(ms)}, or longer if the evicted entries are smaller than average`,
+        `about ${humanBytes(bytes)} will be evicted; that takes about ${humanDuration(ms)}, or longer if the evicted entries are smaller than average`,
       ]
 }
 
 /** Tells of moves that the change asks for, and that nobody makes: with `--replace-after 0` replicas do not follow by themselves. */
-function explainStay(view: ClusterView): string[] {
+function explainManualMoves(view: ClusterView): string[] {
   const moves = view.next.length > 0 ? [] : suggestedMoves(view)
   if (moves.length === 0) return []
   return [
-    `${counted(moves.length, 'shard')} could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"`,
+    `${pluralize(moves.length, 'shard')} could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"`,
   ]
 }
 
@@ -178,12 +178,12 @@ const settingsIn = ({
     slots?.shards.map(({ shard, state, weight, slotsPlanned }) => [shard, state, weight, slotsPlanned]),
   ])
 
-function endOf({ underWay, next, slots }: ClusterView, isNew: boolean, code: ExitCode): string {
+function formatResult({ underWay, next, slots }: ClusterView, isNew: boolean, code: ExitCode): string {
   if (code !== exitCodes.done) return ''
   const moves = underWay.length + next.length
   const left = [
-    ...(moves === 0 ? [] : [counted(moves, 'move')]),
-    ...(slots === undefined || slots.left === 0 ? [] : [counted(slots.left, 'slot')]),
+    ...(moves === 0 ? [] : [pluralize(moves, 'move')]),
+    ...(slots === undefined || slots.left === 0 ? [] : [pluralize(slots.left, 'slot')]),
   ]
   const done = isNew ? 'done' : 'nothing to change'
   return left.length === 0

@@ -24,7 +24,7 @@ export function requireAdmin({ onlyLooks }: Pick<ClusterView, 'onlyLooks'>): voi
  * Resolves with null if the command may go on, else with its exit code. Only a clear yes is one.
  * @throws UsageError without a terminal: a script has to say that it means it.
  */
-export async function refusalOf(
+export async function confirmOrExitCode(
   { screen, prompt, err, signal }: Pick<CliContext, 'screen' | 'prompt' | 'err' | 'signal'>,
   { yes }: ConfirmOptions,
 ): Promise<ExitCode | null> {

@@ -6,10 +6,10 @@ import type { Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { toJson } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { visibleLine } from '../visible.ts'
-import { barOf, type MoveProgress, ProgressMeter, sentenceOf } from './progress.ts'
+import { escapeLine } from '../escape-controls.ts'
+import { formatProgressBar, type MoveProgress, ProgressMeter, formatProgress } from './progress.ts'
 import type { Sizes } from './sizes.ts'
-import { counted } from './sizes.ts'
+import { pluralize } from './sizes.ts'
 
 /**
  * Shows a bar on a terminal, a line for each step elsewhere, and with `-o jsonl` an object for each step. Ctrl-C ends only the waiting.
@@ -25,22 +25,24 @@ export async function followMoves(
   const meter = new ProgressMeter(sizes, performance.now())
   const hasBar = output === 'table' && screen.errIsTerminal
   let now: MoveProgress | null = null
-  let said = ''
+  let lastLine = ''
   const emitIfChanged = (line: string, text: string): void => {
-    if (line === said) return
-    said = line
+    if (line === lastLine) return
+    lastLine = line
     context.out(`${text}\n`)
   }
   const onProgress = (view: ClusterView): void => {
     const progress = meter.measure(view, performance.now())
     now = progress
-    const line = sentenceOf(progress)
+    const line = formatProgress(progress)
     /** @json --wait, --watch */
     if (output === 'jsonl') emitIfChanged(`${line} ${progress.underWay.join()}`, toJson(progress))
     else if (output === 'table' && !hasBar && progress.moves + (progress.slots ?? 0) > 0)
-      emitIfChanged(line, visibleLine(line))
+      emitIfChanged(line, escapeLine(line))
   }
-  const bar = hasBar ? showProgress(context, () => (now === null ? 'checking moves' : barOf(now))) : null
+  const bar = hasBar
+    ? showProgress(context, () => (now === null ? 'checking moves' : formatProgressBar(now)))
+    : null
   try {
     return await admin.settled({ signal, onProgress })
   } catch (error) {
@@ -53,14 +55,14 @@ export async function followMoves(
 }
 
 /** Judges what is left when nothing moves any more. Returns why not all was done; null if it was. */
-export function leftUndone({ nodes, next, paused, waits, slots }: ClusterView): string | null {
+export function unfinishedReason({ nodes, next, paused, waits, slots }: ClusterView): string | null {
   if (paused && next.length > 0) return `moves are paused with ${next.length} left: quorate rebalance resume`
   const slotsLeft = slots?.left ?? 0
   if (slotsLeft > 0)
-    return `${counted(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'see "quorate rebalance status"'}`
+    return `${pluralize(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'see "quorate rebalance status"'}`
   if (waits !== null && !paused) return waits
   const full = nodes.find(({ drained, replicas }) => drained && replicas > 0)
-  return full === undefined ? null : `${full.name} still hosts ${counted(full.replicas, 'replica')}`
+  return full === undefined ? null : `${full.name} still hosts ${pluralize(full.replicas, 'replica')}`
 }
 
 /** Waits for the moves, says what is left if anything is, and returns the exit code. */
@@ -72,8 +74,8 @@ export async function waitForMoves(
 ): Promise<{ readonly view: ClusterView | null; readonly code: ExitCode }> {
   const view = await followMoves(context, options, cache, sizes)
   if (view === null) return { view, code: exitCodes.interrupted }
-  const left = leftUndone(view)
+  const left = unfinishedReason(view)
   if (left === null) return { view, code: exitCodes.done }
-  context.err(`not all moves finished: ${visibleLine(left)}\n`)
+  context.err(`not all moves finished: ${escapeLine(left)}\n`)
   return { view, code: exitCodes.failed }
 }

@@ -5,7 +5,7 @@ import type { Access } from '../access.ts'
 import type { CliContext } from '../context.ts'
 
 /** A node that is alive answers within milliseconds. */
-const ANSWER_MS_MAX = 3_000
+const CONNECT_TIMEOUT_MS = 3_000
 
 export interface SilentNode {
   readonly name: string
@@ -18,16 +18,16 @@ export interface KnownMaps {
   readonly silent: readonly SilentNode[]
 }
 
-/** `map`: what is known so far. Nodes of which only others know are asked, too. `left`: names of those that are not asked. */
-export async function knownMaps(
+/** `map`: what is known so far. Nodes of which only others know are asked, too. `excluded`: names of those that are not asked. */
+export async function fetchKnownMaps(
   context: Pick<CliContext, 'connect' | 'signal'>,
   map: ShardMap,
-  left: readonly string[],
+  excluded: readonly string[],
   access: Access,
 ): Promise<KnownMaps> {
   const answers = new Map<string, ShardMap | string>()
   for (let known = map; ;) {
-    const nodes = known.nodes.filter(({ name, dirId }) => !left.includes(name) && !answers.has(dirId))
+    const nodes = known.nodes.filter(({ name, dirId }) => !excluded.includes(name) && !answers.has(dirId))
     const maps = [...answers.values()].flatMap((one) => (typeof one === 'string' ? [] : one))
     if (nodes.length === 0) {
       const silent = known.nodes.flatMap(({ dirId, name }) => {
@@ -36,21 +36,21 @@ export async function knownMaps(
       })
       return { maps, silent }
     }
-    const found = await Promise.all(nodes.map((node) => mapAt(context, node, access)))
+    const found = await Promise.all(nodes.map((node) => fetchMap(context, node, access)))
     for (const [at, { dirId }] of nodes.entries()) answers.set(dirId, found[at] ?? 'the node was not queried')
     for (const one of found) if (typeof one !== 'string' && one.epoch > known.epoch) known = one
   }
 }
 
 /** Resolves with the reason where there is no answer. */
-async function mapAt(
+async function fetchMap(
   context: Pick<CliContext, 'connect' | 'signal'>,
   { clientAddress }: MapNode,
   access: Access,
 ): Promise<ShardMap | string> {
   try {
     const cache = await context.connect([clientAddress], {
-      timeout: ANSWER_MS_MAX,
+      timeout: CONNECT_TIMEOUT_MS,
       signal: context.signal,
       ...access,
     })

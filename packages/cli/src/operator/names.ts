@@ -2,21 +2,21 @@
 import type { ClusterView, NodeView, ShardMap } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
-import { nearest } from '../config/nearest.ts'
+import { closestMatch } from '../config/closest-match.ts'
 import { UsageError } from '../exit-code.ts'
 
 /** @throws UsageError that names the node which was probably meant. */
-export function nodeNamed({ nodes }: Pick<ClusterView, 'nodes'>, typed: string): NodeView {
-  const exact = nodes.find(({ name, dirId }) => name === typed || dirId === typed)
+export function resolveNode({ nodes }: Pick<ClusterView, 'nodes'>, input: string): NodeView {
+  const exact = nodes.find(({ name, dirId }) => name === input || dirId === input)
   // Two names may differ in their letter case alone.
-  const [alike, ...others] = nodes.filter(({ name }) => name.toLowerCase() === typed.toLowerCase())
+  const [alike, ...others] = nodes.filter(({ name }) => name.toLowerCase() === input.toLowerCase())
   const found = exact ?? (others.length === 0 ? alike : undefined)
   if (found !== undefined) return found
   const names = nodes.map(({ name }) => name)
-  const meant = nearest(typed, names)
+  const suggestion = closestMatch(input, names)
   throw new UsageError(
-    `there is no node "${typed}"`,
-    meant === null ? `the nodes are ${names.join(', ')}` : `did you mean ${meant}?`,
+    `there is no node "${input}"`,
+    suggestion === null ? `the nodes are ${names.join(', ')}` : `did you mean ${suggestion}?`,
   )
 }
 
@@ -31,11 +31,14 @@ export function parseShard(text: string): number {
 export function checkShard({ groups }: ShardMap, shard: number): void {
   const known = groups.map(({ group }) => group)
   if (known.includes(shard)) return
-  throw new UsageError(`there is no shard ${shard}`, `the shards are ${runsOf(known.slice(1))}, and meta`)
+  throw new UsageError(
+    `there is no shard ${shard}`,
+    `the shards are ${formatRanges(known.slice(1))}, and meta`,
+  )
 }
 
 /** Formats ascending numbers: `1 to 7, 9`. The ids of retired shards are missing. */
-function runsOf(numbers: readonly number[]): string {
+function formatRanges(numbers: readonly number[]): string {
   const runs: [number, number][] = []
   for (const number of numbers) {
     const last = runs.at(-1)

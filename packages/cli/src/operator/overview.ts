@@ -4,7 +4,7 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import { shardName } from '../cluster-tables.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import { type Cell, formatTable } from '../table.ts'
-import { bytesToCopy, counted, readableBytes, type Sizes, sizesOf } from './sizes.ts'
+import { bytesToCopy, pluralize, humanBytes, type Sizes, sizesOf } from './sizes.ts'
 
 export interface OperatorOverview {
   readonly view: ClusterView
@@ -70,20 +70,20 @@ function merged(steps: readonly MoveRecord[]): MoveRecord[] {
 /** Formats moves, those under way first. A shard has at most one line of each kind. */
 export function moveTable(overview: OperatorOverview, color: boolean): string {
   const records = moveRecords(overview)
-  const [begun, next] = [true, false].map((isBegun) =>
-    records.filter(({ state }) => (state === 'under way') === isBegun),
+  const [started, next] = [true, false].map((isStarted) =>
+    records.filter(({ state }) => (state === 'under way') === isStarted),
   )
-  const rows = [...(begun ?? []), ...merged(next ?? [])].map((move): Cell[] => {
+  const rows = [...(started ?? []), ...merged(next ?? [])].map((move): Cell[] => {
     const { state, step, cancelled } = move
-    const isBegun = state === 'under way'
+    const isStarted = state === 'under way'
     return [
       shardName(move.group),
       [...signed(move.coming, '+'), ...signed(move.going, '-')].join(' ') || move.nodes.join(','),
-      readableBytes(move.bytes),
+      humanBytes(move.bytes),
       move.why,
       cancelled === true
         ? { text: 'rolling back', style: 'yellow' }
-        : { text: isBegun ? (step ?? state) : 'next', style: isBegun ? 'green' : null },
+        : { text: isStarted ? (step ?? state) : 'next', style: isStarted ? 'green' : null },
     ]
   })
   return rows.length === 0 ? '' : formatTable([['SHARD', 'MOVES', 'COPIES', 'WHY', 'STATE'], ...rows], color)
@@ -94,8 +94,8 @@ export function summaryOf(moves: readonly MoveView[], sizes: Sizes): string | nu
   if (moves.length === 0) return null
   const bytes = bytesToCopy(moves, sizes)
   const coming = [...new Set(moves.flatMap((move) => move.coming))].toSorted(byName)
-  const shards = counted(new Set(moves.map(({ group }) => group)).size, 'shard')
-  const copied = coming.length === 0 ? '' : `; ${readableBytes(bytes)} will be copied to ${coming.join(', ')}`
+  const shards = pluralize(new Set(moves.map(({ group }) => group)).size, 'shard')
+  const copied = coming.length === 0 ? '' : `; ${humanBytes(bytes)} will be copied to ${coming.join(', ')}`
   return `${shards} will change nodes${copied}`
 }
 

@@ -1,7 +1,7 @@
 // Measures how far the moves of a cluster are: what is left against what there was at first.
 import type { ClusterView, MoveView } from '@quorate/client'
 import { byName } from './overview.ts'
-import { bytesToCopy, counted, readableBytes, readableTime, type Sizes } from './sizes.ts'
+import { bytesToCopy, pluralize, humanBytes, humanDuration, type Sizes } from './sizes.ts'
 
 /** One line of `-o jsonl`. */
 export interface MoveProgress {
@@ -19,11 +19,11 @@ export interface MoveProgress {
   readonly slotsDone?: number
 }
 
-interface OpenMove {
+interface PendingMove {
   /** The shard and the nodes that shall host it. */
   readonly key: string
   readonly bytes: number
-  readonly hasBegun: boolean
+  readonly hasStarted: boolean
 }
 
 /**
@@ -34,7 +34,7 @@ export class ProgressMeter {
   readonly #sizes: Sizes
   readonly #startMs: number
   /** By shard. */
-  #open: ReadonlyMap<number, OpenMove> = new Map()
+  #open: ReadonlyMap<number, PendingMove> = new Map()
   /** Bytes of the moves that are done, by their keys. */
   readonly #done = new Map<string, number>()
   /** Slots that have moved or will. */
@@ -50,8 +50,8 @@ export class ProgressMeter {
       ...next.map((move) => [move.group, this.#openMove(move, false)] as const),
       ...underWay.map((move) => [move.group, this.#openMove(move, true)] as const),
     ])
-    for (const [group, { key, bytes, hasBegun }] of this.#open)
-      if (hasBegun || !open.has(group)) this.#done.set(key, bytes)
+    for (const [group, { key, bytes, hasStarted }] of this.#open)
+      if (hasStarted || !open.has(group)) this.#done.set(key, bytes)
     for (const { key } of open.values()) this.#done.delete(key)
     this.#open = open
     const bytesDone = sumOf(this.#done.values())
@@ -79,12 +79,12 @@ export class ProgressMeter {
     return this.#slots === 0 ? {} : { slots: this.#slots, slotsDone: this.#slots - left }
   }
 
-  #openMove(move: MoveView, hasBegun: boolean): OpenMove {
+  #openMove(move: MoveView, hasStarted: boolean): PendingMove {
     const key = `${move.group} ${move.nodes.toSorted(byName).join()}`
     const known = this.#open.get(move.group)
     // After a change of the leader nobody knows any more who comes.
     const isKnown = move.coming.length === 0 && known?.key === key
-    return { key, bytes: isKnown ? known.bytes : bytesToCopy([move], this.#sizes), hasBegun }
+    return { key, bytes: isKnown ? known.bytes : bytesToCopy([move], this.#sizes), hasStarted }
   }
 }
 
@@ -97,26 +97,26 @@ const sumOf = (numbers: Iterable<number>): number => {
 const barLength = 20
 
 /** Draws the bar for a terminal. */
-export function barOf(progress: MoveProgress): string {
+export function formatProgressBar(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, slots = 0, slotsDone = 0 } = progress
   const fraction =
     bytes > 0 ? bytesDone / bytes : moves + slots > 0 ? (movesDone + slotsDone) / (moves + slots) : 1
   const filled = Math.round(fraction * barLength)
-  return `[${'#'.repeat(filled)}${'-'.repeat(barLength - filled)}] ${sentenceOf(progress)}${timeLeft(progress)}`
+  return `[${'#'.repeat(filled)}${'-'.repeat(barLength - filled)}] ${formatProgress(progress)}${timeLeft(progress)}`
 }
 
 /** Says how far the moves are, in a form that changes only when something has happened. */
-export function sentenceOf(progress: MoveProgress): string {
+export function formatProgress(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, waits, slots = 0, slotsDone = 0 } = progress
   if (moves + slots === 0) return waits === null ? 'no moves in progress' : `blocked: ${waits}`
-  const size = bytes > 0 ? `, ${readableBytes(bytesDone)} of ${readableBytes(bytes)}` : ''
+  const size = bytes > 0 ? `, ${humanBytes(bytesDone)} of ${humanBytes(bytes)}` : ''
   const parts = [
-    ...(moves === 0 ? [] : [`${movesDone} of ${counted(moves, 'move')} done${size}`]),
-    ...(slots === 0 ? [] : [`${slotsDone} of ${counted(slots, 'slot')} moved`]),
+    ...(moves === 0 ? [] : [`${movesDone} of ${pluralize(moves, 'move')} done${size}`]),
+    ...(slots === 0 ? [] : [`${slotsDone} of ${pluralize(slots, 'slot')} moved`]),
     ...(waits === null ? [] : [`blocked: ${waits}`]),
   ]
   return parts.join('; ')
 }
 
 const timeLeft = ({ secondsLeft }: MoveProgress): string =>
-  secondsLeft === null || secondsLeft === 0 ? '' : `, about ${readableTime(secondsLeft * 1000)} left`
+  secondsLeft === null || secondsLeft === 0 ? '' : `, about ${humanDuration(secondsLeft * 1000)} left`

@@ -29,20 +29,20 @@ export const bytesToCopy = (moves: readonly MoveView[], { ofShard }: Sizes): num
 const units = ['B', 'kB', 'MB', 'GB', 'TB'] as const
 
 /** Formats bytes for people: `950 B`, `1.2 MB`, `120 MB`. */
-export function readableBytes(bytes: number): string {
+export function humanBytes(bytes: number): string {
   const step = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3))
   const count = bytes / 1000 ** step
   return `${count < 10 && step > 0 ? count.toFixed(1) : count.toFixed(0)} ${units[step]}`
 }
 
 /** Formats a time that is only estimated: `8 s`, `3 min`, `2.5 h`. */
-export function readableTime(ms: number): string {
+export function humanDuration(ms: number): string {
   if (ms < 90_000) return `${Math.max(1, Math.round(ms / 1000))} s`
   return ms < 5_400_000 ? `${Math.round(ms / 60_000)} min` : `${(ms / 3_600_000).toFixed(1)} h`
 }
 
 /** Returns `1 shard`, `2 shards`, `2 keys`, `2 entries`. */
-export const counted = (count: number, one: string): string =>
+export const pluralize = (count: number, one: string): string =>
   `${count} ${count === 1 ? one : `${one.replace(/(?<![aeiou])y$/, 'ie')}s`}`
 
 /** Returns `4800 a second`. */
@@ -50,7 +50,7 @@ export const perSecond = (count: number, ms: number): string =>
   `${Math.round((count * 1000) / Math.max(1, ms))} per second`
 
 /** Formats counts below each other, each with what it counts. Only the first one is shown if it is 0. */
-export function countLines(lines: readonly (readonly [count: number, what: string])[]): string {
+export function formatCounts(lines: readonly (readonly [count: number, what: string])[]): string {
   const width = Math.max(...lines.map(([count]) => String(count).length))
   return lines
     .filter(([count], at) => at === 0 || count > 0)

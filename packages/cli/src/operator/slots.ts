@@ -2,7 +2,7 @@
 import type { ClusterView } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { type Cell, formatTable } from '../table.ts'
-import { counted } from './sizes.ts'
+import { pluralize } from './sizes.ts'
 
 type SlotsView = NonNullable<ClusterView['slots']>
 
@@ -20,12 +20,12 @@ export function explainSlots({ slots }: Pick<ClusterView, 'slots'>): string[] {
       .map(({ shard }) => shard)
       .join(', ')
   const [opened, retired] = [numbers('planned'), numbers('leaving')]
-  const beside = least === left ? 'this is the minimum' : `the minimum is ${least}`
+  const minimumNote = least === left ? 'this is the minimum' : `the minimum is ${least}`
   return [
     ...(opened === '' ? [] : [`will be created: shard ${opened}`]),
     left === 0
       ? 'no slots will move'
-      : `${counted(left, 'slot')} will move, ${percent(left / limits.slots)} of the total; ${beside}`,
+      : `${pluralize(left, 'slot')} will move, ${percent(left / limits.slots)} of the total; ${minimumNote}`,
     `each shard will then have ${percent(spread[0])} to ${percent(spread[1])} of its weighted share of the slots`,
     ...(retired === ''
       ? []
@@ -49,7 +49,7 @@ export function slotTable({ slots }: Pick<ClusterView, 'slots'>, color: boolean)
   const moves = slots.underWay.map(({ from, to, left, back }) =>
     left === 0
       ? `shard ${from} to ${to}: cleaning up\n`
-      : `shard ${from} to ${to}: ${counted(left, 'slot')} left${back ? ', rolling back' : ''}\n`,
+      : `shard ${from} to ${to}: ${pluralize(left, 'slot')} left${back ? ', rolling back' : ''}\n`,
   )
   const table =
     rows.length === 0 ? '' : formatTable([['SHARD', 'WEIGHT', 'SLOTS', 'PLANNED', ''], ...rows], color)

@@ -46,20 +46,21 @@ export async function pageFile(path: string, secret: string | null = null): Prom
   const name = path === '/' ? 'index.html' : path.replace(/^\/page\//, '')
   const type = Object.hasOwn(types, name) ? types[name] : undefined
   if (type === undefined || (name === 'index.html') !== (path === '/')) return null
-  const body = name === 'index.html' ? await packIndex(secret) : (packed.get(name) ?? (await pack(name)))
+  const body =
+    name === 'index.html' ? await gzipIndex(secret) : (gzipCache.get(name) ?? (await gzipFile(name)))
   return { status: 200, body, type, headers: { ...pageHeaders, 'content-encoding': 'gzip' } }
 }
 
 /** Files by name, as they are sent: a node compresses each only once, however many people open the page. */
-const packed = new Map<string, Buffer>()
+const gzipCache = new Map<string, Buffer>()
 
-async function pack(name: string): Promise<Buffer> {
+async function gzipFile(name: string): Promise<Buffer> {
   const body = await promisify(gzip)(await readFile(new URL(name, directory)))
-  packed.set(name, body)
+  gzipCache.set(name, body)
   return body
 }
 
-async function packIndex(secret: string | null): Promise<Buffer> {
+async function gzipIndex(secret: string | null): Promise<Buffer> {
   const text = await readFile(new URL('index.html', directory), 'utf8')
   const head = secret === null ? '' : `<meta name="quorate-orders" content="${secret}" />`
   return promisify(gzip)(text.replace('</head>', `${head}</head>`))

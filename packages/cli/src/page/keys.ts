@@ -7,7 +7,7 @@ import { formatValue, keyName } from '../output.ts'
 /** One more than the page lists, so that it can say that there are more. */
 const KEYS_MAX = 51
 /** A search looks at so many slots at a time, and stops between them when its time is over. */
-const SLOTS_AT_A_TIME = 4096
+const SLOT_BATCH_SIZE = 4096
 const SEARCH_MS = 1000
 /** Letters of a value in a list, and where one key is looked at: 16 KiB. */
 const PREVIEW_MAX = 100
@@ -25,7 +25,7 @@ export async function searchKeys(
   const bytes = new TextEncoder().encode(prefix)
   let next = slot
   while (next < limits.slots && keys.length < KEYS_MAX && (next === slot || performance.now() < end)) {
-    const last = Math.min(next + SLOTS_AT_A_TIME, limits.slots) - 1
+    const last = Math.min(next + SLOT_BATCH_SIZE, limits.slots) - 1
     for await (const entry of cache.scan(bytes, { ...call, limit: KEYS_MAX, slots: [next, last] })) {
       const key = keyName(entry.key)
       if (key !== prefix && keys.length < KEYS_MAX) keys.push(keyOverview(key, entry, PREVIEW_MAX))
@@ -46,13 +46,13 @@ export async function inspectKey(cache: Cache, call: CallOptions, key: string): 
   return entry === undefined ? null : keyOverview(key, entry, VALUE_MAX)
 }
 
-function keyOverview(key: string, { value, version, ttl }: CacheEntry, lettersMax: number): KeyPreview {
+function keyOverview(key: string, { value, version, ttl }: CacheEntry, lengthMax: number): KeyPreview {
   const text = formatValue(value)
   return {
     key,
     version,
     leftMs: ttl ?? null,
-    value: text.slice(0, lettersMax),
-    isCut: text.length > lettersMax,
+    value: text.slice(0, lengthMax),
+    isCut: text.length > lengthMax,
   }
 }

@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
-import { checks, examine } from '../doctor/examine.ts'
+import { checks, runChecks } from '../doctor/examine.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 
@@ -26,7 +26,7 @@ export function buildOverview(
   // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
-  const found = examine(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
+  const found = runChecks(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
   const shards = info.shards.filter(({ group }) => group !== META_GROUP)
   return {

@@ -1,13 +1,13 @@
 // Checks the settings of `quorate serve` against each other, before anything is opened.
 import { isLoopback } from '@quorate/transport'
-import { type Effective, refuseBoth } from '../config/effective.ts'
+import { type EffectiveConfig, checkMutuallyExclusive } from '../config/effective.ts'
 import { UsageError } from '../exit-code.ts'
 import type { ServeFlags } from './options.ts'
 import { checkTlsSettings } from './tls-options.ts'
 
 /** @throws UsageError for settings that contradict each other, and for addresses that others may reach without consent. */
-export function checkServeSettings(effective: Effective): void {
-  refuseBoth(effective, 'bootstrap', 'join')
+export function checkServeSettings(effective: EffectiveConfig): void {
+  checkMutuallyExclusive(effective, 'bootstrap', 'join')
   checkTlsSettings(effective)
   // The parser of each setting has made its value of this type; some settings are missing.
   const { id, bootstrap, listen, peerListen, advertise, peerAdvertise, http, redis, ...access } =
@@ -26,10 +26,10 @@ export function checkServeSettings(effective: Effective): void {
     '--redis': redis,
     '--redis-cluster': redisCluster,
   }
-  refuseSameAddresses(addresses)
-  refuseSameAddresses({ '--advertise': advertise, '--peer-advertise': peerAdvertise })
+  rejectDuplicateAddresses(addresses)
+  rejectDuplicateAddresses({ '--advertise': advertise, '--peer-advertise': peerAdvertise })
   const isProtected = tlsCert !== undefined && tlsOptional !== true && tokens === true
-  refuseOpenAddresses(addresses, insecureNetwork === true || isProtected)
+  rejectExposedAddresses(addresses, insecureNetwork === true || isProtected)
 }
 
 /**
@@ -37,7 +37,7 @@ export function checkServeSettings(effective: Effective): void {
  * Addresses are keyed by flag: `--listen`.
  * @throws UsageError
  */
-function refuseOpenAddresses(
+function rejectExposedAddresses(
   addresses: Readonly<Record<string, string | undefined>>,
   isAllowed: boolean,
 ): void {
@@ -51,7 +51,7 @@ function refuseOpenAddresses(
 }
 
 /** @throws UsageError if two addresses are the same; port 0 is a different port each time. */
-function refuseSameAddresses(addresses: Readonly<Record<string, string | undefined>>): void {
+function rejectDuplicateAddresses(addresses: Readonly<Record<string, string | undefined>>): void {
   const seen = new Map<string, string>()
   for (const [flag, address] of Object.entries(addresses)) {
     if (address === undefined || address.endsWith(':0')) continue

@@ -9,8 +9,8 @@ import { InvalidArgumentError } from 'commander'
  * Names that the owner of a web page cannot have. `.internal` is kept for private networks: clouds name their machines below it,
  * and containers their host.
  */
-const NOBODY_ELSE = ['localhost', '.internal']
-const EVERY_NAME = '*'
+const ALWAYS_ALLOWED = ['localhost', '.internal']
+const WILDCARD = '*'
 
 /** Returns the host as a browser writes it, without the port: `127.1` is `127.0.0.1`. Null if the text is no host. */
 function hostOf(authority: string): string | null {
@@ -22,7 +22,7 @@ function hostOf(authority: string): string | null {
 
 /** Parses `cache1.example.com`, `.example.com` for every name below it, or `*` for every name; drops a port. */
 function parseHostName(text: string): string {
-  if (text === EVERY_NAME) return text
+  if (text === WILDCARD) return text
   const name = hostOf(text.replace(/^\*\./, '.'))
   if (name === null || !/^(?:\.?[\w-]+(?:\.[\w-]+)*|\[[\da-f:]+\])$/.test(name))
     throw new InvalidArgumentError(
@@ -41,24 +41,24 @@ export class HostGuard {
 
   /** `own` are addresses or names of this node, `allowed` is the result of `parseHostNames`. */
   constructor(own: readonly string[], allowed: readonly string[], refused: (host: string) => void) {
-    this.#names = new Set([...NOBODY_ELSE, ...own.map(hostOf).filter((name) => name !== null), ...allowed])
+    this.#names = new Set([...ALWAYS_ALLOWED, ...own.map(hostOf).filter((name) => name !== null), ...allowed])
     this.#refused = onceForEach(refused)
   }
 
   /** Returns the text of an answer with status 403; null if the request may pass. */
   refusalOf(host: string | undefined): string | null {
     // Browsers always send a host; old load balancers do not.
-    if (!host || this.#knows(hostOf(host))) return null
+    if (!host || this.#isAllowed(hostOf(host))) return null
     const shown = shownName(host)
     this.#refused(shown)
     return `the host name ${shown} is not allowed; add it with --allow-host\n`
   }
 
-  #knows(name: string | null): boolean {
+  #isAllowed(name: string | null): boolean {
     if (name === null) return false
     // A page cannot make an address point elsewhere, as it can a name.
     if (isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return true
     const domains = name.split('.').map((_, index, labels) => `.${labels.slice(index + 1).join('.')}`)
-    return [name, ...domains, EVERY_NAME].some((one) => this.#names.has(one))
+    return [name, ...domains, WILDCARD].some((one) => this.#names.has(one))
   }
 }

@@ -2,7 +2,7 @@
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { keyName } from '../output.ts'
-import { visibleJson } from '../visible.ts'
+import { escapeJson } from '../escape-controls.ts'
 import { json, type ReportRequest, type Report, type ReportDeps } from './reports.ts'
 
 const secondsDefault = 10
@@ -28,9 +28,7 @@ export class HotReports {
       }
     this.#waiting += 1
     try {
-      return json(
-        visibleJson(JSON.stringify({ node: name, ...readable(await node.hotKeys(seconds * 1000)) })),
-      )
+      return json(escapeJson(JSON.stringify({ node: name, ...readable(await node.hotKeys(seconds * 1000)) })))
     } catch (error) {
       return { status: 503, body: `${messageOf(error)}\n` }
     } finally {

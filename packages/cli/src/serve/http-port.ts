@@ -49,7 +49,7 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
     request: (request: IncomingMessage, response: ServerResponse) => {
       const { headers } = request
       const refusal =
-        (isOfOwnPage(headers) ? null : pages.refusalOf(headers)) ?? hosts.refusalOf(headers.host)
+        (isSameOrigin(headers) ? null : pages.refusalOf(headers)) ?? hosts.refusalOf(headers.host)
       if (refusal !== null) {
         // Closes the connection: a browser would keep it for more such requests, and only few are allowed.
         response.setHeader('connection', 'close')
@@ -78,7 +78,7 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
  * A browser names the origin of this port's own page when that page loads a module or sends a POST. The scheme may be `https` although
  * the port has no TLS, behind a proxy. `HostGuard` decides under which names the page may be.
  */
-const isOfOwnPage = ({ origin, host }: IncomingHttpHeaders): boolean =>
+const isSameOrigin = ({ origin, host }: IncomingHttpHeaders): boolean =>
   host !== undefined && (origin === `http://${host}` || origin === `https://${host}`)
 
 async function listen(server: Server, address: string): Promise<string> {

@@ -3,7 +3,7 @@ import { isError } from '@quorate/runtime'
 import type { NodeEvent } from '@quorate/node'
 import { pino } from 'pino'
 import { levelOf } from './event-codes.ts'
-import { visibleJson } from '../visible.ts'
+import { escapeJson } from '../escape-controls.ts'
 import type { LogLevel } from './log-options.ts'
 
 export interface LogOptions {
@@ -18,7 +18,7 @@ export interface LogOptions {
 export async function createLog(options: LogOptions): Promise<(event: NodeEvent) => void> {
   const { node, pretty, color, level } = options
   // Escapes control characters, because peers and clients decide some of what is logged.
-  const write = (line: string): void => options.write(visibleJson(line))
+  const write = (line: string): void => options.write(escapeJson(line))
   const logger = pino(
     {
       level,

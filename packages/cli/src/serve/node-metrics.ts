@@ -15,7 +15,7 @@ export interface MetricDefinition {
   readonly read: (measures: NodeMeasures) => readonly Sample[]
 }
 
-const of = (
+const nodeMetric = (
   type: MetricDefinition['type'],
   name: string,
   help: string,
@@ -44,7 +44,7 @@ const perShard = (
 })
 
 /** Defines a counter with one sample per token whose clients were held back. */
-const perHeldToken = (
+const perThrottledToken = (
   name: string,
   help: string,
   value: (held: NodeMeasures['shares']['tokens'][number]) => number,
@@ -61,7 +61,12 @@ const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
 
 const nodeDefinitions: readonly MetricDefinition[] = [
-  of('gauge', 'quorate_map_epoch', 'Version of the shard map on this node', ({ mapEpoch }) => mapEpoch),
+  nodeMetric(
+    'gauge',
+    'quorate_map_epoch',
+    'Version of the shard map on this node',
+    ({ mapEpoch }) => mapEpoch,
+  ),
   {
     name: 'quorate_certificate_days',
     type: 'gauge',
@@ -87,20 +92,28 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     labels: [],
     read: ({ clockAheadMs }) => (clockAheadMs === null ? [] : [{ labels: {}, value: seconds(clockAheadMs) }]),
   },
-  of('gauge', 'quorate_moves_paused', '1 while an operator has paused moves', ({ movesPaused }) =>
+  nodeMetric('gauge', 'quorate_moves_paused', '1 while an operator has paused moves', ({ movesPaused }) =>
     flag(movesPaused),
   ),
-  of('gauge', 'quorate_low_on_space', '1 while the disk is so full that writes are refused', (measures) =>
-    flag(measures.lowOnSpace),
+  nodeMetric(
+    'gauge',
+    'quorate_low_on_space',
+    '1 while the disk is so full that writes are refused',
+    (measures) => flag(measures.lowOnSpace),
   ),
-  of('counter', 'quorate_log_batches_total', 'Batches written to the log', ({ log }) => log.batches),
-  of('counter', 'quorate_log_syncs_total', 'Syncs of the log', ({ log }) => log.syncs),
-  of('counter', 'quorate_log_written_bytes_total', 'Bytes written to the log', ({ log }) => log.bytesWritten),
-  of('gauge', 'quorate_log_segments', 'Segments of the log on disk', ({ log }) => log.segments),
-  of('gauge', 'quorate_log_busy_seconds', 'Age of the log write or sync in progress', ({ log }) =>
+  nodeMetric('counter', 'quorate_log_batches_total', 'Batches written to the log', ({ log }) => log.batches),
+  nodeMetric('counter', 'quorate_log_syncs_total', 'Syncs of the log', ({ log }) => log.syncs),
+  nodeMetric(
+    'counter',
+    'quorate_log_written_bytes_total',
+    'Bytes written to the log',
+    ({ log }) => log.bytesWritten,
+  ),
+  nodeMetric('gauge', 'quorate_log_segments', 'Segments of the log on disk', ({ log }) => log.segments),
+  nodeMetric('gauge', 'quorate_log_busy_seconds', 'Age of the log write or sync in progress', ({ log }) =>
     seconds(log.busyMs),
   ),
-  of(
+  nodeMetric(
     'gauge',
     'quorate_overlay_bytes',
     'Bytes of in-memory changes waiting for a checkpoint',
@@ -120,19 +133,24 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     labels: [],
     read: ({ memory: { usedBytes } }) => (usedBytes === null ? [] : [{ labels: {}, value: usedBytes }]),
   },
-  of(
+  nodeMetric(
     'gauge',
     'quorate_entry_memory_bytes',
     'Bytes of entries cached in memory that are also on disk',
     ({ memory }) => memory.entryBytes,
   ),
-  of(
+  nodeMetric(
     'gauge',
     'quorate_entry_memory_max_bytes',
     'Limit for the entries cached in memory',
     ({ memory }) => memory.entryBytesMax,
   ),
-  of('gauge', 'quorate_client_connections', 'Connected clients', ({ clients }) => clients.connections),
+  nodeMetric(
+    'gauge',
+    'quorate_client_connections',
+    'Connected clients',
+    ({ clients }) => clients.connections,
+  ),
   {
     name: 'quorate_client_requests_total',
     type: 'counter',
@@ -157,23 +175,23 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     read: ({ clients }) =>
       Object.entries(clients.operations).map(([kind, value]) => ({ labels: { kind }, value })),
   },
-  of(
+  nodeMetric(
     'gauge',
     'quorate_share_waiting_requests',
     'Requests currently waiting in the fair queue',
     ({ shares }) => shares.waiting,
   ),
-  perHeldToken(
+  perThrottledToken(
     'quorate_share_waits_total',
     'Requests that were delayed by fair queuing',
     ({ waited }) => waited,
   ),
-  perHeldToken(
+  perThrottledToken(
     'quorate_share_held_seconds_total',
     'Time for which connections were throttled; tokens after the first 32 count as (other)',
     ({ heldMs }) => seconds(heldMs),
   ),
-  perHeldToken(
+  perThrottledToken(
     'quorate_share_refusals_total',
     'Throttled requests that were refused instead of being queued any longer',
     ({ refused }) => refused,
@@ -191,37 +209,37 @@ const nodeDefinitions: readonly MetricDefinition[] = [
 ]
 
 const lockDefinitions: readonly MetricDefinition[] = [
-  of(
+  nodeMetric(
     'gauge',
     'quorate_locks_held',
     'Locks that are held in the shards that this node leads',
     ({ locks }) => locks.held,
   ),
-  of(
+  nodeMetric(
     'gauge',
     'quorate_lock_waiters',
     'Calls waiting for a lock in the shards that this node leads',
     ({ locks }) => locks.waiters,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_lock_grants_total',
     'Locks granted, including hand-overs',
     ({ locks }) => locks.grants,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_lock_renewals_total',
     'Lock renewals requested by holders',
     ({ locks }) => locks.renewals,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_lock_expiries_total',
     'Locks that expired because their holders stopped renewing',
     ({ locks }) => locks.expiries,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_lock_missed_turns_total',
     'Lock grants that the waiter did not accept within a second',
@@ -230,25 +248,25 @@ const lockDefinitions: readonly MetricDefinition[] = [
 ]
 
 const nearDefinitions: readonly MetricDefinition[] = [
-  of(
+  nodeMetric(
     'counter',
     'quorate_near_reads_total',
     'Lease reads that clients answered from their near caches, as reported by the clients',
     ({ near }) => near.reads,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_near_grants_total',
     'Keys that clients were allowed to store in their near caches',
     ({ near }) => near.grants,
   ),
-  of(
+  nodeMetric(
     'counter',
     'quorate_near_recalls_total',
     'Invalidation messages sent to near caches',
     ({ near }) => near.recalls,
   ),
-  of(
+  nodeMetric(
     'gauge',
     'quorate_near_holders',
     'Near caches, counted once for each shard that this node leads',
@@ -386,36 +404,41 @@ const shardDefinitions: readonly MetricDefinition[] = [
   ...Object.values(shardMetrics),
 ]
 
-const ofPubsub = (
+const pubsubMetric = (
   type: MetricDefinition['type'],
   name: string,
   help: string,
   field: keyof NodeMeasures['pubsub'],
-): MetricDefinition => of(type, `quorate_pubsub_${name}`, help, ({ pubsub }) => pubsub[field])
+): MetricDefinition => nodeMetric(type, `quorate_pubsub_${name}`, help, ({ pubsub }) => pubsub[field])
 
 const pubsubDefinitions: readonly MetricDefinition[] = [
-  ofPubsub('gauge', 'subscriptions', 'Subscriptions of Redis clients on this node', 'subscriptions'),
-  ofPubsub('counter', 'published_total', 'Messages that clients of this node published', 'published'),
-  ofPubsub(
+  pubsubMetric('gauge', 'subscriptions', 'Subscriptions of Redis clients on this node', 'subscriptions'),
+  pubsubMetric('counter', 'published_total', 'Messages that clients of this node published', 'published'),
+  pubsubMetric(
     'counter',
     'notifications_total',
     'Keyspace notifications generated for the shards that this node leads',
     'notifications',
   ),
-  ofPubsub('counter', 'delivered_total', 'Messages delivered to subscribers on this node', 'delivered'),
-  ofPubsub(
+  pubsubMetric('counter', 'delivered_total', 'Messages delivered to subscribers on this node', 'delivered'),
+  pubsubMetric(
     'counter',
     'dropped_total',
     'Messages dropped because of a broken peer connection or a full buffer',
     'dropped',
   ),
-  ofPubsub(
+  pubsubMetric(
     'counter',
     'slow_subscribers_total',
     'Subscribers disconnected for not reading',
     'slowSubscribers',
   ),
-  ofPubsub('gauge', 'waiting_bytes', 'Bytes of messages queued for delivery or for a peer', 'waitingBytes'),
+  pubsubMetric(
+    'gauge',
+    'waiting_bytes',
+    'Bytes of messages queued for delivery or for a peer',
+    'waitingBytes',
+  ),
 ]
 
 export const metricDefinitions: readonly MetricDefinition[] = [
@@ -423,20 +446,25 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   ...nearDefinitions,
   ...lockDefinitions,
   ...pubsubDefinitions,
-  of(
+  nodeMetric(
     'gauge',
     'quorate_watch_streams',
     'Open watch streams; a watch has one per shard that it covers',
     ({ watches }) => watches.streams,
   ),
-  of('counter', 'quorate_watch_changes_total', 'Changes sent to watchers', ({ watches }) => watches.changes),
-  of(
+  nodeMetric(
+    'counter',
+    'quorate_watch_changes_total',
+    'Changes sent to watchers',
+    ({ watches }) => watches.changes,
+  ),
+  nodeMetric(
     'counter',
     'quorate_watch_gaps_total',
     'Watch streams that could not continue without a gap',
     ({ watches }) => watches.gaps,
   ),
-  of(
+  nodeMetric(
     'gauge',
     'quorate_watch_window_bytes',
     'Memory used by the recent changes that replicas keep for watches',

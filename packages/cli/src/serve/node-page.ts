@@ -5,9 +5,9 @@ import { messageOf } from '@quorate/runtime'
 import { bearerOf } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageFile, wantsPage } from '../page/files.ts'
-import { json, keyAnswer, line } from '../page/key-answers.ts'
-import { Watch } from '../page/watch.ts'
-import { isFromHere } from './from-here.ts'
+import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
+import { PageClusterMonitor } from '../page/cluster-monitor.ts'
+import { isLocalRequest } from './local-request.ts'
 import type { Reply } from './http-port.ts'
 
 /** Those who look with the same token share a connection to the cluster. More tokens than this are asked to wait. */
@@ -19,7 +19,7 @@ export class NodePage {
   readonly #name: string
   readonly #node: Pick<QuorateNode, 'admits'>
   readonly #connect: (token: string | null) => Promise<Cache>
-  readonly #watches = new Map<string | null, Watch>()
+  readonly #monitors = new Map<string | null, PageClusterMonitor>()
 
   constructor(
     name: string,
@@ -36,34 +36,34 @@ export class NodePage {
     const { headers } = request
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
     if (path === '/' && !wantsPage(headers)) return null
-    if (path === '/' && this.#node.admits(undefined)) this.#watchOf(null)?.prefetch()
+    if (path === '/' && this.#node.admits(undefined)) this.#monitorFor(null)?.prefetch()
     const file = await pageFile(path)
     if (file !== null || !apiPaths.has(path)) return file
     const token = bearerOf(headers)
-    if (!this.#node.admits(token)) return line(401, 'a token is required')
-    const watch = this.#watchOf(token ?? null)
-    if (watch === null)
-      return line(503, 'this page is open with too many different tokens; try again shortly')
-    const showsKeys = !this.#node.admits(undefined) || isFromHere(request)
+    if (!this.#node.admits(token)) return textReply(401, 'a token is required')
+    const monitor = this.#monitorFor(token ?? null)
+    if (monitor === null)
+      return textReply(503, 'this page is open with too many different tokens; try again shortly')
+    const showsKeys = !this.#node.admits(undefined) || isLocalRequest(request)
     if (path === '/page/picture')
-      return watch.poll().then(
-        (overview) => json({ ...overview, showsKeys, servedBy: this.#name }),
-        (error: unknown) => line(503, `this node cannot reach the cluster: ${messageOf(error)}`),
+      return monitor.poll().then(
+        (overview) => jsonReply({ ...overview, showsKeys, servedBy: this.#name }),
+        (error: unknown) => textReply(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
-    return showsKeys ? keyAnswer(path, new URLSearchParams(query), watch) : null
+    return showsKeys ? handleKeyRequest(path, new URLSearchParams(query), monitor) : null
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#watches.values()].map((watch) => watch.close()))
+    await Promise.all([...this.#monitors.values()].map((monitor) => monitor.close()))
   }
 
-  #watchOf(token: string | null): Watch | null {
-    const known = this.#watches.get(token)
+  #monitorFor(token: string | null): PageClusterMonitor | null {
+    const known = this.#monitors.get(token)
     if (known !== undefined) return known
-    for (const [other, watch] of this.#watches) if (!watch.isWatched) this.#watches.delete(other)
-    if (this.#watches.size >= TOKENS_MAX) return null
-    const watch = new Watch(() => this.#connect(token))
-    this.#watches.set(token, watch)
-    return watch
+    for (const [other, monitor] of this.#monitors) if (!monitor.hasViewers) this.#monitors.delete(other)
+    if (this.#monitors.size >= TOKENS_MAX) return null
+    const monitor = new PageClusterMonitor(() => this.#connect(token))
+    this.#monitors.set(token, monitor)
+    return monitor
   }
 }

@@ -5,13 +5,19 @@ import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
 import { bearerOf, type NetworkTls, PageGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageHeaders } from '../page/files.ts'
-import { isFromHere } from './from-here.ts'
+import { isLocalRequest } from './local-request.ts'
 import { HostGuard } from './host-guard.ts'
 import { HotReports } from './hot-reports.ts'
 import { type HttpPort, openHttpPort, type Reply } from './http-port.ts'
 import { createMetrics, type Metrics } from './metrics.ts'
 import { NodePage } from './node-page.ts'
-import { needsToken, type ReportRequest, reportAt, reportPaths, type ReportDeps } from './reports.ts'
+import {
+  unauthorizedReply,
+  type ReportRequest,
+  handleReport,
+  reportPaths,
+  type ReportDeps,
+} from './reports.ts'
 
 export interface OperatorHttpDeps {
   /** `host:port`. */
@@ -49,7 +55,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
       log({ code: 'host_refused', host, address }),
     ),
     tls,
-    answer: (request) => answer(request, { ...deps, hot, metrics, page, halted }),
+    answer: (request) => handleRequest(request, { ...deps, hot, metrics, page, halted }),
   })
   return {
     address: port.address,
@@ -57,15 +63,15 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
   }
 }
 
-interface Known extends ReportDeps {
+interface HandlerContext extends ReportDeps {
   readonly node: OperatorHttpDeps['node']
   readonly metrics: Metrics
   readonly page: NodePage
   readonly halted: boolean
 }
 
-async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
-  const { node, metrics, page, halted } = known
+async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
+  const { node, metrics, page, halted } = context
   if (request.method !== 'GET' && request.method !== 'HEAD')
     return { status: 405, body: 'only GET and HEAD are allowed\n' }
   const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
@@ -78,14 +84,14 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
       return readiness(node.readiness(), query.has('verbose'))
     case '/metrics':
       // Names of nodes and sizes of shards are for those who are let in. The other answers are for probes, which have no token.
-      if (!node.admits(token)) return needsToken
+      if (!node.admits(token)) return unauthorizedReply
       return { status: 200, body: await metrics.render(), type: metrics.contentType }
     default:
       return (
         (await page.answer(request)) ??
-        (await reportOfPage(path, { query, token, isFromHere: isFromHere(request) }, known)) ??
-        reportAt(path, { query, token, isFromHere: isFromHere(request) }, known) ??
-        otherwise(path)
+        (await reportOfPage(path, { query, token, isLocal: isLocalRequest(request) }, context)) ??
+        handleReport(path, { query, token, isLocal: isLocalRequest(request) }, context) ??
+        fallbackReply(path)
       )
   }
 }
@@ -93,12 +99,12 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
 /** Answers the page with the same reports as others, in an array: that of `quorate dev` gets those of all nodes. */
 async function reportOfPage(path: string, request: ReportRequest, deps: ReportDeps): Promise<Reply | null> {
   if (path !== '/page/events' && path !== '/page/hot') return null
-  const report = await reportAt(path.slice('/page'.length), request, deps)
+  const report = await handleReport(path.slice('/page'.length), request, deps)
   if (report === null) return null
   return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }
 }
 
-const otherwise = (path: string): Reply =>
+const fallbackReply = (path: string): Reply =>
   path === '/'
     ? {
         status: 200,

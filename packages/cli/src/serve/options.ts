@@ -4,7 +4,7 @@ import { parseKeyspaceEvents } from '@quorate/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import {
   integerBetween,
-  parseAge,
+  parseDurationOrZero,
   parseReplaceAfter,
   parseAddress,
   parseAddresses,
@@ -14,7 +14,7 @@ import {
   parseMemory,
   parseNodeName,
   parseOrigins,
-  parseOwnLabels,
+  parseNodeLabels,
   parseAdvertiseAddress,
 } from '../arguments.ts'
 import { addSettings, type Setting } from '../config/setting.ts'
@@ -77,7 +77,7 @@ export const logSettings: readonly Setting[] = [
     description: 'log format; auto: pretty on a terminal, otherwise JSON',
     variable: 'QUORATE_LOG_FORMAT',
     choices: logFormats,
-    standard: 'auto',
+    defaultValue: 'auto',
   },
   {
     path: 'log.level',
@@ -85,7 +85,7 @@ export const logSettings: readonly Setting[] = [
     description: 'lowest level to log',
     variable: 'QUORATE_LOG_LEVEL',
     choices: logLevels,
-    standard: 'info',
+    defaultValue: 'info',
   },
 ]
 
@@ -245,7 +245,7 @@ const clusterSettings: readonly Setting[] = [
     flags: '--labels <labels>',
     description: 'location of this node, for example zone=a,host=h7',
     variable: 'QUORATE_LABELS',
-    parse: parseOwnLabels,
+    parse: parseNodeLabels,
     inFile: 'mapping',
   },
   {
@@ -278,8 +278,8 @@ const clusterSettings: readonly Setting[] = [
       'how long a node may be unreachable before its replicas are replaced; at least 10s, the same on all nodes; 0: no automatic moves at all',
     variable: 'QUORATE_REPLACE_AFTER',
     parse: parseReplaceAfter,
-    standard: 300_000,
-    standardText: '5m',
+    defaultValue: 300_000,
+    defaultText: '5m',
   },
   {
     path: 'stopTimeout',
@@ -287,9 +287,9 @@ const clusterSettings: readonly Setting[] = [
     description:
       "how long a stopping node may wait until other nodes have replaced its copies; set the service manager's timeout 10s higher; 0: do not wait",
     variable: 'QUORATE_STOP_TIMEOUT',
-    parse: parseAge,
-    standard: 120_000,
-    standardText: '2m',
+    parse: parseDurationOrZero,
+    defaultValue: 120_000,
+    defaultText: '2m',
   },
 ]
 

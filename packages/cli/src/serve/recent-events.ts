@@ -1,7 +1,7 @@
 // Keeps the last events of a node in memory, so that somebody who has no access to its log can ask what has happened.
 import type { NodeEvent } from '@quorate/node'
 import type { LoggedEvent } from '@quorate/page'
-import { visibleJson } from '../visible.ts'
+import { escapeJson } from '../escape-controls.ts'
 import { levelOf } from './event-codes.ts'
 import { serializableFields } from './log.ts'
 import { type LogLevel, logLevels } from './log-options.ts'
@@ -13,18 +13,18 @@ const debugEventsMax = 500
 const fieldLengthMax = 1000
 
 /** What was asked: events after a moment, in ms since 1970, or after an earlier answer. */
-interface EventsWanted {
+interface EventsQuery {
   readonly after: number | string
   readonly level: LogLevel
   /** False for somebody who must not see what others did. */
   readonly withCallers: boolean
 }
 
-interface Kept {
+interface BufferedEvent {
   readonly number: number
   readonly time: number
   readonly level: LogLevel
-  readonly isOfCaller: boolean
+  readonly identifiesCaller: boolean
   /** The line that the log has of it. */
   readonly json: string
 }
@@ -32,7 +32,7 @@ interface Kept {
 export class RecentEvents {
   readonly #node: string
   readonly #now: () => number
-  readonly #kept: Kept[] = []
+  readonly #buffer: BufferedEvent[] = []
   readonly #startedAt: number
   /** No event after this moment is missing. */
   #completeSince: number
@@ -47,7 +47,7 @@ export class RecentEvents {
     this.#completeSince = this.#startedAt
   }
 
-  readonly note = ({ code, ...fields }: NodeEvent): void => {
+  readonly record = ({ code, ...fields }: NodeEvent): void => {
     const time = this.#now()
     const level = levelOf(code)
     const line = {
@@ -59,25 +59,27 @@ export class RecentEvents {
     }
     this.#number += 1
     if (level === 'debug') this.#debug += 1
-    const json = visibleJson(JSON.stringify(line))
-    this.#kept.push({ number: this.#number, time, level, isOfCaller: 'by' in fields, json })
-    if (this.#debug > debugEventsMax) this.#drop(this.#kept.findIndex((one) => one.level === 'debug'))
-    if (this.#kept.length > eventsMax) this.#drop(0)
+    const json = escapeJson(JSON.stringify(line))
+    this.#buffer.push({ number: this.#number, time, level, identifiesCaller: 'by' in fields, json })
+    if (this.#debug > debugEventsMax) this.#drop(this.#buffer.findIndex((one) => one.level === 'debug'))
+    if (this.#buffer.length > eventsMax) this.#drop(0)
   }
 
   /** @json GET /events */
-  answer({ after, level, withCallers }: EventsWanted): string {
-    const least = logLevels.indexOf(level)
-    const isNew = typeof after === 'number' ? ({ time }: Kept) => time >= after : this.#isAfter(after)
-    const events = this.#kept.filter(
-      (one) => isNew(one) && logLevels.indexOf(one.level) >= least && (withCallers || !one.isOfCaller),
+  answer({ after, level, withCallers }: EventsQuery): string {
+    const minLevel = logLevels.indexOf(level)
+    const isNew =
+      typeof after === 'number' ? ({ time }: BufferedEvent) => time >= after : this.#isAfter(after)
+    const events = this.#buffer.filter(
+      (one) =>
+        isNew(one) && logLevels.indexOf(one.level) >= minLevel && (withCallers || !one.identifiesCaller),
     )
     const empty = JSON.stringify({
       node: this.#node,
       /** No event after this time is missing: the start of the process, or later if events were dropped. */
       since: isoTime(this.#completeSince),
       /** Pass it as the parameter `since` to get only newer events, and none twice. */
-      next: this.#mark,
+      next: this.#cursor,
       /** The oldest first. */
       events: [] as LoggedEvent[],
     })
@@ -86,18 +88,18 @@ export class RecentEvents {
   }
 
   /** Names this process and its newest event. Clocks may be set back, and many events share a millisecond. */
-  get #mark(): string {
+  get #cursor(): string {
     return `${this.#startedAt}-${this.#number}`
   }
 
   /** A mark of an earlier process says nothing of this one, all of whose events are new. */
-  #isAfter(mark: string): (one: Kept) => boolean {
-    const [startedAt, number] = mark.split('-').map(Number)
+  #isAfter(cursor: string): (one: BufferedEvent) => boolean {
+    const [startedAt, number] = cursor.split('-').map(Number)
     return startedAt === this.#startedAt ? (one) => one.number > (number ?? 0) : () => true
   }
 
   #drop(index: number): void {
-    for (const { time, level } of this.#kept.splice(index, 1)) {
+    for (const { time, level } of this.#buffer.splice(index, 1)) {
       this.#completeSince = Math.max(this.#completeSince, time)
       if (level === 'debug') this.#debug -= 1
     }

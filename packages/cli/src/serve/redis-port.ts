@@ -10,7 +10,7 @@ import {
 } from '@quorate/redis'
 import { messageOf, openSockets } from '@quorate/runtime'
 import { Credentials, onceForEach } from '@quorate/transport'
-import { connectOwn } from './connect-own.ts'
+import { connectInternalClient } from './internal-client.ts'
 import type { ServeFlags } from './options.ts'
 
 export interface RedisPortDeps {
@@ -37,7 +37,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
   const advertised = new Map(redisAdvertise.map((one) => [one.name, parseHostPort(one.address)]))
   /** The ports of one node are as far apart as those of any other. */
-  const beside = (own: string): AddressResolver => {
+  const atSamePortOffset = (own: string): AddressResolver => {
     const distance = parseHostPort(own).port - parseHostPort(clientAddress).port
     return (other) => {
       const { host, port } = parseHostPort(other.clientAddress)
@@ -45,7 +45,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     }
   }
   // Other nodes may not have the port of --redis-cluster yet, so clients are led there only if --redis-advertise tells its addresses.
-  const toPort = beside(address)
+  const toPort = atSamePortOffset(address)
   const addressOfNode: AddressResolver = (other) => advertised.get(other.name) ?? toPort(other)
   const { tlsCert: cert, tlsKey: key, tlsOptional: isOptional = false } = flags
   const credentials = cert === undefined || key === undefined ? null : new Credentials({ cert, key })
@@ -65,8 +65,8 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     ...(redisCluster !== undefined && !isCluster && { plainEndpointOf: toPort }),
     isCluster,
     masters,
-    numbers: () => numbersOf(node.measures()),
-    isAway: absenceOf(node),
+    numbers: () => estimateClusterStats(node.measures()),
+    isAway: createPeerDownCheck(node),
     ...(tls !== false && { tls }),
     bound: (server) =>
       openSockets.bound(server, {
@@ -79,7 +79,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
           }),
       }),
     admitsAnybody: () => node.admits(undefined),
-    connect: (token) => connectOwn(clientAddress, flags, token, redisCodec),
+    connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (from, resume) => node.openShare(from, resume),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
@@ -89,15 +89,15 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
 }
 
 /** Estimates the numbers of the cluster from the shards of this node, as all shards are of about the same size. */
-function numbersOf(measures: NodeMeasures | null): NodeNumbers {
+function estimateClusterStats(measures: NodeMeasures | null): NodeNumbers {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
   const sum = (name: 'keys' | 'bytes' | 'slots' | 'hits' | 'misses' | 'evictions' | 'expiries'): number =>
     shards.reduce((all, shard) => all + shard[name], 0)
-  const part = sum('slots') / limits.slots
-  const ofAll = (count: number): number => (part === 0 ? 0 : Math.round(count / part))
+  const fraction = sum('slots') / limits.slots
+  const extrapolate = (count: number): number => (fraction === 0 ? 0 : Math.round(count / fraction))
   return {
-    keys: ofAll(sum('keys')),
-    bytes: ofAll(sum('bytes')),
+    keys: extrapolate(sum('keys')),
+    bytes: extrapolate(sum('bytes')),
     hits: sum('hits'),
     misses: sum('misses'),
     evictions: sum('evictions'),
@@ -106,12 +106,12 @@ function numbersOf(measures: NodeMeasures | null): NodeNumbers {
 }
 
 /** A node that was silent for so long answers no client either: the others have its shards by then. */
-const AWAY_MS = 1_000
+const PEER_DOWN_MS = 1_000
 /** The silence of the peers is looked up again after this time: otherwise each answer would look through all shards. */
 const REFRESH_INTERVAL_MS = 100
 
 /** Returns a function that tells by a node's name whether this node has not heard it lately. */
-function absenceOf(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
+function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
   /** The first moment at which this node could hear anybody. */
   let startedAt = Infinity
   let refreshedAt = -Infinity
@@ -122,7 +122,7 @@ function absenceOf(node: Pick<QuorateNode, 'measures'>): (name: string) => boole
       refreshedAt = now
       const peers = node.measures()?.peers ?? []
       if (peers.length > 0) startedAt = Math.min(startedAt, now)
-      const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < AWAY_MS
+      const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < PEER_DOWN_MS
       // A node that came back with an empty directory is there twice for a while.
       const present = new Set(peers.filter(({ heardMsAgo }) => isActive(heardMsAgo)).map((peer) => peer.name))
       silent = new Set(peers.map((peer) => peer.name).filter((one) => !present.has(one)))

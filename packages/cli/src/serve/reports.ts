@@ -1,7 +1,7 @@
 // The answers in JSON of the port for operators. docs/operations/monitoring.md lists them; fields are only ever added.
 import type { QuorateNode } from '@quorate/node'
 import type { RedisServer } from '@quorate/redis'
-import { visibleJson } from '../visible.ts'
+import { escapeJson } from '../escape-controls.ts'
 import { logLevels } from './log-options.ts'
 import type { RecentEvents } from './recent-events.ts'
 
@@ -24,7 +24,7 @@ export interface ReportRequest {
   readonly query: URLSearchParams
   readonly token: string | undefined
   /** It comes from this machine. */
-  readonly isFromHere: boolean
+  readonly isLocal: boolean
 }
 
 export interface Report {
@@ -33,40 +33,43 @@ export interface Report {
   readonly type?: string
 }
 
-type Answering = (request: ReportRequest, deps: ReportDeps) => Report | Promise<Report>
+type ReportHandler = (request: ReportRequest, deps: ReportDeps) => Report | Promise<Report>
 
-const answers: Readonly<Record<string, Answering>> = {
+const handlers: Readonly<Record<string, ReportHandler>> = {
   '/events': eventsReport,
   '/clients': clientsReport,
   '/hot': (request, deps) => deps.hot.answer(request, deps),
 }
 
-export const reportPaths: readonly string[] = Object.keys(answers)
+export const reportPaths: readonly string[] = Object.keys(handlers)
 
 /** Returns null for a path that is no report. */
-export function reportAt(
+export function handleReport(
   path: string,
   request: ReportRequest,
   deps: ReportDeps,
-): ReturnType<Answering> | null {
-  const answering = Object.hasOwn(answers, path) ? answers[path] : undefined
-  if (answering === undefined) return null
-  if (!deps.node.admits(request.token)) return needsToken
-  return onlyHere.has(path) && !maySeeDetails(request, deps) ? notHere : answering(request, deps)
+): ReturnType<ReportHandler> | null {
+  const handler = Object.hasOwn(handlers, path) ? handlers[path] : undefined
+  if (handler === undefined) return null
+  if (!deps.node.admits(request.token)) return unauthorizedReply
+  return localOnlyPaths.has(path) && !maySeeDetails(request, deps) ? localOnlyReply : handler(request, deps)
 }
 
 /** Where nobody needs a token, keys and addresses of clients are for programs of this machine. */
-const onlyHere: ReadonlySet<string> = new Set(['/clients', '/hot'])
+const localOnlyPaths: ReadonlySet<string> = new Set(['/clients', '/hot'])
 
-const maySeeDetails = ({ isFromHere }: ReportRequest, { node }: ReportDeps): boolean =>
-  isFromHere || !node.admits(undefined)
+const maySeeDetails = ({ isLocal }: ReportRequest, { node }: ReportDeps): boolean =>
+  isLocal || !node.admits(undefined)
 
-const notHere: Report = {
+const localOnlyReply: Report = {
   status: 403,
   body: 'without --tokens, this report is available only from localhost\n',
 }
 
-export const needsToken: Report = { status: 401, body: 'a token is required: Authorization: Bearer TOKEN\n' }
+export const unauthorizedReply: Report = {
+  status: 401,
+  body: 'a token is required: Authorization: Bearer TOKEN\n',
+}
 
 export const json = (body: string): Report => ({
   status: 200,
@@ -77,7 +80,7 @@ export const json = (body: string): Report => ({
 function eventsReport(request: ReportRequest, deps: ReportDeps): Report {
   const { query, token } = request
   const { node, events } = deps
-  const after = momentOf(query.get('since') ?? '')
+  const after = parseSince(query.get('since') ?? '')
   const level = logLevels.find((one) => one === (query.get('level') ?? 'debug'))
   if (after === null)
     return {
@@ -108,7 +111,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
   ]
   const shown = clients.toSorted((one, other) => other.done - one.done).slice(0, clientsMax)
   return json(
-    visibleJson(
+    escapeJson(
       JSON.stringify({
         node: name,
         /** Number of all connected clients. */
@@ -121,7 +124,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
 }
 
 /** Returns a time in ms since 1970, or the `next` of an earlier answer as it is; null for anything else. */
-function momentOf(text: string): number | string | null {
+function parseSince(text: string): number | string | null {
   if (text === '') return 0
   if (/^\d+-\d+$/.test(text) && text.length > '2026-12'.length) return text
   const time = /^\d{4}-\d\d/.test(text) ? Date.parse(text) : Number.NaN

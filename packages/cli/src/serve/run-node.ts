@@ -3,8 +3,8 @@ import { isError } from '@quorate/runtime'
 import type { NodeEvent, QuorateNode } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
-import { visibleLine } from '../visible.ts'
-import { codeOfFailedStart, codeOfHalt } from './end-code.ts'
+import { escapeLine } from '../escape-controls.ts'
+import { exitCodeForFailedStart, exitCodeForHalt } from './node-exit-code.ts'
 
 /** What a node needs of its process; tests pass in their own. */
 export interface Process {
@@ -54,7 +54,7 @@ export async function runNode(
       process.log({ code, address: port.address })
     })
     return failure === null
-      ? await live(node, process, signals, closeFirst)
+      ? await runUntilStopped(node, process, signals, closeFirst)
       : cannotStart(process, failure.error)
   } finally {
     await Promise.all(open.map((port) => port.close()))
@@ -65,14 +65,14 @@ interface Signals {
   /** Resolves with the reason when the node is to stop. */
   readonly stopRequested: Promise<string>
   /** Resolves when it is to stop without waiting for others. */
-  readonly hurried: Promise<void>
+  readonly fastStopRequested: Promise<void>
 }
 
 function signalsTo(process: Process): Signals {
   const hurry = new AbortController()
   return {
     stopRequested: new Promise((resolve) => process.onStop(resolve, () => hurry.abort())),
-    hurried: new Promise((resolve) => hurry.signal.addEventListener('abort', () => resolve())),
+    fastStopRequested: new Promise((resolve) => hurry.signal.addEventListener('abort', () => resolve())),
   }
 }
 
@@ -89,10 +89,10 @@ async function openAll(
   }
 }
 
-async function live(
+async function runUntilStopped(
   node: QuorateNode,
   process: Process,
-  { stopRequested, hurried }: Signals,
+  { stopRequested, fastStopRequested }: Signals,
   closeFirst: () => Promise<void>,
 ): Promise<ExitCode> {
   const failure = await Promise.race([
@@ -113,10 +113,10 @@ async function live(
   ])
   if ('error' in end) {
     process.err(`error: the node has halted: ${describe(end.error)}\n`)
-    return codeOfHalt(end.error)
+    return exitCodeForHalt(end.error)
   }
   process.log({ code: 'stopping', reason: end.reason })
-  if (process.stopTimeoutMs > 0) await Promise.race([node.leave(process.stopTimeoutMs), hurried])
+  if (process.stopTimeoutMs > 0) await Promise.race([node.leave(process.stopTimeoutMs), fastStopRequested])
   const stopped = await Promise.race([
     closeFirst()
       .then(() => node.stop())
@@ -132,7 +132,7 @@ async function live(
 function cannotStart(process: Process, error: unknown): ExitCode {
   process.log({ code: 'start_failed', reason: describe(error) })
   process.err(`error: the node cannot start: ${describe(error)}\n`)
-  if (!(error instanceof QuorateError)) return codeOfFailedStart(error)
+  if (!(error instanceof QuorateError)) return exitCodeForFailedStart(error)
   if (error.hint !== undefined) process.err(`hint: ${error.hint}\n`)
   return exitCodeOf(error)
 }
@@ -141,5 +141,5 @@ function describe(error: unknown): string {
   if (!isError(error)) return String(error)
   const code = 'code' in error && typeof error.code === 'string' ? ` (${error.code})` : ''
   // Logs are read line by line, so the description has to be one line.
-  return visibleLine(`${error.name}${code}: ${error.message}`.replaceAll(/\s*\n\s*/g, ' '))
+  return escapeLine(`${error.name}${code}: ${error.message}`.replaceAll(/\s*\n\s*/g, ' '))
 }

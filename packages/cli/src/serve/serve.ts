@@ -37,7 +37,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   })
   const events = new RecentEvents(id, () => Date.now())
   const log = (event: NodeEvent): void => {
-    events.note(event)
+    events.record(event)
     write(event)
   }
   const tls = tlsOf(flags)
@@ -104,8 +104,8 @@ const httpOf = (
   open: async (node) => {
     const { openOperatorHttp } = await import('./operator-http.ts')
     const connect = async (token: string | null): Promise<Cache> => {
-      const { connectOwn } = await import('./connect-own.ts')
-      return connectOwn(node.clientAddress, flags, token, anyCodec)
+      const { connectInternalClient } = await import('./internal-client.ts')
+      return connectInternalClient(node.clientAddress, flags, token, anyCodec)
     }
     const { id: name, allowHost: allowHosts = [], allowOrigin: allowOrigins = [] } = flags
     const { listen, peerListen, advertise = listen, peerAdvertise = peerListen } = flags
@@ -161,13 +161,13 @@ function processOf(context: CliContext, flags: ServeFlags, log: (event: NodeEven
     delay: (milliseconds) => sleep(milliseconds, undefined, { ref: false }),
     // The other nodes of `quorate dev` stop as well.
     stopTimeoutMs: flags.stopOnStdinEnd ? 0 : flags.stopTimeout,
-    onStop: (stop, hurry) => {
+    onStop: (stop, fastStop) => {
       onStopSignals({
         stop,
-        hurry,
+        fastStop,
         force: () => process.exit(exitCodes.interrupted),
         // SIGHUP does not ask for an end: it tells services to read their settings again, and `nohup` protects from it.
-        hungUp: () => log({ code: 'hangup_ignored' }),
+        onHangup: () => log({ code: 'hangup_ignored' }),
       })
       if (!flags.stopOnStdinEnd) return
       // `quorate dev` holds the other end of the pipe, which closes however that process dies.

@@ -2,7 +2,7 @@
 import type { NodeTls } from '@quorate/node'
 import { Credentials, type NetworkTls } from '@quorate/transport'
 import { parseDirectory } from '../arguments.ts'
-import { type Effective, refuseIncomplete } from '../config/effective.ts'
+import { type EffectiveConfig, checkAllOrNone } from '../config/effective.ts'
 import type { Setting } from '../config/setting.ts'
 
 export interface TlsFlags {
@@ -50,20 +50,20 @@ export const tlsSettings: readonly Setting[] = [
 ]
 
 /** @throws UsageError for a certificate without its key or its authority, and for files that would not be used. */
-export function checkTlsSettings(effective: Effective): void {
+export function checkTlsSettings(effective: EffectiveConfig): void {
   const given = new Map(
     effective.all.flatMap(({ setting, value, source }) =>
       value === undefined ? [] : [[setting.path, source]],
     ),
   )
   const hasPeers = given.has('tls.peerCert')
-  refuseIncomplete(effective, ['tls.peerCert', 'tls.peerKey', 'tls.peerCa'])
-  refuseIncomplete(effective, ['tls.cert', 'tls.key'])
-  if (given.has('tls.optional')) refuseIncomplete(effective, ['tls.optional', 'tls.cert'])
-  if (hasPeers) refuseIncomplete(effective, ['tls.cert', 'tls.peerCert'])
+  checkAllOrNone(effective, ['tls.peerCert', 'tls.peerKey', 'tls.peerCa'])
+  checkAllOrNone(effective, ['tls.cert', 'tls.key'])
+  if (given.has('tls.optional')) checkAllOrNone(effective, ['tls.optional', 'tls.cert'])
+  if (hasPeers) checkAllOrNone(effective, ['tls.cert', 'tls.peerCert'])
   // Clients have the same variable. Whoever has exported it for them may start a node without TLS.
   else if (given.has('tls.cert') || given.get('tls.ca') !== 'environment QUORATE_TLS_CA')
-    refuseIncomplete(effective, ['tls.cert', 'tls.ca'])
+    checkAllOrNone(effective, ['tls.cert', 'tls.ca'])
 }
 
 /** Returns null for a node without TLS. */

@@ -5,14 +5,14 @@ import { type Cell, formatTable } from '../table.ts'
 import type { Rates } from './sample.ts'
 
 /** Lines besides nodes and shards: headings, the empty line between, and the line of the prompt. */
-const linesBesides = 5
+const reservedLines = 5
 
 /** Draws all nodes, and as many of the busiest shards as fit into `rows` lines; all shards if `rows` is null. */
-export function frame({ nodes, shards, slots }: Rates, rows: number | null, color: boolean): string {
+export function renderFrame({ nodes, shards, slots }: Rates, rows: number | null, color: boolean): string {
   const moving = movingSlotsTable(slots ?? null, color)
-  const taken = nodes.length + linesBesides + moving.split('\n').length - 1
-  const room = rows === null ? shards.length : Math.max(1, rows - taken)
-  const shown = shards.slice(0, room)
+  const taken = nodes.length + reservedLines + moving.split('\n').length - 1
+  const availableRows = rows === null ? shards.length : Math.max(1, rows - taken)
+  const shown = shards.slice(0, availableRows)
   const left = shards.length - shown.length
   const nodeRows = nodes.map((node): Cell[] => [
     node.id,

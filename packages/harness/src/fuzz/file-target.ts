@@ -66,7 +66,7 @@ const unusedContext: Omit<CliContext, 'out' | 'err'> = {
   input: unused,
   inputChunks: unused,
   connect: unused,
-  wantsMore: () => Promise.resolve(true),
+  drainOutput: () => Promise.resolve(true),
   signal: new AbortController().signal,
   screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
   launch: { threadsBefore: null },

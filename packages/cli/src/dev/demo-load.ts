@@ -11,15 +11,15 @@ const PAUSE_MS = 75
 const TIMEOUT_MS = 10_000
 const TTL_MS = 60_000
 
-export class SmallLoad {
+export class DemoLoad {
   readonly #connect: () => Promise<Cache>
   /** Tells whether somebody looks at the page: without anybody the load ends. */
   readonly #isWatched: () => boolean
-  #off: AbortController | null = null
+  #controller: AbortController | null = null
   #done = 0
   #failed = 0
   /** When each operation began that is under way. */
-  readonly #underWay = new Set<{ readonly startMs: number }>()
+  readonly #inFlight = new Set<{ readonly startMs: number }>()
 
   constructor(connect: () => Promise<Cache>, isWatched: () => boolean) {
     this.#connect = connect
@@ -27,37 +27,39 @@ export class SmallLoad {
   }
 
   get stats(): LoadOverview {
-    const [oldest] = this.#underWay
+    const [oldest] = this.#inFlight
     const waitingMs = oldest === undefined ? 0 : performance.now() - oldest.startMs
-    return { isOn: this.#off !== null, done: this.#done, failed: this.#failed, waitingMs }
+    return { isOn: this.#controller !== null, done: this.#done, failed: this.#failed, waitingMs }
   }
 
-  async switchOn(): Promise<void> {
-    if (this.#off !== null) return
-    const off = new AbortController()
-    this.#off = off
+  async start(): Promise<void> {
+    if (this.#controller !== null) return
+    const controller = new AbortController()
+    this.#controller = controller
     this.#done = 0
     this.#failed = 0
     try {
       const cache = await this.#connect()
-      const workers = Array.from({ length: WORKERS }, (_, index) => this.#work(cache, index, off.signal))
+      const workers = Array.from({ length: WORKERS }, (_, index) =>
+        this.#work(cache, index, controller.signal),
+      )
       void Promise.all(workers).then(() => cache.close())
     } catch (error) {
-      this.switchOff()
+      this.stop()
       throw error
     }
   }
 
-  switchOff(): void {
-    this.#off?.abort()
-    this.#off = null
+  stop(): void {
+    this.#controller?.abort()
+    this.#controller = null
   }
 
   async #work(cache: Cache, index: number, signal: AbortSignal): Promise<void> {
     const key = `page-load:${index}`
     const call = { timeout: TIMEOUT_MS, signal }
     for (let count = 1; !signal.aborted; count += 1) {
-      if (!this.#isWatched()) this.switchOff()
+      if (!this.#isWatched()) this.stop()
       await this.#count(signal, async () => void (await cache.set(key, count, { ...call, ttl: TTL_MS })))
       await this.#count(signal, async () => {
         const value = (await cache.getEntry(key, call))?.value
@@ -68,8 +70,8 @@ export class SmallLoad {
   }
 
   async #count(signal: AbortSignal, operation: () => Promise<void>): Promise<void> {
-    const underWay = { startMs: performance.now() }
-    this.#underWay.add(underWay)
+    const inFlight = { startMs: performance.now() }
+    this.#inFlight.add(inFlight)
     try {
       await operation()
       this.#done += 1
@@ -77,6 +79,6 @@ export class SmallLoad {
       // Switching off cuts operations short, which is no failure.
       if (!signal.aborted) this.#failed += 1
     }
-    this.#underWay.delete(underWay)
+    this.#inFlight.delete(inFlight)
   }
 }

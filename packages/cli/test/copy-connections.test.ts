@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
 import { afterEach, expect, test, vi } from 'vitest'
-import { NodeLines } from '../src/backup/node-lines.ts'
+import { CopyConnectionPool } from '../src/backup/copy-connections.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -39,15 +39,15 @@ function lines(
           say({ type: 'unwelcome', code: 'WRONG_CLUSTER', message: 'this node belongs to another cluster' })
         else if (frame.type === 'hello')
           say({ type: 'welcome', protocol: 1, clusterId, node: 'n2', boot: 1, features, map })
-        const said = frame.type === 'copy' ? answer(frame.requestId) : null
-        if (said === 'cut') queueMicrotask(() => handlers.closed('reset'))
-        else if (said !== null) say(said)
+        const reply = frame.type === 'copy' ? answer(frame.requestId) : null
+        if (reply === 'cut') queueMicrotask(() => handlers.closed('reset'))
+        else if (reply !== null) say(reply)
       },
     }
   }
   const network: Network = { dial, listen: () => expect.fail('nobody listens') }
   const first = { ...emptyShardMap(wanted), epoch: 3 }
-  return { lines: new NodeLines(network, () => first, stop.signal), stop, dials: () => dials }
+  return { lines: new CopyConnectionPool(network, () => first, stop.signal), stop, dials: () => dials }
 }
 
 const ended: CopyAnswer = { type: 'ended' }

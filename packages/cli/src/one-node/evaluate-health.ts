@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import { type HealthCheck, healthCheck, replicaCheck, type ShardMap } from '@quorate/protocol'
 
-export interface OneNode {
+export interface NodeHealth {
   /** The process lives and its node has not halted. */
   readonly alive: HealthCheck
   /** What the node needs to do its part. It is ready if all of them are ok. */
@@ -10,7 +10,7 @@ export interface OneNode {
 }
 
 /** Makes the checks of `/readyz`, by the same names, from the status that a node gives its clients, as far as that has them. */
-export function judge(status: NodeStatus, map: Pick<ShardMap, 'groups'>): OneNode {
+export function evaluateHealth(status: NodeStatus, map: Pick<ShardMap, 'groups'>): NodeHealth {
   const { state, lowOnSpace, shards, dirId } = status
   const placed = map.groups.filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
   return {

@@ -2,22 +2,22 @@
 import { limits } from '@quorate/protocol'
 
 /** The first and the last slot of a row without a gap. */
-export type SlotRun = readonly [first: number, last: number]
+export type SlotInterval = readonly [first: number, last: number]
 
-export const noSlots = (): Uint8Array => new Uint8Array(limits.slots / 8)
+export const emptySlotBitmap = (): Uint8Array => new Uint8Array(limits.slots / 8)
 
 export const hasSlot = (bits: Uint8Array, slot: number): boolean =>
   ((bits[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
 
 export const isEmpty = (bits: Uint8Array): boolean => bits.every((byte) => byte === 0)
 
-export const haveCommon = (left: Uint8Array, right: Uint8Array): boolean =>
+export const intersects = (left: Uint8Array, right: Uint8Array): boolean =>
   left.some((byte, at) => (byte & (right[at] ?? 0)) !== 0)
 
-export const united = (left: Uint8Array, right: Uint8Array): Uint8Array =>
+export const union = (left: Uint8Array, right: Uint8Array): Uint8Array =>
   left.map((byte, at) => byte | (right[at] ?? 0))
 
-export const without = (left: Uint8Array, right: Uint8Array): Uint8Array =>
+export const difference = (left: Uint8Array, right: Uint8Array): Uint8Array =>
   left.map((byte, at) => byte & ~(right[at] ?? 0))
 
 export function countSlots(bits: Uint8Array): number {
@@ -26,8 +26,8 @@ export function countSlots(bits: Uint8Array): number {
   return count
 }
 
-export function runsOf(bits: Uint8Array): SlotRun[] {
-  const runs: SlotRun[] = []
+export function toIntervals(bits: Uint8Array): SlotInterval[] {
+  const runs: SlotInterval[] = []
   for (let slot = 0; slot < limits.slots; slot += 1) {
     if (!hasSlot(bits, slot)) continue
     const first = slot
@@ -38,9 +38,9 @@ export function runsOf(bits: Uint8Array): SlotRun[] {
 }
 
 /** Returns null for anything but ascending runs with gaps between them, so that a set of slots has one form. */
-export function bitsOfRuns(runs: unknown): Uint8Array | null {
+export function fromIntervals(runs: unknown): Uint8Array | null {
   if (!Array.isArray(runs)) return null
-  const bits = noSlots()
+  const bits = emptySlotBitmap()
   let next = 0
   for (const run of runs as unknown[]) {
     const [first, last, ...more] = Array.isArray(run) ? (run as unknown[]) : []

@@ -6,10 +6,10 @@ import type { Cache, CallOptions } from '../context.ts'
 type StatusSource = Pick<Cache, 'status'>
 
 /** A dead node delays a command by so many ms at most. */
-const STATUS_MS = 2_000
+const STATUS_TIMEOUT_MS = 2_000
 
 async function nodesOf(cache: StatusSource, { signal }: CallOptions): Promise<ReturnType<typeof listNodes>> {
-  return listNodes(await cache.status({ signal, timeout: STATUS_MS }).catch(() => []))
+  return listNodes(await cache.status({ signal, timeout: STATUS_TIMEOUT_MS }).catch(() => []))
 }
 
 /** The entries with `evict: false`, locks included. */

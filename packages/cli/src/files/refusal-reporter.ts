@@ -2,7 +2,7 @@
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import { keyName, type OutputFormat, toJson } from '../output.ts'
-import { visibleLine } from '../visible.ts'
+import { escapeLine } from '../escape-controls.ts'
 
 export interface Refusal {
   /** Null in an export. */
@@ -53,6 +53,6 @@ export class RefusalReporter {
     if (this.#output === 'json' || this.#output === 'jsonl') return this.#context.err(`${toJson(refusal)}\n`)
     const { line, key, reason } = refusal
     const place = [...(line === null ? [] : [`line ${line}`]), ...(key === null ? [] : [`key ${key}`])]
-    this.#context.err(`${visibleLine(`${place.join(', ')}: ${reason}`)}\n`)
+    this.#context.err(`${escapeLine(`${place.join(', ')}: ${reason}`)}\n`)
   }
 }

@@ -9,37 +9,37 @@ const POLL_TIMEOUT_MS = 2000
 /** The connection to the cluster is closed when nobody has asked for so long. */
 const IDLE_MS = 15_000
 /** For so long nobody is told that the plan cannot be seen, as it is while the meta group elects a leader. */
-const PLAN_MS = 10_000
+const PLAN_GRACE_MS = 10_000
 /** Pages do not ask at the same moment, and one that is a little early must not get the old picture. */
 const EARLY_MS = 100
 
-export class Watch {
+export class PageClusterMonitor {
   readonly #connect: () => Promise<Cache>
   readonly #closed = new AbortController()
   #cache: Promise<Cache> | null = null
   #pendingPoll: Promise<SharedOverview> | null = null
   #last: { readonly sample: Sample; readonly overview: SharedOverview } | null = null
   #planSeenAt = -Infinity
-  #idle: NodeJS.Timeout | undefined
+  #idleTimer: NodeJS.Timeout | undefined
 
   constructor(connect: () => Promise<Cache>) {
     this.#connect = connect
   }
 
   /** True while somebody has the page open. */
-  get isWatched(): boolean {
+  get hasViewers(): boolean {
     return this.#cache !== null
   }
 
   /** Does something else for a viewer, with the same connection. */
   async withClient<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
-    this.#stayAwake()
+    this.#resetIdleTimer()
     return work(await this.#connected(), { timeout: POLL_TIMEOUT_MS, signal: this.#closed.signal })
   }
 
   /** Resolves with a picture that is a second old at most, or older for a large cluster. Rejects if the cluster cannot be reached. */
   poll(): Promise<SharedOverview> {
-    this.#stayAwake()
+    this.#resetIdleTimer()
     if (this.#last !== null) {
       const { sample, overview } = this.#last
       if (performance.now() - sample.atMs < overview.askAgainMs - EARLY_MS) return Promise.resolve(overview)
@@ -55,13 +55,13 @@ export class Watch {
 
   async close(): Promise<void> {
     this.#closed.abort()
-    clearTimeout(this.#idle)
-    await this.#rest()
+    clearTimeout(this.#idleTimer)
+    await this.#disconnect()
   }
 
-  #stayAwake(): void {
-    clearTimeout(this.#idle)
-    this.#idle = setTimeout(() => void this.#rest(), IDLE_MS).unref()
+  #resetIdleTimer(): void {
+    clearTimeout(this.#idleTimer)
+    this.#idleTimer = setTimeout(() => void this.#disconnect(), IDLE_MS).unref()
   }
 
   #connected(): Promise<Cache> {
@@ -78,13 +78,13 @@ export class Watch {
     const info = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
     const sample = { atMs: performance.now(), nodes: info.nodes }
     if (typeof info.view !== 'string') this.#planSeenAt = sample.atMs
-    const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_MS
+    const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_GRACE_MS
     const overview = buildOverview(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
     this.#last = { sample, overview }
     return overview
   }
 
-  async #rest(): Promise<void> {
+  async #disconnect(): Promise<void> {
     const cache = this.#cache
     this.#cache = null
     this.#last = null

@@ -15,16 +15,16 @@ import {
 } from '@quorate/protocol'
 import { type Connection, messageOf, type Network } from '@quorate/runtime'
 import { createWebSocketNetwork, Credentials, isLoopback } from '@quorate/transport'
-import { type Access, wantTls } from '../access.ts'
+import { type Access, requiresTls } from '../access.ts'
 
 /** A node that is silent for so long is taken for dead. To begin a copy takes a checkpoint, which a busy disk may need some seconds for. */
-const ANSWER_MS = 20_000
+const REQUEST_TIMEOUT_MS = 20_000
 
 type Refusal = Extract<CopyAnswer, { type: 'refused' }>
 
 /** Makes the network by which a client with the same options reaches its nodes. */
 export function networkOf({ tls, token }: Access, endpoints: readonly string[]): Network {
-  const isSecure = wantTls(endpoints) || (tls !== undefined && tls !== false)
+  const isSecure = requiresTls(endpoints) || (tls !== undefined && tls !== false)
   const credentials = isSecure ? new Credentials(tls === undefined || tls === false ? {} : tls) : null
   // A token travels without TLS only on this machine, and where somebody trusts the network.
   const isSafe = (address: string): boolean => isSecure || tls === false || isLoopback(address)
@@ -35,60 +35,63 @@ export function networkOf({ tls, token }: Access, endpoints: readonly string[]):
 }
 
 /** One connection for each node that is asked, opened when it is needed. */
-export class NodeLines {
+export class CopyConnectionPool {
   readonly #network: Network
-  readonly #known: () => ShardMap
+  readonly #clientMap: () => ShardMap
   readonly #signal: AbortSignal
-  readonly #lines = new Map<string, NodeLine>()
+  readonly #connections = new Map<string, CopyConnection>()
   #receivedMap: ShardMap | null = null
 
-  /** `known` returns the map that the client has. */
-  constructor(network: Network, known: () => ShardMap, signal: AbortSignal) {
+  /** `clientMap` returns the map that the client has. */
+  constructor(network: Network, clientMap: () => ShardMap, signal: AbortSignal) {
     this.#network = network
-    this.#known = known
+    this.#clientMap = clientMap
     this.#signal = signal
     signal.addEventListener('abort', this.close)
   }
 
   /** Returns the newest map. The client hears of none after ten minutes of a backup: nodes close connections that ask for nothing. */
   readonly map = (): ShardMap => {
-    const known = this.#known()
-    return this.#receivedMap !== null && this.#receivedMap.epoch > known.epoch ? this.#receivedMap : known
+    const clientMap = this.#clientMap()
+    return this.#receivedMap !== null && this.#receivedMap.epoch > clientMap.epoch
+      ? this.#receivedMap
+      : clientMap
   }
 
   /** Never rejects: what kept the node from answering is a refusal, too. */
   readonly request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> => {
     if (this.#signal.aborted) return refusal('ABORTED', 'interrupted')
-    let line = this.#lines.get(address)
-    if (line === undefined || line.isClosed) {
-      line = new NodeLine(this.#network, address, this.map().clusterId, (map) => {
+    let connection = this.#connections.get(address)
+    if (connection === undefined || connection.isClosed) {
+      connection = new CopyConnection(this.#network, address, this.map().clusterId, (map) => {
         if (map.epoch > this.map().epoch) this.#receivedMap = map
       })
-      this.#lines.set(address, line)
+      this.#connections.set(address, connection)
     }
-    const answer = await line.request(query)
+    const answer = await connection.request(query)
     return this.#signal.aborted ? refusal('ABORTED', 'interrupted') : answer
   }
 
   readonly close = (): void => {
     this.#signal.removeEventListener('abort', this.close)
-    for (const line of this.#lines.values()) line.close('CLOSED', 'the connection was closed')
+    for (const connection of this.#connections.values())
+      connection.close('CLOSED', 'the connection was closed')
   }
 }
 
-class NodeLine {
+class CopyConnection {
   isClosed = false
   readonly #address: string
   readonly #connection: Connection
-  readonly #mapped: (map: ShardMap) => void
-  readonly #pending = new Map<number, { query: ShardCopyRequest; answered: (answer: CopyAnswer) => void }>()
-  #ids = 0
-  #isWelcome = false
+  readonly #onMap: (map: ShardMap) => void
+  readonly #pending = new Map<number, { query: ShardCopyRequest; onAnswer: (answer: CopyAnswer) => void }>()
+  #lastRequestId = 0
+  #isReady = false
 
-  /** `mapped` gets each map that the node sends. */
-  constructor(network: Network, address: string, clusterId: ClusterId, mapped: (map: ShardMap) => void) {
+  /** `onMap` gets each map that the node sends. */
+  constructor(network: Network, address: string, clusterId: ClusterId, onMap: (map: ShardMap) => void) {
     this.#address = address
-    this.#mapped = mapped
+    this.#onMap = onMap
     this.#connection = network.dial(address, {
       opened: () => {
         const versions = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
@@ -96,7 +99,7 @@ class NodeLine {
       },
       frame: (bytes) => {
         try {
-          this.#take(decodeServerFrame(bytes))
+          this.#handleFrame(decodeServerFrame(bytes))
         } catch (error) {
           this.close('BAD_FRAME', messageOf(error))
         }
@@ -106,13 +109,16 @@ class NodeLine {
   }
 
   async request(query: ShardCopyRequest): Promise<CopyAnswer> {
-    this.#ids += 1
-    const id = this.#ids
+    this.#lastRequestId += 1
+    const id = this.#lastRequestId
     let timer: NodeJS.Timeout | undefined
     const answer = await new Promise<CopyAnswer>((resolve) => {
-      this.#pending.set(id, { query, answered: resolve })
-      timer = setTimeout(() => this.close('TIMEOUT', `no answer within ${ANSWER_MS / 1_000} s`), ANSWER_MS)
-      if (this.#isWelcome) this.#send(id, query)
+      this.#pending.set(id, { query, onAnswer: resolve })
+      timer = setTimeout(
+        () => this.close('TIMEOUT', `no answer within ${REQUEST_TIMEOUT_MS / 1_000} s`),
+        REQUEST_TIMEOUT_MS,
+      )
+      if (this.#isReady) this.#send(id, query)
     })
     clearTimeout(timer)
     return answer
@@ -124,20 +130,20 @@ class NodeLine {
     this.#connection.close()
     const pending = [...this.#pending.values()]
     this.#pending.clear()
-    for (const { answered } of pending) answered(refusal(code, `${this.#address}: ${reason}`))
+    for (const { onAnswer } of pending) onAnswer(refusal(code, `${this.#address}: ${reason}`))
   }
 
-  #take(frame: ServerFrame): void {
-    if (frame.type === 'welcome') return this.#welcomed(frame)
+  #handleFrame(frame: ServerFrame): void {
+    if (frame.type === 'welcome') return this.#handleWelcome(frame)
     if (frame.type === 'unwelcome') return this.close(frame.code, frame.message)
-    if (frame.type === 'map') return this.#mapped(frame.map)
+    if (frame.type === 'map') return this.#onMap(frame.map)
     if (frame.type !== 'copied') return
     const pending = this.#pending.get(frame.requestId)
     this.#pending.delete(frame.requestId)
-    pending?.answered(frame.answer)
+    pending?.onAnswer(frame.answer)
   }
 
-  #welcomed({ features, map, node, protocol }: Extract<ServerFrame, { type: 'welcome' }>): void {
+  #handleWelcome({ features, map, node, protocol }: Extract<ServerFrame, { type: 'welcome' }>): void {
     if (agreeProtocol(protocol, protocol) === null)
       return this.close('PROTOCOL_VERSION', `version ${protocol}`)
     if ((features & FEATURE_COPIES) === 0)
@@ -145,8 +151,8 @@ class NodeLine {
         'MIXED_VERSIONS',
         `${node} must be upgraded first: its version does not support backups`,
       )
-    this.#isWelcome = true
-    this.#mapped(map)
+    this.#isReady = true
+    this.#onMap(map)
     for (const [id, { query }] of this.#pending) this.#send(id, query)
   }
 

@@ -32,7 +32,7 @@ export function decodeEntries(bytes: Buffer): CopiedEntry[] {
   const entries: CopiedEntry[] = []
   let at = 0
   while (at < bytes.length) {
-    if (at + HEAD_BYTES > bytes.length) throw bad()
+    if (at + HEAD_BYTES > bytes.length) throw invalidEntry()
     const keyAt = at + HEAD_BYTES
     const valueAt = keyAt + bytes.readUInt16LE(at)
     const end = valueAt + bytes.readUInt32LE(at + 2)
@@ -43,8 +43,8 @@ export function decodeEntries(bytes: Buffer): CopiedEntry[] {
     const value = bytes.subarray(valueAt, end)
     const isKey = key.length > 0 && key.length <= limits.keyBytes
     const areNumbers = Number.isSafeInteger(version) && version > 0 && Number.isSafeInteger(expiresAt)
-    if (end > bytes.length || !isKey || !areNumbers || expiresAt < 0 || !isValue(value)) throw bad()
-    if (flags !== 0 && flags !== PINNED) throw bad()
+    if (end > bytes.length || !isKey || !areNumbers || expiresAt < 0 || !isValue(value)) throw invalidEntry()
+    if (flags !== 0 && flags !== PINNED) throw invalidEntry()
     entries.push({ key, value, version, expiresAt, pinned: flags === PINNED })
     at = end
   }
@@ -56,4 +56,4 @@ const isValue = (value: Buffer): boolean =>
     ? value.length <= limits.valueBytes + 1
     : value[0] === INTEGER && value.length === INTEGER_BYTES && Number.isSafeInteger(value.readDoubleLE(1))
 
-const bad = (): BackupFileError => new BackupFileError('the backup contains an invalid entry')
+const invalidEntry = (): BackupFileError => new BackupFileError('the backup contains an invalid entry')

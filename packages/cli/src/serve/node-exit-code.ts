@@ -3,22 +3,22 @@ import { isError } from '@quorate/runtime'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 
 /** Errors with which every start would end the same way. */
-const lasting = new Set(['WRONG_IDS', 'NEWER_FORMAT', 'DAMAGED', 'LOG_ENDED', 'RESTORED', 'REMOVED'])
+const permanentErrors = new Set(['WRONG_IDS', 'NEWER_FORMAT', 'DAMAGED', 'LOG_ENDED', 'RESTORED', 'REMOVED'])
 
 /** Errors of a machine that had too little of something, which may be over at the next start. */
-const passing = new Set(['NO_SPACE', 'ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM'])
+const transientErrors = new Set(['NO_SPACE', 'ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM'])
 
-export function codeOfFailedStart(error: unknown): ExitCode {
-  return lasting.has(codeOf(error)) ? exitCodes.needsCare : exitCodes.failed
+export function exitCodeForFailedStart(error: unknown): ExitCode {
+  return permanentErrors.has(codeOf(error)) ? exitCodes.needsCare : exitCodes.failed
 }
 
 /**
  * Returns the exit code of a node that halted. It could not keep a promise, so somebody has to look at its data first, unless the
  * machine only ran short of something.
  */
-export function codeOfHalt(error: unknown): ExitCode {
+export function exitCodeForHalt(error: unknown): ExitCode {
   for (let cause = error; isError(cause); { cause } = cause)
-    if (passing.has(codeOf(cause))) return exitCodes.failed
+    if (transientErrors.has(codeOf(cause))) return exitCodes.failed
   return exitCodes.needsCare
 }
 

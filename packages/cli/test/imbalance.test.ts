@@ -1,7 +1,7 @@
 // Which slots `quorate rebalance plan` would move: by bytes, and by what shards do.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type ShardLoad, suggestSlotMove } from '../src/operator/uneven.ts'
+import { type ShardLoad, suggestSlotMove } from '../src/operator/imbalance.ts'
 
 const load = (shard: number, fields: Partial<ShardLoad> = {}): ShardLoad => ({
   shard,

@@ -1,7 +1,7 @@
 // Guesses which word somebody meant who mistyped it.
 
 /** Returns the word that needs the fewest changes of letters; null if all of them need many. */
-export function nearest(typed: string, words: readonly string[]): string | null {
+export function closestMatch(typed: string, words: readonly string[]): string | null {
   const measured = words
     .map((word) => ({ word, changes: distance(typed.toLowerCase(), word.toLowerCase()) }))
     .toSorted((one, other) => one.changes - other.changes)

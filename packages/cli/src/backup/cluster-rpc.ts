@@ -1,27 +1,27 @@
 // Connects a command to the nodes of a cluster, for questions that no client asks.
 import { setTimeout as wait } from 'node:timers/promises'
-import { accessOf } from '../access.ts'
+import { resolveAccess } from '../access.ts'
 import type { ClientOptions } from '../client-options.ts'
 import type { Cache, CliContext } from '../context.ts'
-import { networkOf, NodeLines } from './node-lines.ts'
+import { networkOf, CopyConnectionPool } from './copy-connections.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
 /** A shard that nobody serves for so long ends a backup or a restore. */
 const SHARD_TIMEOUT_MS = 30_000
 
 /** `cache` knows where the nodes are. */
-export async function withNodes<Result>(
+export async function withClusterRpc<Result>(
   { signal }: Pick<CliContext, 'signal'>,
   options: ClientOptions,
   cache: Pick<Cache, 'shardMap'>,
   work: (cluster: ClusterRpc, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   const { endpoints, timeout } = options
-  const network = networkOf(accessOf(options, endpoints), endpoints)
-  const lines = new NodeLines(network, () => cache.shardMap(), signal)
+  const network = networkOf(resolveAccess(options, endpoints), endpoints)
+  const pool = new CopyConnectionPool(network, () => cache.shardMap(), signal)
   const cluster: ClusterRpc = {
-    map: lines.map,
-    request: withEndpointFallback(lines.request, endpoints),
+    map: pool.map,
+    request: withEndpointFallback(pool.request, endpoints),
     sleep: async (ms) => {
       await wait(ms, undefined, { signal })
     },
@@ -30,7 +30,7 @@ export async function withNodes<Result>(
   try {
     return await work(cluster, Math.max(SHARD_TIMEOUT_MS, timeout))
   } finally {
-    lines.close()
+    pool.close()
   }
 }
 

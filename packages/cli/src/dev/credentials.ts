@@ -15,7 +15,7 @@ import { certificatesIn } from './tls-flags.ts'
 const DAYS = 3_650
 const CONNECT_TIMEOUT_MS = 10_000
 
-export class Secured {
+export class DevCredentials {
   /** For the program that starts the nodes: it may administer, and no more. */
   readonly access: Access
   readonly #authority: string
@@ -53,12 +53,15 @@ export class Secured {
 }
 
 /** Makes what is missing. */
-export async function secure(directory: string, plan: readonly PlannedNode[]): Promise<Secured> {
+export async function ensureDevCredentials(
+  directory: string,
+  plan: readonly PlannedNode[],
+): Promise<DevCredentials> {
   const certificates = certificatesIn(directory)
   if (!existsSync(certificateFile(certificates, AUTHORITY))) await makeAuthority(certificates, DAYS)
   for (const { id } of plan)
     if (!existsSync(certificateFile(certificates, id))) await makeNodeCertificate(certificates, id, [], DAYS)
-  return new Secured(directory, sharedSecret(plan))
+  return new DevCredentials(directory, sharedSecret(plan))
 }
 
 /** Nodes keep a token of administrators that is there. With the same one for all, it does not matter which node answers. */

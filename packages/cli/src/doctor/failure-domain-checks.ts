@@ -1,7 +1,7 @@
 // Checks whether copies of a shard could fail together (docs/internals/shards.md, "Placement of replicas").
 import type { NodeView } from '@quorate/client'
 import { nodesOf } from '../ring.ts'
-import { type Check, type ClusterInfo, type Finding, shardsNamed, withPlan } from './finding.ts'
+import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } from './finding.ts'
 
 interface FailureDomain {
   readonly kind: 'zone' | 'host'
@@ -19,18 +19,24 @@ const hosts: FailureDomain = {
 }
 
 export const sharedFailureDomains: Check = withPlan(({ nodes }, info) => [
-  ...majorities(zones, nodes, info),
-  ...majorities(hosts, nodes, info),
+  ...majorityInOneDomain(zones, nodes, info),
+  ...majorityInOneDomain(hosts, nodes, info),
   ...pairsOnHost(nodes, info),
-  ...hiddenMachines(nodes, info),
+  ...unlabeledSharedHosts(nodes, info),
 ])
 
 /** A zone or machine with which a shard loses its majority. */
-function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
+function majorityInOneDomain(
+  domain: FailureDomain,
+  nodes: readonly NodeView[],
+  { map }: ClusterInfo,
+): Finding[] {
   const { kind, where } = domain
-  const shared = crowding(domain, nodes, map).filter(({ most, copies }) => copies > 1 && most * 2 > copies)
+  const shared = colocation(domain, nodes, map).filter(
+    ({ maxPerDomain, copies }) => copies > 1 && maxPerDomain * 2 > copies,
+  )
   if (shared.length === 0) return []
-  const isAll = shared.every(({ most, copies }) => most === copies)
+  const isAll = shared.every(({ maxPerDomain, copies }) => maxPerDomain === copies)
   return [
     {
       level: 'advice',
@@ -47,8 +53,8 @@ function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: 
 /** Two of five copies on one machine. */
 function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
   // A copy that moves to another node of its machine is there twice until the move ends.
-  const shared = crowding(hosts, nodes, map).filter(
-    ({ most, copies, isMoving }) => !isMoving && most > 1 && most * 2 <= copies,
+  const shared = colocation(hosts, nodes, map).filter(
+    ({ maxPerDomain, copies, isMoving }) => !isMoving && maxPerDomain > 1 && maxPerDomain * 2 <= copies,
   )
   if (shared.length === 0) return []
   return [
@@ -62,7 +68,7 @@ function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[
 }
 
 /** Nodes under one kernel that the cluster takes for different machines: containers with addresses of their own, or two names of one host. */
-function hiddenMachines(nodes: readonly NodeView[], info: ClusterInfo): Finding[] {
+function unlabeledSharedHosts(nodes: readonly NodeView[], info: ClusterInfo): Finding[] {
   const boots = new Map(
     info.nodes.map((node) => [node.id, node.state === 'unreachable' ? undefined : node.machineBoot]),
   )
@@ -83,25 +89,29 @@ function hiddenMachines(nodes: readonly NodeView[], info: ClusterInfo): Finding[
   })
 }
 
-interface Crowding {
+interface Colocation {
   readonly group: number
   readonly copies: number
   /** The most copies in one place. */
-  readonly most: number
+  readonly maxPerDomain: number
   readonly isMoving: boolean
 }
 
-function crowding(domain: FailureDomain, nodes: readonly NodeView[], map: ClusterInfo['map']): Crowding[] {
+function colocation(
+  domain: FailureDomain,
+  nodes: readonly NodeView[],
+  map: ClusterInfo['map'],
+): Colocation[] {
   const domains = new Map(nodes.map((node) => [node.name, domain.of(node)]))
   return map.groups.map(({ group, change }) => {
     const found = nodesOf(map, group).map((name) => domains.get(name))
     const alike = found.map((one) => (one === undefined ? 1 : found.filter((other) => other === one).length))
-    return { group, copies: found.length, most: Math.max(1, ...alike), isMoving: change != null }
+    return { group, copies: found.length, maxPerDomain: Math.max(1, ...alike), isMoving: change != null }
   })
 }
 
-const named = (shared: readonly Crowding[], map: ClusterInfo['map']): string =>
-  shared.length === map.groups.length ? 'each shard' : shardsNamed(shared.map(({ group }) => group))
+const named = (shared: readonly Colocation[], map: ClusterInfo['map']): string =>
+  shared.length === map.groups.length ? 'each shard' : formatShards(shared.map(({ group }) => group))
 
 /** Says what to do if a better spread takes `needed` places. */
 function remedy(domain: FailureDomain, nodes: readonly NodeView[], needed: number): string {

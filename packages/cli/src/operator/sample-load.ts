@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { listNodes, type ShardSummary, summariseShards } from '../cluster-status.ts'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
 import type { OperatorOverview } from './overview.ts'
-import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './uneven.ts'
+import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalance.ts'
 
-const WATCHED_MS = 1_000
+const SAMPLE_MS = 1_000
 
 export async function suggestSlots(
   { signal }: Pick<CliContext, 'signal'>,
@@ -16,7 +16,7 @@ export async function suggestSlots(
 ): Promise<SlotSuggestion | null> {
   const before = new Map(summariseShards(nodes).map((shard) => [shard.group, shard]))
   const startedAt = performance.now()
-  await sleep(WATCHED_MS, undefined, { signal }).catch(() => undefined)
+  await sleep(SAMPLE_MS, undefined, { signal }).catch(() => undefined)
   const now = summariseShards(listNodes(await cache.status(call)))
   const seconds = (performance.now() - startedAt) / 1_000
   const planned = new Map(view.slots?.shards.map((allocation) => [allocation.shard, allocation]))

@@ -8,7 +8,7 @@ import type { ServeFlags } from './options.ts'
  * Connects to the cluster as a client with this token. Without TLS the token travels as it came to this port, which the operator has
  * allowed. While the cluster changes over to TLS, some nodes speak none yet, and others speak nothing else.
  */
-export async function connectOwn(
+export async function connectInternalClient(
   address: string,
   { tlsCert, tlsCa: ca, tlsOptional: optional = false }: Pick<ServeFlags, `tls${'Cert' | 'Ca' | 'Optional'}`>,
   token: string | null,

@@ -1,11 +1,11 @@
 // Hints for mistyped command lines: a command in capitals, behind its key, or by its name in another store; text without quotes.
 import type { Command, CommanderError } from 'commander'
 import { shellCommand } from './bin-path.ts'
-import { nearest } from './config/nearest.ts'
+import { closestMatch } from './config/closest-match.ts'
 import { UsageError } from './exit-code.ts'
 
 /** Names of other stores for each command. */
-const elsewhere: Readonly<Record<string, readonly string[]>> = {
+const foreignCommandNames: Readonly<Record<string, readonly string[]>> = {
   get: ['mget', 'read', 'fetch', 'show', 'exists'],
   'get KEY -o json': ['ttl', 'pttl', 'getentry'],
   set: ['put', 'add', 'write', 'store', 'setex', 'setnx', 'mset'],
@@ -33,7 +33,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Adds hints for unknown commands. Call it after all commands are added. */
-export function explainMistakes(program: Command): void {
+export function addUsageHints(program: Command): void {
   for (const command of program.commands)
     command.showHelpAfterError(`(run quorate ${command.name()} --help for usage)`)
   for (const group of [program, ...program.commands.filter(({ commands }) => commands.length > 0)]) {
@@ -48,7 +48,7 @@ export function explainMistakes(program: Command): void {
 }
 
 /** Returns the hint that Commander's own message lacks; null if there is none. */
-export function adviceFor(
+export function usageHintFor(
   { code }: CommanderError,
   program: Command,
   args: readonly string[],
@@ -68,8 +68,8 @@ function unknownCommand(
   commands: readonly string[],
 ): UsageError {
   const [name = '', ...rest] = words
-  const whole = [...path, name].join(' ')
-  return new UsageError(`unknown command "${whole}"`, hintFor(path, name, rest, commands))
+  const fullName = [...path, name].join(' ')
+  return new UsageError(`unknown command "${fullName}"`, hintFor(path, name, rest, commands))
 }
 
 function hintFor(
@@ -87,11 +87,11 @@ function hintFor(
     return `the command comes first: ${shellCommand([...group, late, ...others])}`
   }
   if (path.length > 0) {
-    const meant = nearest(lower, commands)
+    const suggestion = closestMatch(lower, commands)
     const typed = group.join(' ')
-    return meant === null ? `${typed} --help lists the commands` : `did you mean ${typed} ${meant}?`
+    return suggestion === null ? `${typed} --help lists the commands` : `did you mean ${typed} ${suggestion}?`
   }
-  const known = Object.entries(elsewhere).find(([, names]) => names.includes(lower))?.[0]
-  const meant = known ?? nearest(lower, commands)
-  return meant === null ? 'quorate --help lists the commands' : `did you mean quorate ${meant}?`
+  const known = Object.entries(foreignCommandNames).find(([, names]) => names.includes(lower))?.[0]
+  const suggestion = known ?? closestMatch(lower, commands)
+  return suggestion === null ? 'quorate --help lists the commands' : `did you mean quorate ${suggestion}?`
 }

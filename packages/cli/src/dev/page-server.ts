@@ -5,14 +5,14 @@ import { messageOf } from '@quorate/runtime'
 import { bearerOf, PageGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageFile } from '../page/files.ts'
-import { json, keyAnswer, line } from '../page/key-answers.ts'
+import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
 import { unreachableOverview } from '../page/overview.ts'
-import { Watch } from '../page/watch.ts'
+import { PageClusterMonitor } from '../page/cluster-monitor.ts'
 import { HostGuard } from '../serve/host-guard.ts'
 import { type HttpPort, openHttpPort, type Reply } from '../serve/http-port.ts'
 import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
-import { SmallLoad } from './small-load.ts'
+import { DemoLoad } from './demo-load.ts'
 
 export interface DevPageDeps {
   /** `127.0.0.1:port`. */
@@ -29,75 +29,80 @@ export interface DevPageDeps {
 /** Rejects with the error of the network, `EADDRINUSE` for instance. */
 export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
   const { address, connect } = deps
-  const watch = new Watch(connect)
-  const load = new SmallLoad(connect, () => watch.isWatched)
+  const monitor = new PageClusterMonitor(connect)
+  const load = new DemoLoad(connect, () => monitor.hasViewers)
   const secret = randomBytes(24).toString('base64url')
   const server = await openHttpPort({
     address,
     pages: new PageGuard([], () => undefined),
     hosts: new HostGuard([address], deps.allowHosts, () => undefined),
     tls: null,
-    answer: (request) => answer(request, { ...deps, watch, load, secret }),
+    answer: (request) => handleRequest(request, { ...deps, monitor, load, secret }),
   })
   return {
     address: server.address,
     close: async () => {
-      load.switchOff()
-      await Promise.all([server.close(), watch.close()])
+      load.stop()
+      await Promise.all([server.close(), monitor.close()])
     },
   }
 }
 
-interface Known extends DevPageDeps {
-  readonly watch: Watch
-  readonly load: SmallLoad
+interface HandlerContext extends DevPageDeps {
+  readonly monitor: PageClusterMonitor
+  readonly load: DemoLoad
   readonly secret: string
 }
 
-async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
+async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
   const { method, headers } = request
   const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
-  const isOrder = method === 'POST'
-  if (!isOrder && method !== 'GET' && method !== 'HEAD')
-    return line(405, 'only GET, HEAD and POST are allowed')
-  if (!isOrder && path === '/' && known.token === null) known.watch.prefetch()
-  const file = isOrder ? null : await pageFile(path, known.secret)
+  const isAction = method === 'POST'
+  if (!isAction && method !== 'GET' && method !== 'HEAD')
+    return textReply(405, 'only GET, HEAD and POST are allowed')
+  if (!isAction && path === '/' && context.token === null) context.monitor.prefetch()
+  const file = isAction ? null : await pageFile(path, context.secret)
   if (file !== null) return file
-  if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'a token is required')
-  if (!isOrder) {
-    if (path === '/page/picture') return overview(known)
-    if (path === '/page/events') return events(query, known)
-    if (path === '/page/hot') return json(await known.queryNodes(`/hot?${query}`))
-    const keys = await keyAnswer(path, new URLSearchParams(query), known.watch)
-    return keys ?? line(404, 'not found; the status page is at /')
+  if (context.token !== null && !matchesSecret(bearerOf(headers), context.token))
+    return textReply(401, 'a token is required')
+  if (!isAction) {
+    if (path === '/page/picture') return overview(context)
+    if (path === '/page/events') return events(query, context)
+    if (path === '/page/hot') return jsonReply(await context.queryNodes(`/hot?${query}`))
+    const keys = await handleKeyRequest(path, new URLSearchParams(query), context.monitor)
+    return keys ?? textReply(404, 'not found; the status page is at /')
   }
-  if (!isSame(headers['x-quorate-orders'], known.secret))
-    return line(
+  if (!matchesSecret(headers['x-quorate-orders'], context.secret))
+    return textReply(
       403,
       'actions are accepted only from the status page; reload it if "quorate dev" was restarted',
     )
-  const refusal = await carryOut(path, new URLSearchParams(query), known)
-  return refusal === null ? line(200, 'done') : line(409, refusal)
+  const refusal = await executeAction(path, new URLSearchParams(query), context)
+  return refusal === null ? textReply(200, 'done') : textReply(409, refusal)
 }
 
-async function overview({ watch, nodes, load }: Known): Promise<Reply> {
+async function overview({ monitor, nodes, load }: HandlerContext): Promise<Reply> {
   const processes = nodes.processStates()
   const names = processes.map(({ name }) => name)
-  const seen = await watch.poll().catch((error: unknown) => unreachableOverview(names, messageOf(error)))
-  return json({ ...withProcesses(seen, processes), showsKeys: true, demo: { processes, load: load.stats } })
+  const seen = await monitor.poll().catch((error: unknown) => unreachableOverview(names, messageOf(error)))
+  return jsonReply({
+    ...withProcesses(seen, processes),
+    showsKeys: true,
+    demo: { processes, load: load.stats },
+  })
 }
 
 /** A node cannot log that it was killed, so `dev` adds its own events. They are all that there is while no node answers. */
-async function events(query: string, { queryNodes, nodes }: Known): Promise<Reply> {
+async function events(query: string, { queryNodes, nodes }: HandlerContext): Promise<Reply> {
   const reports = await queryNodes(`/events?${query}`).catch(() => [])
-  return json([...reports, { node: 'dev', events: nodes.kills }])
+  return jsonReply([...reports, { node: 'dev', events: nodes.kills }])
 }
 
 /** Returns why the order was not carried out; null if it was. */
-async function carryOut(
+async function executeAction(
   path: string,
   query: URLSearchParams,
-  { nodes, load }: Known,
+  { nodes, load }: HandlerContext,
 ): Promise<string | null> {
   switch (path) {
     case '/page/kill':
@@ -105,15 +110,15 @@ async function carryOut(
     case '/page/start':
       return nodes.start(query.get('node') ?? '')
     case '/page/load':
-      if (query.get('on') === 'true') await load.switchOn()
-      else load.switchOff()
+      if (query.get('on') === 'true') await load.start()
+      else load.stop()
       return null
     default:
       return 'unknown action'
   }
 }
 
-function isSame(given: string | string[] | undefined, secret: string): boolean {
+function matchesSecret(given: string | string[] | undefined, secret: string): boolean {
   const [one, other] = [Buffer.from(String(given)), Buffer.from(secret)]
   return one.length === other.length && timingSafeEqual(one, other)
 }

@@ -2,7 +2,7 @@
 import { slotOf, encodeKey } from '@quorate/protocol'
 import type { NodeStatus } from '@quorate/node'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { frame, rate } from '../src/top/frame.ts'
+import { renderFrame, rate } from '../src/top/frame.ts'
 import { ratesBetween } from '../src/top/sample.ts'
 import {
   answered,
@@ -197,14 +197,14 @@ describe('top', () => {
 
   test('a node of an older version, which tells of no clients, is shown without them', () => {
     const { clients: _, ...older } = at(1, 1)
-    expect(frame(ratesBetween(null, { atMs: 0, nodes: [older] }), null, false)).toMatch(
+    expect(renderFrame(ratesBetween(null, { atMs: 0, nodes: [older] }), null, false)).toMatch(
       /\nn1 +serving +2 +- +- /,
     )
   })
 
   test('a frame has no more lines than the terminal', () => {
     const shards = Array.from({ length: 50 }, (_, index) => shardStatus(index + 1, 'leader'))
-    const rendered = frame(ratesBetween(null, { atMs: 0, nodes: [at(1, 1, { shards })] }), 20, false)
+    const rendered = renderFrame(ratesBetween(null, { atMs: 0, nodes: [at(1, 1, { shards })] }), 20, false)
     expect(rendered.split('\n').length).toBeLessThanOrEqual(20)
     expect(rendered).toMatch(/36 more shards\n$/)
   })
@@ -259,9 +259,9 @@ test('a connection that takes long is told of on a terminal, until it is there; 
     vi.useFakeTimers()
     const typed = slow.type('nodes', '-o', 'name')
     await vi.advanceTimersByTimeAsync(900)
-    const early = slow.said()
+    const early = slow.printed()
     await vi.advanceTimersByTimeAsync(400)
-    const late = slow.said()
+    const late = slow.printed()
     connected()
     vi.useRealTimers()
     const { out, err } = await typed

@@ -1,9 +1,9 @@
 // The parts and settings of a `QuorateCache`. A keyspace with settings of its own shares the parts.
 import type { Admin } from './api/admin.ts'
 import type { Consistency } from './api/options.ts'
-import type { Spans } from './compound/span.ts'
+import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
-import type { Calls } from './dispatch/calls.ts'
+import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import type { Revalidations } from './fill/revalidate.ts'
 import type { Waiters } from './fill/waiters.ts'
@@ -17,11 +17,11 @@ import type { WatchRegistry } from './watch/watch-registry.ts'
 
 export interface QuorateCacheOptions {
   readonly runtime: ClientRuntime
-  readonly calls: Calls
+  readonly calls: CallDispatcher
   readonly topology: Topology
   readonly operations: UserOperations
   readonly events: Events
-  readonly spans: Spans
+  readonly scopes: DeadlineScopes
   readonly revalidations: Revalidations
   readonly waiters: Waiters
   readonly locks: Locks

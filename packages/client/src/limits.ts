@@ -16,7 +16,7 @@ export const BATCH_BYTES_MAX = 524_288
  */
 export const ATTEMPTS_PER_DEADLINE = 3
 /** Retries that may follow each other at once, as after a redirect or a closed socket, before one has to back off. */
-export const PROMPT_RETRIES_MAX = 3
+export const IMMEDIATE_RETRIES_MAX = 3
 /** The backoff before a retry is drawn from this range, so that clients which failed together do not return together, ms. */
 export const BACKOFF_MS_MIN = 20
 export const BACKOFF_MS_MAX = 100
@@ -29,7 +29,7 @@ export const OUTAGE_ROUNDS_MAX = 3
  * Each time in a row that a node has no room for an operation the backoff doubles, up to 2^3 times the usual one. A refused write has
  * travelled, and clients that send large ones again and again take the time that the node needs to make room.
  */
-export const CROWDED_ROUNDS_MAX = 3
+export const OVERLOAD_ROUNDS_MAX = 3
 /** The share of that backoff after the first refusal of a shard at which a slot is arriving: it takes some 10 ms. */
 export const ARRIVING_BACKOFF = 0.2
 /** A node lets a request wait for its share for longer than this before it refuses it, ms: for a quarter of the default `timeout`. */
@@ -40,7 +40,7 @@ export const WELCOME_TIMEOUT_MS = 1_500
  * A connection that has reached a machine stays for so long, ms, and only the calls go elsewhere. A busy program takes one connection in each
  * turn of its event loop: clients that came anew each time would keep it busy with connections that nobody wants any more.
  */
-export const REACHED_TIMEOUT_MS = 10_000
+export const HANDSHAKE_TIMEOUT_MS = 10_000
 /**
  * A session that was unused for this long gives no more names, ms: nine of the ten minutes after which its shard forgets it. An operation
  * that left under a forgotten session could not be repeated, and would end as `unknown`.
@@ -65,7 +65,7 @@ export const OUTAGE_MS_MIN = 3_000
  */
 export const OUTAGE_PAUSE_MS = 12
 /** Operations hurry a probe no more often than this, ms. */
-export const OUTAGE_HURRY_MS = 250
+export const OUTAGE_PROBE_INTERVAL_MS = 250
 /** Shortest time between two requests for a newer shard map, ms: while slots move, every reply may say that the map is old. */
 export const MAP_REFRESH_MS_MIN = 100
 /** The same after several requests that no node has answered, ms. */
@@ -81,11 +81,11 @@ export const CLOSE_SESSIONS_MS = 500
 /** Bytes of a frame that are reserved for the frame's own fields. */
 export const FRAME_OVERHEAD_BYTES = 4_096
 /** How long a replica that failed a stale read is asked only after all others, ms. */
-export const NEAR_RETRY_MS = 1_000
+export const REPLICA_RETRY_MS = 1_000
 /** A replica's speed is measured anew after this long, ms: networks change. */
-export const NEAR_FORGET_MS = 10_000
+export const REPLICA_LATENCY_TTL_MS = 10_000
 /** Weight of a new measurement against the old ones. */
-export const NEAR_SMOOTHING = 0.2
+export const REPLICA_LATENCY_SMOOTHING = 0.2
 /** Length of the wheel's steps, ms: an operation ends at most this long after its deadline. */
 export const WHEEL_STEP_MS = 4
 /**
@@ -98,20 +98,20 @@ export const DRAFT_CHUNK_BYTES_MAX = 65_536
 export const UPDATE_ATTEMPTS_DEFAULT = 16
 export const UPDATE_ATTEMPTS_MAX = 1_000
 /** `update` makes this many attempts before its first pause. */
-export const UPDATE_PROMPT_ATTEMPTS = 3
+export const UPDATE_IMMEDIATE_ATTEMPTS = 3
 /** After its nth lost attempt beyond these `update` waits up to n times this, ms. */
 export const UPDATE_PAUSE_MS = 10
 /** After another client came first, this many changes of the key leave it some room. */
 export const UPDATE_GAPS = 8
 /** If the function of an `update` takes longer than this, ms, the next change of the key begins beside it. */
-export const UPDATE_TURN_MS = 500
+export const UPDATE_TICKET_MS = 500
 /** Longest fill lease that a caller may ask for, ms. */
 export const FILL_LEASE_MS_MAX = 60_000
 /**
  * The fill lease of a caller that asks for none, ms: this part of its `timeout`, and no more than that. If the process of the loader dies,
  * all others wait for so long, and then need time to load. It outlives an election, during which it cannot be renewed.
  */
-export const FILL_LEASE_PART = 0.4
+export const FILL_LEASE_FRACTION = 0.4
 export const FILL_LEASE_MS = 2_000
 /** How often such a lease is renewed in the time that it lasts. */
 export const FILL_RENEWALS = 4
@@ -123,7 +123,7 @@ export const FILL_LOAD_MS = 20_000
 /** `getOrSet` waits its `timeout` divided by this for the cluster, and then loads without it: the rest is for the loader. */
 export const FILL_TIMEOUT_DIVISOR = 3
 /** How long a key shows that what was loaded for it could not be kept, ms. Each further load of such a value begins the time anew. */
-export const FILL_UNKEPT_MS = 10_000
+export const FILL_UNCACHEABLE_MS = 10_000
 /**
  * A caller that waits for another's loader reads the key again after up to the time that it has waited so far, within this range, ms: soon
  * for a quick loader, and some twenty times a second for a slow one.
@@ -137,7 +137,7 @@ export const SETTLED_POLL_MS = 500
 /** `admin.settled` ends if no node answers for this long, ms. */
 export const SETTLED_SILENCE_MS: number = limits.operationTimeoutMsMax
 /** How long a new token may be on its way to the nodes, ms. */
-export const TOKEN_MS = 1_000
+export const TOKEN_PROPAGATION_MS = 1_000
 /**
  * The `ttl` of a lock whose caller names none, ms. Its holder survives 2.5 s without the cluster, which is several elections, and has 11 s to
  * stop after it has lost the lock.

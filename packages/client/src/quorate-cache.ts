@@ -39,19 +39,19 @@ import {
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
-import { started } from './api/started.ts'
+import { promiseTry } from './api/promise-try.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
-import type { ReadBody } from './calls/user-body.ts'
+import type { ReadBody } from './calls/operation-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
-import type { Seen } from './compound/seen.ts'
+import type { KeyState } from './compound/key-handle.ts'
 import { failureOfKey, runMany } from './dispatch/run-many.ts'
 import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
-import { quiet } from './dispatch/quiet.ts'
-import type { AnswerMap } from './dispatch/user-call.ts'
+import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
+import type { AnswerMapper } from './dispatch/user-call.ts'
 import { writeInOrder } from './dispatch/write-in-order.ts'
 import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/revalidate.ts'
@@ -62,10 +62,10 @@ import { topologyView } from './observe/topology-view.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
-import { type Reading, withFrozen } from './values/kept-value.ts'
+import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { isBytes } from './values/realm.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
-import { existed, expiryOf, rawValue, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
+import { existed, expiryOf, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
@@ -77,10 +77,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
   readonly #codec: Codec
-  readonly #shown: ShownAnswers
+  readonly #decoder: AnswerDecoder
   readonly #access: KeyAccess
   /** A read without options, made once: a read from memory is so cheap that one more object counts. */
-  readonly #usualRead: ReadBody
+  readonly #defaultRead: ReadBody
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
@@ -88,29 +88,31 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     this.#options = options
     this.#operations = options.operations
     this.#codec = options.codec
-    this.#shown = new ShownAnswers(readingOf(options))
-    this.#access = new KeyAccess(this, this.#operations, this.#shown)
-    this.#usualRead = this.#readBody(none)
+    this.#decoder = new AnswerDecoder(decodePolicyOf(options))
+    this.#access = new KeyAccess(this, this.#operations, this.#decoder)
+    this.#defaultRead = this.#readBody(none)
     this.admin = options.admin
   }
 
   get<V = unknown>(key: Key, options: ReadOptions = none): Promise<V | undefined> {
-    // Here and in `set` without `started`: its closure would cost as much as all the checks.
+    // Here and in `set` without `promiseTry`: its closure would cost as much as all the checks.
     try {
-      return this.#read(key, options, this.#shown.value as AnswerMap<V | undefined>)
+      return this.#read(key, options, this.#decoder.value as AnswerMapper<V | undefined>)
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
   getEntry<V = unknown>(key: Key, options: ReadOptions = none): Promise<Entry<V> | undefined> {
-    return started(() => this.#read(key, options, this.#shown.entry as AnswerMap<Entry<V> | undefined>))
+    return promiseTry(() =>
+      this.#read(key, options, this.#decoder.entry as AnswerMapper<Entry<V> | undefined>),
+    )
   }
 
-  #read<T>(key: Key, options: ReadOptions, map: AnswerMap<T>): Promise<T> {
-    const body = options === none ? this.#usualRead : this.#readBody(options)
+  #read<T>(key: Key, options: ReadOptions, map: AnswerMapper<T>): Promise<T> {
+    const body = options === none ? this.#defaultRead : this.#readBody(options)
     return (
-      this.#operations.fromMemory(key, body, options, map) ?? this.#operations.run(key, body, options, map)
+      this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
   }
 
@@ -140,13 +142,15 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   del(key: Key, options?: UnconditionalOptions): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions = none): Promise<boolean | ConditionalResult> {
-    return started(() => this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed))
+    return promiseTry(() =>
+      this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
+    )
   }
 
   touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: number, options: DelOptions = none): Promise<boolean | ConditionalResult> {
-    return started(() => {
+    return promiseTry(() => {
       const condition = conditionOf(options)
       return this.#write(key, { op: 'touch', condition, ttl: checkedTtl(ttl) }, options, touched)
     })
@@ -155,7 +159,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions = none): Promise<boolean | ConditionalResult> {
-    return started(() =>
+    return promiseTry(() =>
       this.#write(key, { op: 'persist', condition: conditionOf(options) }, options, touched),
     )
   }
@@ -164,14 +168,14 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     key: Key,
     body: KeyCommandBody,
     options: OperationOptions,
-    unconditional: AnswerMap<T>,
+    unconditional: AnswerMapper<T>,
   ): Promise<T | ConditionalResult> {
-    const map = body.condition.type === 'always' ? unconditional : this.#shown.conditional
+    const map = body.condition.type === 'always' ? unconditional : this.#decoder.conditional
     return this.#operations.run<T | ConditionalResult>(key, body, options, map)
   }
 
   transact(changes: Iterable<Change>, options: OperationOptions = none): Promise<Transacted> {
-    return started(() => {
+    return promiseTry(() => {
       const wanted = wireChanges(changes, this.#codec)
       const [{ key }] = wanted as [WireChange]
       return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
@@ -179,11 +183,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   }
 
   getRaw(key: Uint8Array): Promise<Value | null> {
-    return started(() => this.#operations.run(key, linearizableRead, none, rawValue))
+    return promiseTry(() => this.#operations.run(key, linearizableRead, none, rawValue))
   }
 
   writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {
-    return started(() => writeInOrder(this.#operations, key, commands))
+    return promiseTry(() => writeInOrder(this.#operations, key, commands))
   }
 
   async getMany<V = unknown, K extends Key = string>(
@@ -248,9 +252,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       slots: checkedSlots(options.slots),
       topology: this.#options.topology,
       fetchPage: (request) => this.#operations.page(request, options),
-      show: ({ key, version, value: stored, expiresAt, pinned }, t) => {
+      toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         try {
-          const value = this.#shown.valueOf(key, stored)
+          const value = this.#decoder.valueOf(key, stored)
           if (value === undefined) return undefined
           return {
             key: nameOf(key),
@@ -270,7 +274,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
   watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
-    return this.#options.watches.open(target, options, (key, value) => this.#shown.valueOf(key, value))
+    return this.#options.watches.open(target, options, (key, value) => this.#decoder.valueOf(key, value))
   }
 
   async delMany<K extends Key = string>(
@@ -301,9 +305,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
     const access = this.#access.of<V>(bytes, options)
-    const { spans, queue, runtime } = this.#options
+    const { scopes, queue, runtime } = this.#options
     const update = { name: keyName(bytes), access, change, options: checked, queue, timers: runtime.timers }
-    return spans.run({ timeoutMs, signal: options.signal }, (span) => updateKey(update, span))
+    return scopes.run({ timeoutMs, signal: options.signal }, (scope) => updateKey(update, scope))
   }
 
   lock(name: Key, options?: LockOptions): Promise<Lock>
@@ -348,24 +352,29 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   }
 
   async getOrSet<V = unknown>(key: Key, loader: Loader<V>, options: GetOrSetOptions = {}): Promise<V> {
-    const { timeoutMs: timeoutDefault, spans, revalidations, waiters, events } = this.#options
+    const { timeoutMs: timeoutDefault, scopes, revalidations, waiters, events } = this.#options
     const times = fillTimes(options, checkedTimeout(options.timeout, timeoutDefault))
     const body = this.#fillRead(options)
-    const remembered = this.#operations.fromMemory(key, body, options, this.#shown.seen as AnswerMap<Seen<V>>)
+    const cached = this.#operations.fromNearCache(
+      key,
+      body,
+      options,
+      this.#decoder.seen as AnswerMapper<KeyState<V>>,
+    )
     // The key is copied before anything is awaited: the caller may change its array.
     const copied = typeof key === 'string' ? key : keyBytes(key)
-    const hit = remembered === null ? null : await remembered
+    const hit = cached === null ? null : await cached
     if (hit?.value !== undefined && !isStale(hit, times)) return hit.value
     const bytes = keyBytes(copied)
     const access = this.#access.of<V>(bytes, options, body)
     const leaseKey = leaseKeyOf(bytes)
-    const stale = (seen: Seen<V>): void => {
+    const stale = (seen: KeyState<V>): void => {
       if (leaseKey === null) return
       const lease = this.#access.of(leaseKey, options)
       revalidations.start(seen, { key: bytes, access, lease, loader, times })
     }
-    return spans.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (span) =>
-      getOrSet({ key: bytes, waiters, events, access, loader, times, stale }, span),
+    return scopes.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (scope) =>
+      getOrSet({ key: bytes, waiters, events, access, loader, times, stale }, scope),
     )
   }
 
@@ -387,8 +396,8 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   async close({ timeout }: CloseOptions = none): Promise<void> {
     if (timeout !== undefined && this.#closing === null) {
-      const { spans, runtime } = this.#options
-      await quiet([this.#operations, spans], runtime.timers, checkedTimeout(timeout, timeout))
+      const { scopes, runtime } = this.#options
+      await waitUntilIdle([this.#operations, scopes], runtime.timers, checkedTimeout(timeout, timeout))
     }
     this.#closing ??= this.#close()
     return this.#closing
@@ -397,7 +406,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   async #close(): Promise<void> {
     this.#options.watches.close()
     this.#operations.close()
-    this.#options.spans.close()
+    this.#options.scopes.close()
     await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])
     await this.#options.calls.close()
     this.#options.events.emit('close', { type: 'close' })
@@ -408,7 +417,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   }
 }
 
-function readingOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Reading {
+function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {
   const decoding = bytes === 'buffer' ? withBuffers(codec) : codec
   if (isFrozen) return { codec: withFrozen(decoding), data: 'share' }
   return { codec: decoding, data: isBuiltIn(codec) ? 'clone' : 'decode' }

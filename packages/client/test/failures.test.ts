@@ -1,7 +1,7 @@
 import { errorCodes, QuorateError } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { isWriteRefused } from '../src/index.ts'
-import { isAbsence } from '../src/calls/failures.ts'
+import { isLeaderUnreachable } from '../src/calls/failures.ts'
 
 test('a write is refused for its value, its options, or a lack of room, and never by a cluster that is away', () => {
   const refused = errorCodes.filter((code) => isWriteRefused(new QuorateError(code, 'not-done', 'refused')))
@@ -12,7 +12,7 @@ test('a write is refused for its value, its options, or a lack of room, and neve
     'VALUE_INVALID',
     'VALUE_TOO_LARGE',
   ])
-  expect(refused.filter((code) => isAbsence({ code, message: '' }))).toEqual([])
+  expect(refused.filter((code) => isLeaderUnreachable({ code, message: '' }))).toEqual([])
 })
 
 test('an error of the program is no refusal of the cluster', () => {

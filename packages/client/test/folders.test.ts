@@ -22,7 +22,7 @@ const folders = [
   'admin',
   'fill',
   'watch',
-  'shown-answers.ts',
+  'answer-decoder.ts',
   'key-access.ts',
   'cache-options.ts',
   'quorate-cache.ts',

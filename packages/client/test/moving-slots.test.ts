@@ -19,7 +19,7 @@ const BURSTS = 5
 const tags = ['a', 'b', 'c'] as const
 const slots = tags.map((tag) => slotOf(Buffer.from(`{${tag}}`)))
 
-interface Story {
+interface Scenario {
   readonly trouble: Trouble
   readonly fates: Fates
   /** Mean time between two steps of moves, ms. */
@@ -39,7 +39,7 @@ interface ScenarioResult {
 /** Runs operations of one client, each on a key of its own, and then waits until nothing of them is under way any more. */
 async function runScenario(
   seed: number,
-  { trouble, fates, stepMs, features }: Story,
+  { trouble, fates, stepMs, features }: Scenario,
 ): Promise<ScenarioResult> {
   const random = createSeededRandom(seed)
   const cluster = await createFakeCluster({ shards: 3 })
@@ -108,8 +108,8 @@ const stories = fc.record({
 
 test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at most once and its outcome is honest', async () => {
   const seen = { ok: 0, 'not-done': 0, unknown: 0, settled: 0, attempts: 0, dials: 0 }
-  const property = fc.asyncProperty(fc.integer(), stories, async (seed, story) => {
-    const end = await runScenario(seed, story)
+  const property = fc.asyncProperty(fc.integer(), stories, async (seed, scenario) => {
+    const end = await runScenario(seed, scenario)
     expect(end.ends.size).toBe(OPERATIONS)
     for (const [key, count] of counts(end)) {
       const { outcome, due, tookMs } = must(end.ends.get(key))
@@ -119,7 +119,7 @@ test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at
       seen[outcome] += 1
     }
     const { attempts, settled, dials } = end.observed
-    expect(story.features === 0 && attempts.some(({ isMarked }) => isMarked)).toBe(false)
+    expect(scenario.features === 0 && attempts.some(({ isMarked }) => isMarked)).toBe(false)
     seen.settled += settled.size
     seen.attempts += attempts.length
     seen.dials += dials()

@@ -3,7 +3,7 @@ import { type ClientFrame, decodeClientFrame, limits, type NearNotice } from '@q
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import type { Request } from '../src/calls/call.ts'
-import { MemoryReads } from '../src/dispatch/memory-reads.ts'
+import { NearCacheReader } from '../src/dispatch/near-cache-reader.ts'
 import { NearCache, nearName } from '../src/near/near-cache.ts'
 import { NearLink } from '../src/near/near-link.ts'
 import type { ClientRuntime } from '../src/runtime.ts'
@@ -29,7 +29,7 @@ class Near {
   readonly #clock = { monotonicMs: () => this.time.nowMs, wallMs: () => this.time.nowMs + this.wallAheadMs }
   readonly #runtime = { clock: this.#clock, timers: this.time.timers } as ClientRuntime
   readonly cache = new NearCache(1_000_000, this.#clock)
-  readonly #memory = new MemoryReads(this.cache, this.#runtime)
+  readonly #memory = new NearCacheReader(this.cache, this.#runtime)
   readonly link = this.connect()
 
   connect(): NearLink {
@@ -124,8 +124,8 @@ test('a recall takes one key or all, and is confirmed once', () => {
   expect(names.map((name) => near.read(name))).toEqual([null, null, 1])
   near.link.notice(invalidation(3, null))
   expect(near.read('kept')).toBeNull()
-  near.link.confirm()
-  near.link.confirm()
+  near.link.ackInvalidations()
+  near.link.ackInvalidations()
   expect(near.sent).toEqual([{ type: 'forgotten', upTo: 3 }])
   expect(() => near.link.notice(invalidation(5, 'kept'))).toThrow(
     'invalidation 5 arrived out of sequence, after 3',

@@ -2,16 +2,16 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
-import { Holding } from '../src/near/holding.ts'
+import { NearLease } from '../src/near/near-lease.ts'
 import { NearCache } from '../src/near/near-cache.ts'
-import type { Reading } from '../src/values/kept-value.ts'
+import type { DecodePolicy } from '../src/values/cached-value.ts'
 import { encodeUserValue, resolveCodec } from '../src/values/value.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 const LIMIT = 2 * 2 ** 20
 const clock = { monotonicMs: () => 0, wallMs: () => 0 }
-const holding = new Holding(1, 1)
+const holding = new NearLease(1, 1)
 
 function usedBytes(): number {
   collect()
@@ -21,11 +21,11 @@ function usedBytes(): number {
 }
 
 /** Keeps an entry and reads it from memory. Returns its size, and the value that the reader gets. */
-function remember(cache: NearCache, name: string, given: unknown, reading: Reading): [number, unknown] {
+function remember(cache: NearCache, name: string, given: unknown, reading: DecodePolicy): [number, unknown] {
   const value = encodeUserValue(given, reading.codec)
   const result = { type: 'entry', version: 1, expiresAt: 0, value } as const
   const answer = { type: 'applied', position: { epoch: 1, version: 1, t: 0 }, result } as const
-  cache.keep(name, { answer, group: 1, currentAt: 0, currentAtWall: 0, isStale: false, holding })
+  cache.store(name, { answer, group: 1, currentAt: 0, currentAtWall: 0, isStale: false, nearLease: holding })
   const kept = cache.find(name)
   const read = kept?.valueFor(reading, value)
   return [kept?.bytes ?? 0, read]
@@ -55,7 +55,7 @@ const shapes: Record<string, (n: number) => unknown> = {
 }
 
 const msgpack = resolveCodec('msgpack')
-const reading: Reading = { codec: msgpack, data: 'clone' }
+const reading: DecodePolicy = { codec: msgpack, data: 'clone' }
 
 function fullCache(make: (n: number) => unknown): NearCache {
   const cache = new NearCache(LIMIT, clock)

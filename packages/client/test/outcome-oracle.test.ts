@@ -102,7 +102,7 @@ function meet(
 }
 
 /**
- * With a ttl an `incr` is two commands on the wire (`Series`). Its outcome is as honest, and never is one of the two executed
+ * With a ttl an `incr` is two commands on the wire (`CommandSequence`). Its outcome is as honest, and never is one of the two executed
  * alone.
  */
 test.each([undefined, 60_000])(

@@ -1,7 +1,7 @@
 // Names for life, the window of a session, `notAfter`, and what follows a lost session.
 import { limits } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { OpenCall, SessionPool } from '../src/calls/session-pools.ts'
+import { OpenSessionCall, SessionPool } from '../src/calls/session-pools.ts'
 import { Session } from '../src/calls/session.ts'
 import { connect } from '../src/index.ts'
 import { notAfterOf, tighterTime } from '../src/time/not-after.ts'
@@ -30,8 +30,8 @@ describe('names', () => {
     const session = new Session({ group: 1, version: 7 }, time, still)
     pool.add(session)
     pool.expire(session)
-    const call = new OpenCall(pool, 0, 1, { openEnded: () => undefined })
-    expect([session.take(), pool.name(call), call.session, pool.sessions.length]).toEqual([
+    const call = new OpenSessionCall(pool, 0, 1, { openEnded: () => undefined })
+    expect([session.take(), pool.assignSequence(call), call.session, pool.sessions.length]).toEqual([
       null,
       false,
       null,

@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { QuorateError, connect } from '../src/index.ts'
-import { ownData } from '../src/values/realm.ts'
+import { copyIntoRealm } from '../src/values/realm.ts'
 import { type CodecName, decodeUserValue, encodeUserValue, resolveCodec } from '../src/values/value.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
 import { createScripted, ending } from './support/scripted.ts'
@@ -212,7 +212,7 @@ describe('comes back equal', () => {
         // Only accepted values are compared: a refused one may be a sparse array with a length of four billion.
         const accepted = codeOf(value, 'msgpack') === 'accepted'
         // An object without a prototype comes back as an ordinary one.
-        const [back, sent] = accepted ? [roundTrip(value, 'msgpack'), ownData(value)] : []
+        const [back, sent] = accepted ? [roundTrip(value, 'msgpack'), copyIntoRealm(value)] : []
         expect(back).toStrictEqual(sent)
       }),
       { numRuns: 300 },

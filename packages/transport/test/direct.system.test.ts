@@ -35,7 +35,7 @@ class Side {
   readonly frames: Uint8Array[] = []
   reason: string | null = null
   isOpen = false
-  react: () => void = () => undefined
+  handleFailure: () => void = () => undefined
 
   opened(): void {
     this.isOpen = true
@@ -43,7 +43,7 @@ class Side {
 
   frame(bytes: Uint8Array): void {
     this.frames.push(bytes)
-    this.react()
+    this.handleFailure()
   }
 
   closed(reason: string): void {
@@ -182,7 +182,8 @@ test('two sides that answer each other at once let timers and the disk run', asy
   const { near, far } = await dialled()
   const FRAMES_MAX = 1_000_000
   for (const side of [near, far])
-    side.react = () => void (side.frames.length < FRAMES_MAX && side.connection.send(Uint8Array.of(1)))
+    side.handleFailure = () =>
+      void (side.frames.length < FRAMES_MAX && side.connection.send(Uint8Array.of(1)))
   near.connection.send(Uint8Array.of(1))
   // The test does not wait for time to pass: a timer and a disk call must each complete while the frames still flow.
   await delay(1)
@@ -195,7 +196,7 @@ test('the receiver shares neither bytes nor asynchronous context with the sender
   const { near, far } = await dialled()
   const storage = new AsyncLocalStorage<string>()
   const seen: unknown[] = []
-  far.react = () => void seen.push(storage.getStore())
+  far.handleFailure = () => void seen.push(storage.getStore())
   const frame = Uint8Array.of(1)
   storage.run('a request of the sender', () => near.connection.send(frame))
   await until(() => far.frames.length === 1)

@@ -32,7 +32,7 @@ const codes: Readonly<Record<OperationRefusal, ErrorCode>> = {
 }
 
 /** The answer comes from another process, maybe a newer one: what has the wrong form proves nothing, so its outcome is `unknown`. */
-export function readAnswer(json: string): { readonly view: ClusterView | null } | Refusal {
+export function parseAdminAnswer(json: string): { readonly view: ClusterView | null } | Refusal {
   const { ok, view, code, message } = fieldsOf(json)
   if (ok === true && (view === null || isView(view))) return { view }
   if (ok !== false || typeof code !== 'string' || typeof message !== 'string')
@@ -41,7 +41,7 @@ export function readAnswer(json: string): { readonly view: ClusterView | null } 
       outcome: 'unknown',
       message: 'the node sent a malformed answer to an admin request',
     }
-  if (code === 'BAD_REQUEST' && isNewer(message))
+  if (code === 'BAD_REQUEST' && isUnsupportedSetting(message))
     return {
       code: 'MIXED_VERSIONS',
       outcome: 'not-done',
@@ -53,7 +53,7 @@ export function readAnswer(json: string): { readonly view: ClusterView | null } 
 }
 
 /** Nodes of 02fa112 take a setting that came later for a mistake. */
-const isNewer = (message: string): boolean => message === 'there is no setting maxBytes'
+const isUnsupportedSetting = (message: string): boolean => message === 'there is no setting maxBytes'
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {

@@ -9,28 +9,28 @@ import {
 } from '@quorate/protocol'
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
-import type { Span } from '../compound/span.ts'
+import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
-import { type AdminContext, Operator } from './operate.ts'
+import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
 
 /** As many as the hash has, so that nobody can try all secrets. */
 const TOKEN_BYTES = 32
 
 export class ClusterAdmin implements Admin {
-  readonly #operator: Operator
+  readonly #rpc: AdminRpcClient
   readonly #context: AdminContext
 
   constructor(context: AdminContext) {
     this.#context = context
-    this.#operator = new Operator(context)
+    this.#rpc = new AdminRpcClient(context)
   }
 
   view(options: AdminOptions = {}): Promise<ClusterView> {
-    return this.#seen({ do: 'view', onlyLooks: true }, options)
+    return this.#requestView({ do: 'view', onlyLooks: true }, options)
   }
 
   async plan(change: PlanChange = {}, options: AdminOptions = {}): Promise<ClusterView> {
-    return this.#seen({ do: 'view', change: checkedChange(change), onlyLooks: true }, options)
+    return this.#requestView({ do: 'view', change: checkedChange(change), onlyLooks: true }, options)
   }
 
   async apply(change: PlanChange, options: ApplyOptions = {}): Promise<ClusterView> {
@@ -41,7 +41,7 @@ export class ClusterAdmin implements Admin {
         `basis must be the basis string returned by view() or plan(), got ${String(basis)}`,
       )
     const condition = basis === undefined ? {} : { basis }
-    return this.#seen({ do: 'change', change: checkedChange(change), ...condition }, options)
+    return this.#requestView({ do: 'change', change: checkedChange(change), ...condition }, options)
   }
 
   async drain(node: string, options?: AdminOptions): Promise<ClusterView> {
@@ -57,7 +57,7 @@ export class ClusterAdmin implements Admin {
     options: AdminOptions & { readonly lost?: boolean } = {},
   ): Promise<ClusterView> {
     const lost = options.lost === true ? { lost: true } : {}
-    return this.#seen({ do: 'remove', node: checkedNode(node), ...lost }, options)
+    return this.#requestView({ do: 'remove', node: checkedNode(node), ...lost }, options)
   }
 
   async label(
@@ -89,7 +89,7 @@ export class ClusterAdmin implements Admin {
     if (!Number.isSafeInteger(shard) || shard < 0)
       throw argumentInvalid(`shard must be a non-negative integer, got ${String(shard)}`)
     const to = node === undefined ? {} : { to: checkedNode(node) }
-    await this.#operator.operate({ do: 'transfer', group: shard, ...to }, options)
+    await this.#rpc.operate({ do: 'transfer', group: shard, ...to }, options)
   }
 
   async createToken(name: string, { rights, prefixes = [] }: Grant, options?: AdminOptions): Promise<string> {
@@ -106,37 +106,37 @@ export class ClusterAdmin implements Admin {
   async settled({ signal, timeout, onProgress }: SettledOptions = {}): Promise<ClusterView> {
     if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0))
       throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
-    return this.#context.spans.run({ timeoutMs: timeout ?? Number.POSITIVE_INFINITY, signal }, (span) =>
-      this.#untilSettled(span, onProgress),
+    return this.#context.scopes.run({ timeoutMs: timeout ?? Number.POSITIVE_INFINITY, signal }, (scope) =>
+      this.#untilSettled(scope, onProgress),
     )
   }
 
-  async #seen(operation: Operation, options: AdminOptions): Promise<ClusterView> {
-    const view = await this.#operator.operate(operation, options)
+  async #requestView(operation: Operation, options: AdminOptions): Promise<ClusterView> {
+    const view = await this.#rpc.operate(operation, options)
     if (view !== null) return view
     const outcome = operation.do === 'view' ? 'not-done' : 'unknown'
     throw new QuorateError('BAD_FRAME', outcome, 'the node answered without a view of the cluster')
   }
 
-  async #untilSettled(span: Span, onProgress: SettledOptions['onProgress']): Promise<ClusterView> {
+  async #untilSettled(scope: DeadlineScope, onProgress: SettledOptions['onProgress']): Promise<ClusterView> {
     let view: ClusterView | null = null
     try {
       for (;;) {
-        const { timeout, ...callOptions } = span.callOptions()
+        const { timeout, ...callOptions } = scope.callOptions()
         view = await this.view({ ...callOptions, timeout: Math.min(timeout, SETTLED_SILENCE_MS) })
         onProgress?.(view)
         if (isSettled(view)) return view
-        await span.pause(SETTLED_POLL_MS, SETTLED_POLL_MS)
+        await scope.pause(SETTLED_POLL_MS, SETTLED_POLL_MS)
       }
     } catch (error) {
       if (
         view === null ||
-        span.remainingMs > 0 ||
+        scope.remainingMs > 0 ||
         !(error instanceof QuorateError) ||
         error.code !== 'TIMEOUT'
       )
         throw error
-      throw new QuorateError('TIMEOUT', 'not-done', `the deadline passed with ${leftOf(view)}`, {
+      throw new QuorateError('TIMEOUT', 'not-done', `the deadline passed with ${describeRemaining(view)}`, {
         cause: error,
         hint: 'the moves continue: check their progress, or wait again',
       })
@@ -150,7 +150,7 @@ function isSettled({ underWay, next, paused, slots }: ClusterView): boolean {
   return moving === 0 && (paused || next.length + (slots?.left ?? 0) === 0)
 }
 
-function leftOf({ underWay, next, waits }: ClusterView): string {
+function describeRemaining({ underWay, next, waits }: ClusterView): string {
   const left = `${underWay.length} changes in progress and ${next.length} pending`
   return waits === null ? left : `${left}; ${waits}`
 }

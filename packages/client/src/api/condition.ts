@@ -9,7 +9,7 @@ const always: Condition = { type: 'always' }
 export function conditionOf(options: Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPresent'>): Condition {
   const { ifVersion, ifAbsent, ifPresent } = options
   // An explicit undefined is the version of an entry that was not there. Without a condition the write would replace what came since.
-  if (ifVersion === undefined && 'ifVersion' in options) throw noVersion(ifVersion)
+  if (ifVersion === undefined && 'ifVersion' in options) throw invalidVersion(ifVersion)
   const count = Number(ifVersion !== undefined) + Number(ifAbsent === true) + Number(ifPresent === true)
   if (count === 0) return always
   if (count > 1) throw argumentInvalid('ifVersion, ifAbsent and ifPresent are mutually exclusive')
@@ -19,10 +19,10 @@ export function conditionOf(options: Pick<SetOptions, 'ifVersion' | 'ifAbsent' |
 
 function checkedVersion(version: number): number {
   if (Number.isSafeInteger(version) && version > 0) return version
-  throw noVersion(version)
+  throw invalidVersion(version)
 }
 
-function noVersion(version: unknown): QuorateError {
+function invalidVersion(version: unknown): QuorateError {
   return argumentInvalid(
     `ifVersion must be a positive integer, got ${String(version)}; to require a missing key, use ifAbsent`,
   )

@@ -2,8 +2,8 @@
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
-import type { Series } from './series.ts'
-import { started } from './started.ts'
+import type { CommandSequence } from './command-sequence.ts'
+import { promiseTry } from './promise-try.ts'
 import { ttlOf } from './ttl.ts'
 
 /** The operations on counters, which a cache and a keyspace both have. */
@@ -20,7 +20,7 @@ export interface CommandRunner {
   /** Sends a command, and resolves with what `map` makes of its answer. */
   run<T>(
     key: Key,
-    body: CommandBody | Series,
+    body: CommandBody | CommandSequence,
     options: OperationOptions,
     map: (answer: { readonly result: Result }) => T,
   ): Promise<T>
@@ -37,7 +37,7 @@ export abstract class CountingCache implements Counting {
   }
 
   incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
-    return started(() => increment(this.#runner, key, by, options))
+    return promiseTry(() => increment(this.#runner, key, by, options))
   }
 }
 

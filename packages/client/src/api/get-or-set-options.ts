@@ -1,5 +1,5 @@
 // The options of `getOrSet`, and their checks.
-import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_PART, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
+import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_FRACTION, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
 import { checkedTtl } from './ttl.ts'
@@ -51,7 +51,7 @@ export interface FillTimes {
   readonly timeoutMs: number
   readonly leaseMs: number
   /** Whether the loader runs though the cluster does not answer. */
-  readonly mayDoWithout: boolean
+  readonly loadsIfUnavailable: boolean
   /** How long each operation of the cluster may take, ms. */
   readonly requestTimeoutMs: number
   /** The lease is renewed while the load goes on. */
@@ -68,12 +68,12 @@ export function fillTimes(options: GetOrSetOptions, timeoutMs: number): FillTime
   if (ttl !== undefined) checkedTtl(ttl)
   if (lease !== undefined && !(Number.isSafeInteger(lease) && lease > 0 && lease <= FILL_LEASE_MS_MAX))
     throw argumentInvalid(`lease must be an integer from 1 to ${FILL_LEASE_MS_MAX} ms, got ${String(lease)}`)
-  const leaseMs = lease ?? Math.ceil(Math.min(timeoutMs * FILL_LEASE_PART, FILL_LEASE_MS))
+  const leaseMs = lease ?? Math.ceil(Math.min(timeoutMs * FILL_LEASE_FRACTION, FILL_LEASE_MS))
   if (whenAway !== 'load' && whenAway !== 'fail')
     throw argumentInvalid(`whenAway must be "load" or "fail", got ${String(whenAway)}`)
-  const mayDoWithout = whenAway === 'load'
-  const requestTimeoutMs = mayDoWithout ? timeoutMs / FILL_TIMEOUT_DIVISOR : timeoutMs
-  const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, mayDoWithout, requestTimeoutMs }
+  const loadsIfUnavailable = whenAway === 'load'
+  const requestTimeoutMs = loadsIfUnavailable ? timeoutMs / FILL_TIMEOUT_DIVISOR : timeoutMs
+  const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, loadsIfUnavailable, requestTimeoutMs }
   if (stale === undefined || stale === 0) return { ...times, ttl, staleMs: 0 }
   if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate requires a ttl')
   if (!Number.isSafeInteger(stale) || stale < 0)

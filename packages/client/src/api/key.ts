@@ -5,7 +5,7 @@ import type { Key } from './options.ts'
 
 /** Returns the key's bytes, in memory of their own. @throws QuorateError `KEY_INVALID`, `not-done`. */
 export function keyBytes(key: Key): Uint8Array {
-  return isBytes(key) ? new Uint8Array(lentBytes(key)) : encodeKey(key)
+  return isBytes(key) ? new Uint8Array(borrowKeyBytes(key)) : encodeKey(key)
 }
 
 /**
@@ -13,7 +13,7 @@ export function keyBytes(key: Key): Uint8Array {
  * any other code runs.
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
-export function lentBytes(key: Key): Uint8Array {
+export function borrowKeyBytes(key: Key): Uint8Array {
   if (!isBytes(key)) return borrowKey(key)
   assertKey(key)
   return key

@@ -73,8 +73,8 @@ export interface LockSettings {
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function lockSettings(options: LockOptions, usualHolder: string): LockSettings {
-  const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = usualHolder, signal } = options
+export function lockSettings(options: LockOptions, defaultHolder: string): LockSettings {
+  const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = defaultHolder, signal } = options
   if (!isLockTtl(ttl))
     throw argumentInvalid(
       `the ttl of a lock must be an integer from ${limits.lockTtlMsMin} to ${limits.lockTtlMsMax} ms, got ${String(ttl)}`,

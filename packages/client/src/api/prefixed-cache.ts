@@ -95,9 +95,9 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     options: GetManyOptions = {},
   ): Promise<Map<K, Value>> {
     const named = this.#named(keys)
-    return this.#renamed(
+    return this.#byCallerKey(
       named,
-      await this.#cache.getMany<Value, Key>(named.keys(), this.#withOwnKeys(options)),
+      await this.#cache.getMany<Value, Key>(named.keys(), this.#withUnprefixedKeys(options)),
     )
   }
 
@@ -108,7 +108,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     const wanted = new Map(entries)
     const named = this.#named(wanted.keys())
     const prefixed = [...named].map(([full, key]) => [full, wanted.get(key)] as const)
-    return this.#renamed(named, await this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
+    return this.#byCallerKey(named, await this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
   }
 
   async delMany<K extends Key = string>(
@@ -116,7 +116,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     options?: OperationOptions,
   ): Promise<Map<K, boolean | QuorateError>> {
     const named = this.#named(keys)
-    return this.#renamed(named, await this.#cache.delMany<Key>(named.keys(), options))
+    return this.#byCallerKey(named, await this.#cache.delMany<Key>(named.keys(), options))
   }
 
   async update(
@@ -136,11 +136,15 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
     const limit = checkedLimit(options.limit)
     // Asks for one entry more: the prefix alone may be a key too, which does not belong to the keyspace and is left out.
-    const more = this.#withOwnKeys(
+    const more = this.#withUnprefixedKeys(
       limit < Number.MAX_SAFE_INTEGER ? { ...options, limit: limit + 1 } : options,
     )
     return isBytes(prefix)
-      ? unprefixed(this.#cache.scan<Value>(this.#behind(prefix), more), this.#prefixBytes.byteLength, limit)
+      ? unprefixed(
+          this.#cache.scan<Value>(this.#prependPrefix(prefix), more),
+          this.#prefixBytes.byteLength,
+          limit,
+        )
       : unprefixed(this.#cache.scan<Value>(this.prefix + prefix, more), this.prefix.length, limit)
   }
 
@@ -160,10 +164,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = {}): Watch<Value, Key> {
     const { name, isPrefix } = checkedTarget(target)
-    const prefix = isBytes(name) ? this.#behind(name) : this.prefix + name
+    const prefix = isBytes(name) ? this.#prependPrefix(name) : this.prefix + name
     const own = isPrefix ? { prefix } : { key: this.#key(name) }
     return unprefixedWatch(
-      this.#cache.watch<Value>(own as WatchTarget, this.#withOwnKeys(options)),
+      this.#cache.watch<Value>(own as WatchTarget, this.#withUnprefixedKeys(options)),
       prefix.length - name.length,
     )
   }
@@ -173,7 +177,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   /** Lets `onUnreadable` see keys without the prefix. */
-  #withOwnKeys<Options extends UnreadableOption>(options: Options): Options {
+  #withUnprefixedKeys<Options extends UnreadableOption>(options: Options): Options {
     const { onUnreadable } = options
     if (typeof onUnreadable !== 'function') return options
     const report = (error: QuorateError, key: Key): void => {
@@ -186,10 +190,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   /** Puts the prefix before the key. An invalid key stays as it is, so that the cache refuses it: with the prefix it might look valid. */
   #key(key: Key): Key {
     if (!isBytes(key)) return typeof key === 'string' && key !== '' ? this.prefix + key : key
-    return key.byteLength === 0 ? key : this.#behind(key)
+    return key.byteLength === 0 ? key : this.#prependPrefix(key)
   }
 
-  #behind(key: Uint8Array): Uint8Array {
+  #prependPrefix(key: Uint8Array): Uint8Array {
     const bytes = new Uint8Array(this.#prefixBytes.byteLength + key.byteLength)
     bytes.set(this.#prefixBytes)
     bytes.set(key, this.#prefixBytes.byteLength)
@@ -202,13 +206,13 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   /** Returns the results under the keys that the caller gave. */
-  #renamed<K extends Key, T>(named: ReadonlyMap<Key, K>, results: ReadonlyMap<Key, T>): Map<K, T> {
-    const renamed = new Map<K, T>()
+  #byCallerKey<K extends Key, T>(named: ReadonlyMap<Key, K>, results: ReadonlyMap<Key, T>): Map<K, T> {
+    const byCallerKey = new Map<K, T>()
     for (const [full, result] of results) {
       const key = named.get(full)
-      if (key !== undefined) renamed.set(key, result)
+      if (key !== undefined) byCallerKey.set(key, result)
     }
-    return renamed
+    return byCallerKey
   }
 }
 
@@ -218,11 +222,11 @@ async function* unprefixed<Value, K extends Key>(
   length: number,
   limit: number,
 ): AsyncGenerator<Scanned<Value, K>, void, undefined> {
-  let shown = 0
+  let yielded = 0
   for await (const entry of entries) {
     if (entry.key.length === length) continue
     yield { ...entry, key: entry.key.slice(length) as K }
-    shown += 1
-    if (shown === limit) return
+    yielded += 1
+    if (yielded === limit) return
   }
 }

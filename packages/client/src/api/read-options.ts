@@ -16,14 +16,14 @@ export function checkedConsistency(
 }
 
 /**
- * Returns how the read may be relaxed; null for a linearizable read. `usual` is the consistency of the client or the keyspace.
+ * Returns how the read may be relaxed; null for a linearizable read. `defaultConsistency` is the consistency of the client or the keyspace.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function relaxedReadOf(
   { consistency: given, maxAge }: ReadOptions,
-  usual: Consistency,
+  defaultConsistency: Consistency,
 ): RelaxedRead | null {
-  const consistency = checkedConsistency(given, usual)
+  const consistency = checkedConsistency(given, defaultConsistency)
   if (consistency === 'stale')
     return { consistency, maxAge: maxAge === undefined ? null : checkedAge(maxAge) }
   if (maxAge !== undefined) throw argumentInvalid('maxAge requires consistency "stale"')

@@ -17,12 +17,12 @@ import {
 } from '@quorate/protocol'
 import { ATTEMPTS_PER_DEADLINE } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
-import type { Alarm, AlarmStep } from '../time/wheel.ts'
+import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
-import type { CommandsBefore } from '../api/series.ts'
-import type { UserBody } from './user-body.ts'
+import type { PrecedingCommands } from '../api/command-sequence.ts'
+import type { OperationBody } from './operation-body.ts'
 
 /** A message names at most this many keys of a transaction. */
 const KEYS_NAMED_MAX = 10
@@ -41,7 +41,7 @@ export interface NearReadOptions {
  * this: a subclass, not a callback, gets the end.
  */
 export abstract class Call implements DraftOwner {
-  readonly op: UserBody['op'] | 'scan' | 'open'
+  readonly op: OperationBody['op'] | 'scan' | 'open'
   /** Null unless the call is a write. */
   readonly form: CommandForm | null
   /** Monotonic ms. A long turn of the event loop moves the deadline, as long as no attempt has left. */
@@ -60,9 +60,9 @@ export abstract class Call implements DraftOwner {
   chunk: DraftChunk = NO_DRAFT.chunk
   offset = 0
   length = 0
-  further: readonly number[] = NO_DRAFT.further
+  extraOffsets: readonly number[] = NO_DRAFT.extraOffsets
   /** Null unless other commands travel in front of the call's own. */
-  before: CommandsBefore | null = null
+  before: PrecedingCommands | null = null
   done = false
   /** The call waits for a session, for the end of a backoff, or for the answer to its newest attempt. */
   phase: 'new' | 'session' | 'backoff' | 'attempt' = 'new'
@@ -74,26 +74,26 @@ export abstract class Call implements DraftOwner {
   /** When the newest attempt has waited long enough, or the deadline has come: monotonic, whole ms. */
   wakeAt = 0
   /** The call's alarm while it is in no request. */
-  pause: Pause | null = null
+  pause: PauseAlarm | null = null
   /** Requests with older attempts that are open; almost always null. */
   older: Request[] | null = null
   /**
    * How many attempts left this process and were not refused. Each may still take effect: while there is one, the call keeps its name,
    * and ends as `unknown` unless an answer comes (docs/internals/sessions.md, "Outcomes").
    */
-  unrefused = 0
+  openAttempts = 0
   /** How many attempts left this process. */
   attempts = 0
   /** Retries since the last backoff. */
-  promptRetries = 0
+  immediateRetries = 0
   /** How often in a row a node had no room for it. */
-  crowded = 0
+  overloadCount = 0
   /** Whether the next `OVERLOADED` ends it, unless an older attempt is open (`ABORT_IF_REFUSED`). */
   endsIfOverloaded = false
   /** Whether it travels in a section of its own, as a node might refuse or could not answer it together with others. */
-  alone = false
+  isUnbatched = false
   /** Addresses of the nodes that refused a stale read or kept it waiting; null until there is one. */
-  passed: Set<string> | null = null
+  triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
 
   /**
@@ -109,7 +109,7 @@ export abstract class Call implements DraftOwner {
 
   /** How many commands the call is on the wire. Each has a sequence and an answer of its own; the last answer is the call's. */
   get commands(): number {
-    return 1 + this.further.length
+    return 1 + this.extraOffsets.length
   }
 
   /** True for a command that nodes of an older version cannot read. */
@@ -155,14 +155,14 @@ export abstract class Call implements DraftOwner {
 }
 
 /** The wheel wakes all calls of a request together, or a single call that is in none. */
-export type CallAlarm = Request | Pause
+export type CallAlarm = Request | PauseAlarm
 
 /** The alarm of a call that is in no request, since it waits before a retry or for a session. */
-export class Pause implements Alarm<CallAlarm> {
+export class PauseAlarm implements Alarm<CallAlarm> {
   readonly call: Call
   step: AlarmStep<CallAlarm> | null = null
-  before: CallAlarm | null = null
-  behind: CallAlarm | null = null
+  previous: CallAlarm | null = null
+  next: CallAlarm | null = null
 
   constructor(call: Call) {
     this.call = call
@@ -173,7 +173,7 @@ export class Pause implements Alarm<CallAlarm> {
 export interface Destination {
   readonly address: string
   /** Whether the node knows that slots move: it takes marked commands, and tells where slots went that it refuses. */
-  readonly knowsMoves: boolean
+  readonly supportsMoves: boolean
   /** Returns the grant that the node sent with a session which it has just opened, or null. */
   takeGrant(session: SessionId): SessionGrant | null
   /** Ends a request of which nothing more is wanted, and returns the calls that were in it. */
@@ -188,8 +188,8 @@ export interface Destination {
  */
 export class Request implements Alarm<CallAlarm> {
   step: AlarmStep<CallAlarm> | null = null
-  before: CallAlarm | null = null
-  behind: CallAlarm | null = null
+  previous: CallAlarm | null = null
+  next: CallAlarm | null = null
   /** When the first of the calls has waited long enough, monotonic ms. */
   alarmAt: number = Number.POSITIVE_INFINITY
   readonly destination: Destination
@@ -241,7 +241,7 @@ export class Request implements Alarm<CallAlarm> {
   }
 
   /** Whether the call fits too. A request holds 1,000 commands and 1 MiB, or a single call of any size. */
-  hasRoomFor(call: Call): boolean {
+  canFit(call: Call): boolean {
     return (
       this.state === 'queued' &&
       this.commands + call.commands <= limits.sectionCommands &&
@@ -256,7 +256,7 @@ export class Request implements Alarm<CallAlarm> {
   }
 
   /** Marks the request as sent: from now on its calls may take effect. */
-  left(id: number, sentAt: number, mapEpoch: number): void {
+  markSent(id: number, sentAt: number, mapEpoch: number): void {
     this.state = 'sent'
     this.id = id
     this.sentAt = sentAt
@@ -264,7 +264,7 @@ export class Request implements Alarm<CallAlarm> {
     this.#waiting = this.calls.length
     for (const call of this.calls) {
       call.attempts += 1
-      call.unrefused += 1
+      call.openAttempts += 1
     }
   }
 

@@ -1,9 +1,9 @@
 // Wakes calls that have waited long enough, and moves the deadlines of calls that could not leave as the program computed for long.
 import type { Clock, Timers } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
-import { LATE_MS } from '../time/stall-tolerant-timers.ts'
-import { Wheel } from '../time/wheel.ts'
-import { type Call, type CallAlarm, Pause, type Request } from './call.ts'
+import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
+import { TimerWheel } from '../time/timer-wheel.ts'
+import { type Call, type CallAlarm, PauseAlarm, type Request } from './call.ts'
 
 export interface DeadlinesOwner {
   /** The call's pause is over, or its newest attempt has waited long enough. Its deadline may have passed. */
@@ -20,9 +20,9 @@ export class Deadlines {
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #owner: DeadlinesOwner
-  readonly #wheel: Wheel<CallAlarm>
+  readonly #wheel: TimerWheel<CallAlarm>
   /** When the first call of this turn began, monotonic ms; null if none has. */
-  #turnBeganAt: number | null = null
+  #turnStartedAt: number | null = null
   /** Counts the turns of the event loop in which calls began. */
   #turn = 0
   /** The newest turn whose calls were held back for one more, and since when, monotonic ms. */
@@ -32,16 +32,16 @@ export class Deadlines {
     this.#clock = clock
     this.#timers = timers
     this.#owner = owner
-    this.#wheel = new Wheel(clock, timers, (alarm) => {
-      if (alarm instanceof Pause) owner.wake(alarm.call)
-      else this.#ring(alarm)
+    this.#wheel = new TimerWheel(clock, timers, (alarm) => {
+      if (alarm instanceof PauseAlarm) owner.wake(alarm.call)
+      else this.#fire(alarm)
     })
   }
 
   // Alarms.
 
   /** Lets the call wait for its newest attempt, in `request`, until `untilMs` of the monotonic clock. */
-  travel(call: Call, request: Request, untilMs: number): void {
+  awaitAttempt(call: Call, request: Request, untilMs: number): void {
     this.resume(call)
     call.request = request
     // V8 allocates nothing for whole numbers, and the steps of the wheel are no finer.
@@ -51,7 +51,7 @@ export class Deadlines {
 
   /** Lets the call wait outside of any request until `untilMs` of the monotonic clock. */
   pause(call: Call, untilMs: number): void {
-    call.pause ??= new Pause(call)
+    call.pause ??= new PauseAlarm(call)
     this.#wheel.set(call.pause, untilMs)
   }
 
@@ -69,7 +69,9 @@ export class Deadlines {
 
   /** Returns all calls that are not done. */
   calls(): Call[] {
-    return this.#wheel.alarms().flatMap((alarm) => (alarm instanceof Pause ? alarm.call : waitingIn(alarm)))
+    return this.#wheel
+      .alarms()
+      .flatMap((alarm) => (alarm instanceof PauseAlarm ? alarm.call : waitingIn(alarm)))
   }
 
   stop(): void {
@@ -81,7 +83,7 @@ export class Deadlines {
     this.#wheel.set(request, at)
   }
 
-  #ring(request: Request): void {
+  #fire(request: Request): void {
     const now = this.#clock.monotonicMs()
     const waiting = waitingIn(request)
     const due = waiting.filter(({ wakeAt }) => wakeAt <= now)
@@ -96,8 +98,8 @@ export class Deadlines {
 
   /** Notes that the call begins in this turn. */
   enter(call: Call, now: number): void {
-    if (this.#turnBeganAt === null) {
-      this.#turnBeganAt = now
+    if (this.#turnStartedAt === null) {
+      this.#turnStartedAt = now
       this.#turn += 1
       this.#timers.endOfTurn(this.#endTurn)
     }
@@ -115,13 +117,13 @@ export class Deadlines {
     if (this.#held === null) return
     const { turn, since } = this.#held
     this.#held = { turn, since: Number.POSITIVE_INFINITY }
-    this.#excuse(turn, since)
+    this.#compensateStall(turn, since)
   }
 
   readonly #endTurn = (): void => {
-    const beganAt = this.#turnBeganAt ?? this.#clock.monotonicMs()
-    this.#turnBeganAt = null
-    this.onTurnEnd?.(this.#excuse(this.#turn, beganAt))
+    const startedAt = this.#turnStartedAt ?? this.#clock.monotonicMs()
+    this.#turnStartedAt = null
+    this.onTurnEnd?.(this.#compensateStall(this.#turn, startedAt))
   }
 
   /**
@@ -129,9 +131,9 @@ export class Deadlines {
    * could not leave. Only of these: if every turn is long, the deadline of a call that finds no node would otherwise move on for ever.
    * Returns by how much, ms.
    */
-  #excuse(turn: number, since: number): number {
+  #compensateStall(turn: number, since: number): number {
     const delayMs = this.#clock.monotonicMs() - since
-    if (delayMs < LATE_MS) return 0
+    if (delayMs < STALL_THRESHOLD_MS) return 0
     for (const call of this.calls())
       if (call.turn === turn && call.attempts === 0) this.#postpone(call, delayMs)
     return delayMs
@@ -143,7 +145,7 @@ export class Deadlines {
     if (phase === 'session') this.pause(call, call.deadlineAt)
     else if (request !== null) {
       const now = this.#clock.monotonicMs()
-      this.travel(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
+      this.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
     }
   }
 }

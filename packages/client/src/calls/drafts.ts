@@ -8,14 +8,14 @@ import {
   keyDraftBytes,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
-import type { UserBody } from './user-body.ts'
+import type { OperationBody } from './operation-body.ts'
 
 /** The empty draft, of calls that send no command of a user and of calls that are over. Copying from it fails an assertion. */
-export const NO_DRAFT: Draft & Pick<DraftOwner, 'further'> = {
+export const NO_DRAFT: Draft & Pick<DraftOwner, 'extraOffsets'> = {
   chunk: new DraftChunk(0),
   offset: 0,
   length: 0,
-  further: [],
+  extraOffsets: [],
 }
 
 /** The place of a call's draft in a chunk. */
@@ -27,7 +27,7 @@ export interface DraftOwner {
    * Offsets of the commands after the first in the draft. They stay when the draft is released: they tell how many answers
    * belong to the call, also if they come after its end.
    */
-  further: readonly number[]
+  extraOffsets: readonly number[]
 }
 
 /**
@@ -38,10 +38,10 @@ export class Drafts {
   readonly #chunks = new Map<GroupId, DraftChunk>()
 
   /** Encodes key and value into memory of its own: the caller may change its arrays afterwards. `group` only chooses the chunk. */
-  write(owner: DraftOwner, group: GroupId, key: Uint8Array, body: UserBody): void {
+  write(owner: DraftOwner, group: GroupId, key: Uint8Array, body: OperationBody): void {
     const before = 'before' in body ? body.before.commands : null
-    const further = before === null ? NO_DRAFT.further : endsOf(key, before)
-    const last = before === null ? 0 : (further.at(-1) ?? 0)
+    const extraOffsets = before === null ? NO_DRAFT.extraOffsets : endsOf(key, before)
+    const last = before === null ? 0 : (extraOffsets.at(-1) ?? 0)
     const length = last + (body.op === 'get' ? keyDraftBytes(key) : commandDraftBytes(key, body))
     const chunk = this.#chunkFor(group, length)
     const offset = chunk.length
@@ -52,7 +52,7 @@ export class Drafts {
     owner.chunk = chunk
     owner.offset = offset
     owner.length = length
-    owner.further = further
+    owner.extraOffsets = extraOffsets
   }
 
   /** Frees the draft: nothing is sent for the owner any more. */

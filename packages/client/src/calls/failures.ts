@@ -17,7 +17,7 @@ export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was 
 export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
 
-const unserved = [
+const unservedCodes = [
   'CANNOT_CONNECT',
   'LEADERSHIP_LOST',
   'NO_LEADER',
@@ -25,13 +25,13 @@ const unserved = [
   'REPLICA_STOPPED',
   'TIMEOUT',
 ] as const
-const withoutRoom = ['DISK_FULL', 'OVERLOADED'] as const
-const unfitValue = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
+const capacityCodes = ['DISK_FULL', 'OVERLOADED'] as const
+const invalidValueCodes = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
 
-const absent: ReadonlySet<ErrorCode> = new Set([...unserved, 'CLOSED'])
-const away: ReadonlySet<ErrorCode> = new Set([
-  ...unserved,
-  ...withoutRoom,
+const unreachableCodes: ReadonlySet<ErrorCode> = new Set([...unservedCodes, 'CLOSED'])
+const unavailableCodes: ReadonlySet<ErrorCode> = new Set([
+  ...unservedCodes,
+  ...capacityCodes,
   'LATE',
   'MOVED',
   'SESSION_EXPIRED',
@@ -40,21 +40,22 @@ const away: ReadonlySet<ErrorCode> = new Set([
   'WRONG_CLUSTER',
   'WRONG_SHARD',
 ])
-const unkeepable: ReadonlySet<ErrorCode> = new Set(unfitValue)
-const refused: ReadonlySet<ErrorCode> = new Set([...unfitValue, ...withoutRoom, 'ARGUMENT_INVALID'])
+const uncacheableCodes: ReadonlySet<ErrorCode> = new Set(invalidValueCodes)
+const refused: ReadonlySet<ErrorCode> = new Set([...invalidValueCodes, ...capacityCodes, 'ARGUMENT_INVALID'])
 
 /** Whether the node that was asked does not lead the shard, or knows of no leader. */
 export const isLeaderless = ({ code }: Failure): boolean => code === 'NO_LEADER' || code === 'NOT_LEADER'
 
 /** Whether a call that failed so has met nobody who leads its shard. Other refusals come from a leader that is only busy or full. */
-export const isAbsence = ({ code }: Failure): boolean => absent.has(code)
+export const isLeaderUnreachable = ({ code }: Failure): boolean => unreachableCodes.has(code)
 
 /** Whether the cluster does not serve just now. Other failures are mistakes of the caller, or its own wish. */
-export const isAway = (error: unknown): boolean => error instanceof QuorateError && away.has(error.code)
+export const isUnavailable = (error: unknown): boolean =>
+  error instanceof QuorateError && unavailableCodes.has(error.code)
 
 /** Whether the cluster can never keep the value. */
-export const isUnkeepable = (error: unknown): error is QuorateError =>
-  error instanceof QuorateError && unkeepable.has(error.code)
+export const isUncacheable = (error: unknown): error is QuorateError =>
+  error instanceof QuorateError && uncacheableCodes.has(error.code)
 
 /**
  * Returns true if a write was refused for its value or its options, or because the cluster is busy or full. The key then keeps its old

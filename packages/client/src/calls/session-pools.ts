@@ -65,9 +65,9 @@ export class SessionPool {
   }
 
   /** Gives the call a name of the first session with room. Returns false if there is none: then another session has to be opened. */
-  name(call: Call): boolean {
+  assignSequence(call: Call): boolean {
     for (const session of this.#sessions) {
-      const sequence = session.mayBeForgotten ? null : session.take(call.commands)
+      const sequence = session.mayHaveExpired ? null : session.take(call.commands)
       if (sequence === null) continue
       call.session = session
       call.sequence = sequence
@@ -78,7 +78,7 @@ export class SessionPool {
 
   /** Adds a new session, and drops those that the shard may have forgotten: nothing else would ever look at them again. */
   add(session: Session): void {
-    for (const old of this.#sessions.filter((one) => one.mayBeForgotten)) this.expire(old)
+    for (const old of this.#sessions.filter((one) => one.mayHaveExpired)) this.expire(old)
     this.#sessions.push(session)
   }
 
@@ -105,17 +105,17 @@ export class SessionPool {
   }
 }
 
-export interface OpenCallOwner {
-  /** Is called once, at the end of an `OpenCall`. `failure` is null if a session was opened. */
+export interface OpenSessionCallOwner {
+  /** Is called once, at the end of an `OpenSessionCall`. `failure` is null if a session was opened. */
   openEnded(pool: SessionPool, failure: Failure | null): void
 }
 
 /** A call of the client's own that opens a session for a pool. */
-export class OpenCall extends Call {
+export class OpenSessionCall extends Call {
   readonly pool: SessionPool
-  readonly #owner: OpenCallOwner
+  readonly #owner: OpenSessionCallOwner
 
-  constructor(pool: SessionPool, now: number, timeoutMs: number, owner: OpenCallOwner) {
+  constructor(pool: SessionPool, now: number, timeoutMs: number, owner: OpenSessionCallOwner) {
     super('open', now, timeoutMs)
     this.pool = pool
     this.#owner = owner

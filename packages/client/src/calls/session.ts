@@ -40,7 +40,7 @@ export class Session {
   }
 
   /** Whether the shard may have forgotten the session, or be about to. */
-  get mayBeForgotten(): boolean {
+  get mayHaveExpired(): boolean {
     const monotonicMs = this.#clock.monotonicMs() - this.#used.monotonicMs
     const wallMs = this.#clock.wallMs() - this.#used.wallMs
     return Math.max(monotonicMs, wallMs) >= SESSION_UNUSED_MS_MAX

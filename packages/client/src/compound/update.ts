@@ -7,17 +7,17 @@ import {
   UPDATE_ATTEMPTS_DEFAULT,
   UPDATE_ATTEMPTS_MAX,
   UPDATE_PAUSE_MS,
-  UPDATE_PROMPT_ATTEMPTS,
-  UPDATE_TURN_MS,
+  UPDATE_IMMEDIATE_ATTEMPTS,
+  UPDATE_TICKET_MS,
 } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import type { Seen, SeenKey } from './seen.ts'
-import type { Span } from './span.ts'
+import type { KeyState, KeyHandle } from './key-handle.ts'
+import type { DeadlineScope } from './deadline-scope.ts'
 import type { UpdateTicket, UpdateQueue } from './update-queue.ts'
 
 export interface Update<V> {
   readonly name: string
-  readonly access: SeenKey<V>
+  readonly access: KeyHandle<V>
   readonly change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
   readonly options: UpdateOptions
   readonly queue: UpdateQueue
@@ -28,26 +28,26 @@ export interface Update<V> {
  * Each write has the version that was read as its condition, so no write of others is lost. An outcome `unknown` ends the update: the
  * change may have been made, and another try could make it twice.
  */
-export async function updateKey<V>(update: Update<V>, span: Span): Promise<Updated<V>> {
+export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Promise<Updated<V>> {
   const { name, access, options, queue } = update
   const attempts = checkedAttempts(options.attempts)
-  const turn = await queue.take(name, span)
+  const ticket = await queue.take(name, scope)
   try {
     for (let attempt = 1; ; attempt += 1) {
-      const beganAt = span.now
-      const seen = await access.see(span.callOptions())
-      const value = await span.race(changed(update, seen.value, turn))
+      const startedAt = scope.now
+      const seen = await access.read(scope.callOptions())
+      const value = await scope.race(callUpdater(update, seen.value, ticket))
       if (value === undefined) return { applied: false, version: seen.version, value: seen.value }
-      const written = await write(access, seen, value, options, span)
+      const written = await write(access, seen, value, options, scope)
       if (written.applied) return { applied: true, version: written.version, value }
       if (attempt >= attempts) throw conflict(attempts)
-      turn.lost(span.now - beganAt)
+      ticket.conflicted(scope.now - startedAt)
       // At first without a pause: another client that makes one change after the other would always be ahead.
-      const pauseMs = UPDATE_PAUSE_MS * Math.max(0, attempt - UPDATE_PROMPT_ATTEMPTS)
-      await span.pause(0, Math.min(pauseMs, span.remainingMs))
+      const pauseMs = UPDATE_PAUSE_MS * Math.max(0, attempt - UPDATE_IMMEDIATE_ATTEMPTS)
+      await scope.pause(0, Math.min(pauseMs, scope.remainingMs))
     }
   } finally {
-    turn.pass()
+    ticket.release()
   }
 }
 
@@ -56,42 +56,42 @@ export async function updateKey<V>(update: Update<V>, span: Span): Promise<Updat
  * tells whether an entry may be evicted, so only the shard can keep that.
  */
 async function write(
-  access: SeenKey,
-  seen: Seen,
+  access: KeyHandle,
+  seen: KeyState,
   value: unknown,
   { ttl, evict }: UpdateOptions,
-  span: Span,
+  scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   // A key that is being loaded would keep the short life of its lease.
   const isNew = seen.value === undefined
   if (isNew || evict !== undefined)
     return access.replace(seen, value, {
-      ...span.callOptions(),
+      ...scope.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,
     })
-  const written = await access.revalue(seen, value, span.callOptions()).catch((error: unknown) => {
+  const written = await access.replaceValue(seen, value, scope.callOptions()).catch((error: unknown) => {
     if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS') return null
     throw error
   })
   if (written === null)
-    return access.replace(seen, value, { ...span.callOptions(), ttl: ttl ?? ttlLeft(seen) })
-  return written.applied && ttl !== undefined ? prolong(access, written, value, ttl, span) : written
+    return access.replace(seen, value, { ...scope.callOptions(), ttl: ttl ?? ttlLeft(seen) })
+  return written.applied && ttl !== undefined ? applyTtl(access, written, value, ttl, scope) : written
 }
 
 /** Gives the entry that was just written its new time to live. */
-async function prolong(
-  access: SeenKey,
-  written: Pick<Seen, 'version'>,
+async function applyTtl(
+  access: KeyHandle,
+  written: Pick<KeyState, 'version'>,
   value: unknown,
   ttl: number,
-  span: Span,
+  scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   try {
-    const touched = await access.touch(written, ttl, span.callOptions())
+    const touched = await access.touch(written, ttl, scope.callOptions())
     // The old time to live ended in between. Otherwise somebody has changed the value since, which came after this update.
     if (!touched.applied && touched.version === 0)
-      return await access.replace({ version: 0 }, value, { ...span.callOptions(), ttl })
+      return await access.replace({ version: 0 }, value, { ...scope.callOptions(), ttl })
     return { applied: true, version: touched.applied ? touched.version : written.version }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
@@ -109,16 +109,16 @@ async function prolong(
 }
 
 /** Returns how long the entry had left to live when it was seen, ms; undefined if it stays. */
-const ttlLeft = ({ expiresAt, t }: Seen): number | undefined =>
+const ttlLeft = ({ expiresAt, t }: KeyState): number | undefined =>
   expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - t))
 
 /** Calls the user's function. If that takes long, or waits for an update of the same key itself, the next change begins beside it. */
-async function changed<V>(
+async function callUpdater<V>(
   { change, timers }: Pick<Update<V>, 'change' | 'timers'>,
   value: V | undefined,
-  turn: UpdateTicket,
+  ticket: UpdateTicket,
 ): Promise<V | undefined> {
-  const timer = timers.after(UPDATE_TURN_MS, () => turn.pass())
+  const timer = timers.after(UPDATE_TICKET_MS, () => ticket.release())
   try {
     return await change(value)
   } finally {

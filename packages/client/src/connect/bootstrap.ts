@@ -2,15 +2,15 @@
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
-import type { Calls } from '../dispatch/calls.ts'
+import type { CallDispatcher } from '../dispatch/call-dispatcher.ts'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
-export interface Bootstrap {
+export interface DiscoveryDeps {
   readonly runtime: ClientRuntime
-  readonly calls: Calls
+  readonly calls: CallDispatcher
   readonly topology: Topology
   readonly events: Events
   readonly timeoutMs: number
@@ -22,12 +22,12 @@ export interface Bootstrap {
  * compute meanwhile.
  * @throws QuorateError `CANNOT_CONNECT` (or what a node refused with), `not-done`.
  */
-export function findCluster({ runtime, calls, topology, events, timeoutMs }: Bootstrap): Promise<void> {
+export function findCluster({ runtime, calls, topology, events, timeoutMs }: DiscoveryDeps): Promise<void> {
   return new Promise((resolve, reject) => {
     let finished = false
     let timer: Timer | null = null
     let next = 0
-    let leftMs = timeoutMs
+    let remainingMs = timeoutMs
     /** By address, the nodes whose last answer was about TLS or the token. That says more than another node that is down. */
     const refusals = new Map<string, Failure>()
     const finish = (settle: () => void): void => {
@@ -40,7 +40,7 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Boo
     }
     const tryNext = (): void => {
       if (finished) return
-      if (leftMs <= 0 || calls.links.isUnwanted || calls.isClosed)
+      if (remainingMs <= 0 || calls.links.isAccessDenied || calls.isClosed)
         return finish(() =>
           reject(cannotConnect([...refusals.values()].at(-1) ?? calls.links.lastFailure, topology)),
         )
@@ -50,9 +50,9 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Boo
       // A random pause follows each round through all endpoints, so that the clients of a restarted cluster do not come all at once.
       const jitter = BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * runtime.random.next()
       const roundMs = next % topology.seeds.length === 0 ? CONNECT_STAGGER_MS + jitter : CONNECT_STAGGER_MS
-      const pauseMs = Math.min(roundMs, leftMs)
+      const pauseMs = Math.min(roundMs, remainingMs)
       // Only the planned pause counts, however late the timer fires.
-      leftMs -= pauseMs
+      remainingMs -= pauseMs
       timer = runtime.timers.after(pauseMs, tryNext)
     }
     const stopListening = events.on('topology', () => {

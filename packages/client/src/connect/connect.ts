@@ -5,10 +5,10 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache } from '../api/cache.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
-import { Spans } from '../compound/span.ts'
+import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
-import { Calls } from '../dispatch/calls.ts'
-import { MemoryReads } from '../dispatch/memory-reads.ts'
+import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
+import { NearCacheReader } from '../dispatch/near-cache-reader.ts'
 import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
 import { Revalidations } from '../fill/revalidate.ts'
@@ -48,7 +48,7 @@ export async function connect(
   const runtime = { clock, random, network, timers: stallTolerantTimers(given) }
   const events = new Events()
   const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
-  const calls = new Calls(runtime, topology, events, timeoutMs, near)
+  const calls = new CallDispatcher(runtime, topology, events, timeoutMs, near)
   const found = findCluster({ runtime, calls, topology, events, timeoutMs })
   if (options.lazy === true) found.catch(() => undefined)
   else
@@ -61,12 +61,12 @@ export async function connect(
     topology,
     events,
     timeoutMs,
-    memory: near === null ? null : new MemoryReads(near, runtime),
+    memory: near === null ? null : new NearCacheReader(near, runtime),
     observer: options.observer,
   })
   // A runtime of the caller's own may stand for another machine, as in a simulation.
   const holder = options.runtime === undefined ? processName() : ''
-  const spans = new Spans(runtime)
+  const scopes = new DeadlineScopes(runtime)
   const waiters = new Waiters(runtime)
   return new QuorateCache({
     runtime,
@@ -74,13 +74,13 @@ export async function connect(
     topology,
     operations,
     events,
-    spans,
-    revalidations: new Revalidations(spans, events, waiters),
+    scopes,
+    revalidations: new Revalidations(scopes, events, waiters),
     waiters,
     locks: new Locks({ runtime, topology, links: calls.links, events, timeoutMs, holder }),
     queue: new UpdateQueue(),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
-    admin: new ClusterAdmin({ runtime, links: calls.links, topology, spans, timeoutMs }),
+    admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }),
     codec,
     bytes,
     consistency,

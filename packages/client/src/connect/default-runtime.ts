@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { messageOf, createRealRuntime, type TlsOptions } from '@quorate/runtime'
 import { canBeBearer, createWebSocketNetwork, Credentials, isLoopback } from '@quorate/transport'
 import { argumentInvalid } from '../api/argument-invalid.ts'
-import { REACHED_TIMEOUT_MS } from '../limits.ts'
+import { HANDSHAKE_TIMEOUT_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /** How a client proves who it is, and whom it believes. */
@@ -29,10 +29,10 @@ export function createDefaultRuntime(
   if (token !== null && !canBeBearer(token))
     throw argumentInvalid('the token is empty or contains invalid characters')
   const isSafe = (address: string): boolean => tls !== null || isTrusted || isLoopback(address)
-  const open = addresses.find((address) => !isSafe(address))
-  if (token !== null && open !== undefined)
+  const insecureAddress = addresses.find((address) => !isSafe(address))
+  if (token !== null && insecureAddress !== undefined)
     throw argumentInvalid(
-      `refusing to connect to ${open} without TLS: anyone on the network could read the token`,
+      `refusing to connect to ${insecureAddress} without TLS: anyone on the network could read the token`,
       'connect to quorates://..., or set tls: false if you trust the network',
     )
   const secure = tls === null ? null : ({ credentials: credentialsOf(tls), between: 'clients' } as const)
@@ -40,7 +40,7 @@ export function createDefaultRuntime(
     network: createWebSocketNetwork({
       tls: secure,
       token: (address) => (isSafe(address) ? token : null),
-      handshakeTimeoutMs: REACHED_TIMEOUT_MS,
+      handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
       direct: true,
     }),
   })

@@ -14,7 +14,7 @@ export interface ConnectTarget {
 
 /** No message shows what stands before an `@`: it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function parseTarget(target: string | readonly string[]): ConnectTarget {
-  const parts = (typeof target === 'string' ? [target] : target).map(split)
+  const parts = (typeof target === 'string' ? [target] : target).map(parseEndpoint)
   const addresses = parts.flatMap((part) => part.addresses).map((address) => address.trim())
   if (addresses.length === 0) throw invalid('no endpoint was given')
   for (const address of addresses) {
@@ -30,14 +30,14 @@ export function parseTarget(target: string | readonly string[]): ConnectTarget {
   return { addresses: [...new Set(addresses)], isSecure, token }
 }
 
-interface Part {
+interface ParsedEndpoint {
   readonly addresses: readonly string[]
   readonly isSecure: boolean
   readonly isPlain: boolean
   readonly token: string | null
 }
 
-function split(part: string): Part {
+function parseEndpoint(part: string): ParsedEndpoint {
   const scheme = SCHEME.exec(part.trim())
   const rest = part.trim().slice(scheme?.[0].length ?? 0)
   const other = /^[a-z][a-z0-9+.-]*:\/\//i.exec(rest)?.[0]

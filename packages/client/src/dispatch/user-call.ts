@@ -5,9 +5,9 @@ import type { OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
 import { errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
-import type { UserBody } from '../calls/user-body.ts'
+import type { OperationBody } from '../calls/operation-body.ts'
 import type { Topology } from '../route/topology.ts'
-import type { KeptValue } from '../values/kept-value.ts'
+import type { CachedValue } from '../values/cached-value.ts'
 import type { BatchQueue } from './batch-queue.ts'
 
 /** Is told of a call's end before its promise settles. */
@@ -18,12 +18,12 @@ export interface CallOwner {
 
 /**
  * Turns an answer into the result that the user waits for. If the function throws, the operation rejects with that. One function serves all
- * operations of a kind. With `kept` the answer is a remembered one, whose value the function gets from `kept` and must not pass on.
+ * operations of a kind. With `cached` the answer is a remembered one, whose value the function gets from `cached` and must not pass on.
  */
-export type AnswerMap<T> = (answer: AppliedAnswer, age: Age, kept?: KeptValue) => T
+export type AnswerMapper<T> = (answer: AppliedAnswer, age: Age, cached?: CachedValue) => T
 
 export class UserCall extends Call {
-  declare readonly op: UserBody['op']
+  declare readonly op: OperationBody['op']
   slot = 0
   /** Size of the key and value that are kept in memory for the call. */
   bytes = 0
@@ -34,17 +34,17 @@ export class UserCall extends Call {
   /** Removes the listener from the user's signal; null if there is none. */
   stopListening: (() => void) | null = null
   readonly #owner: CallOwner
-  readonly #map: AnswerMap<unknown>
+  readonly #map: AnswerMapper<unknown>
   readonly #resolve: (value: unknown) => void
   readonly #reject: (error: Error) => void
 
   constructor(
-    op: UserBody['op'],
+    op: OperationBody['op'],
     now: number,
     timeoutMs: number,
     owner: CallOwner,
     options: OperationOptions,
-    map: AnswerMap<unknown>,
+    map: AnswerMapper<unknown>,
   ) {
     super(op, now, timeoutMs)
     this.options = options

@@ -8,40 +8,40 @@ import {
   keyOfDraft,
   slotOf,
 } from '@quorate/protocol'
-import { keyBytes, lentBytes } from '../api/key.ts'
+import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
-import { isConditional, type ReadBody, type UserBody, valueBytesOf } from '../calls/user-body.ts'
+import { isConditional, type ReadBody, type OperationBody, valueBytesOf } from '../calls/operation-body.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
 import { copyOf, nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { commandChannel, traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
-import { PageCall, type PageEnd, type ScanPageRequest } from '../scan/page-call.ts'
-import { pageIn, type ShownPage } from '../scan/scan.ts'
+import { PageCall, type PageResult, type ScanPageRequest } from '../scan/page-call.ts'
+import { pageIn, type FetchedPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
 import { BatchQueue } from './batch-queue.ts'
-import type { Calls } from './calls.ts'
-import type { MemoryReads, Recollection } from './memory-reads.ts'
-import { type AnswerMap, type CallOwner, UserCall } from './user-call.ts'
+import type { CallDispatcher } from './call-dispatcher.ts'
+import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
+import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 
 export interface UserOperationsDeps {
-  readonly calls: Calls
+  readonly calls: CallDispatcher
   readonly topology: Topology
   readonly events: Events
   readonly timeoutMs: number
   /** Null for a client without a near cache. */
-  readonly memory: MemoryReads | null
+  readonly memory: NearCacheReader | null
   readonly observer: ((event: OperationEvent) => void) | undefined
 }
 
 /** The operations of one `getMany`, `setMany` or `delMany`. */
 export interface Batch {
   /** The moment from which the deadline of all operations counts, monotonic ms. */
-  beganAt: number
+  startedAt: number
   /** Null if each operation leaves at once. */
   readonly queues: Map<GroupId, BatchQueue<UserCall>> | null
   /** True until its first operation has begun. */
@@ -49,12 +49,12 @@ export interface Batch {
 }
 
 export class UserOperations implements CallOwner {
-  readonly #calls: Calls
+  readonly #calls: CallDispatcher
   readonly #drafts: Drafts
   readonly #topology: Topology
   readonly #events: Events
   readonly #timeoutMs: number
-  readonly #memory: MemoryReads | null
+  readonly #memory: NearCacheReader | null
   readonly #observer: ((event: OperationEvent) => void) | undefined
   /** Size of the keys and values of all operations under way. */
   #bytes = 0
@@ -89,7 +89,7 @@ export class UserOperations implements CallOwner {
   }
 
   /** Counts an operation that has ended. */
-  #left(): void {
+  #operationEnded(): void {
     this.#count -= 1
     if (this.#count === 0) this.onIdle?.()
   }
@@ -102,7 +102,7 @@ export class UserOperations implements CallOwner {
   /** Returns a batch whose deadline counts from now; `closeBatch` has to follow. The operations of a queued batch leave as fast as their shards answer. */
   openBatch(isQueued: boolean): Batch {
     this.#openBatches += 1
-    return { beganAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true }
+    return { startedAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true }
   }
 
   closeBatch(): void {
@@ -125,7 +125,7 @@ export class UserOperations implements CallOwner {
    * Runs one operation. Resolves with what `map` makes of its answer, or rejects with a `QuorateError`, by the deadline.
    * @throws QuorateError `KEY_INVALID`, `ARGUMENT_INVALID`, `not-done`.
    */
-  run<T>(key: Key, body: UserBody, options: OperationOptions, map: AnswerMap<T>): Promise<T> {
+  run<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
     if (commandChannel.hasSubscribers)
       return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
         this.#start(bytes, body, tracedOptions, map),
@@ -137,11 +137,11 @@ export class UserOperations implements CallOwner {
    * Answers a read from the near cache. Returns null if it cannot: then `run` asks a node, or says what is wrong with the call.
    * @throws QuorateError `ARGUMENT_INVALID`, `VALUE_INVALID`, `not-done`.
    */
-  fromMemory<T>(
+  fromNearCache<T>(
     key: Key,
     { how, isNear }: ReadBody,
     options: OperationOptions,
-    map: AnswerMap<T>,
+    map: AnswerMapper<T>,
   ): Promise<T> | null {
     const memory = this.#memory
     if (memory === null || how === null || !isNear || this.#closed || options.signal?.aborted === true)
@@ -155,21 +155,21 @@ export class UserOperations implements CallOwner {
           ? null
           : memory.stale(nearName(key), how.maxAge)
     if (found === null) return null
-    if (!commandChannel.hasSubscribers) return memory.resolve(this.#recollect(key, found, options, map))
+    if (!commandChannel.hasSubscribers) return memory.resolve(this.#serveHit(key, found, options, map))
     return traced(keyBytes(key), 'get', options, async (bytes, tracedOptions) =>
-      memory.resolve(this.#recollect(bytes, found, tracedOptions, map)),
+      memory.resolve(this.#serveHit(bytes, found, tracedOptions, map)),
     )
   }
 
-  #recollect<T>(
+  #serveHit<T>(
     key: Key,
-    { answer, kept, age }: Recollection,
+    { answer, cached, age }: NearCacheHit,
     options: OperationOptions,
-    map: AnswerMap<T>,
+    map: AnswerMapper<T>,
   ): T {
     if (this.#hasObserver(options)) {
       const { position, result } = copyOf(answer)
-      const { group } = kept
+      const { group } = cached
       const event = {
         op: 'get',
         key: keyBytes(key),
@@ -182,40 +182,40 @@ export class UserOperations implements CallOwner {
       } as const
       this.#notifyObservers(options, age === undefined ? event : { ...event, age })
     }
-    return age === undefined ? map(answer, age, kept) : map(answer, age)
+    return age === undefined ? map(answer, age, cached) : map(answer, age)
   }
 
   /** Does the same as `run`, but also while the client is being closed: to clean up what it would leave behind. */
-  runLast<T>(key: Key, body: UserBody, options: OperationOptions, map: AnswerMap<T>): Promise<T> {
+  runCleanup<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
     return this.#start(key, body, options, map, true)
   }
 
   #start<T>(
     given: Key,
-    body: UserBody,
+    body: OperationBody,
     options: OperationOptions,
-    map: AnswerMap<T>,
-    isLast: boolean = false,
+    map: AnswerMapper<T>,
+    isCleanup: boolean = false,
   ): Promise<T> {
     const timeoutMs = checkedTimeout(options.timeout, this.#timeoutMs)
     const { signal } = options
     const isAborted = signal?.aborted === true
     // The next key may overwrite these bytes: no code of the user may run until they have been copied into the draft.
-    const key = lentBytes(given)
+    const key = borrowKeyBytes(given)
     const bytes = key.byteLength + valueBytesOf(body)
-    const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isLast)
+    const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isCleanup)
     if (refusal !== null) {
       if (this.#hasObserver(options))
         this.#notifyObservers(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
       return Promise.reject(errorOf(refusal, 'not-done'))
     }
     const batch = this.#batch
-    const now = batch === null ? this.#calls.now : batch.beganAt
+    const now = batch === null ? this.#calls.now : batch.startedAt
     const call = new UserCall(body.op, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
     // A node that does not know a command refuses the whole section.
-    call.alone = call.needsLevel
+    call.isUnbatched = call.needsLevel
     call.pins = body.op === 'set' && body.evict === false
     if ('before' in body) call.before = body.before
     call.slot = slotOf(key)
@@ -233,7 +233,7 @@ export class UserOperations implements CallOwner {
   }
 
   #abort(call: UserCall, signal: AbortSignal): void {
-    if (signal.reason === ABORT_IF_REFUSED && call.unrefused > 0) call.endsIfOverloaded = true
+    if (signal.reason === ABORT_IF_REFUSED && call.openAttempts > 0) call.endsIfOverloaded = true
     else this.#calls.fail(call, aborted(signal))
   }
 
@@ -261,7 +261,7 @@ export class UserOperations implements CallOwner {
     this.#newBatches = []
     if (delayMs === 0) return
     for (const batch of batches) {
-      batch.beganAt += delayMs
+      batch.startedAt += delayMs
       for (const queue of batch.queues?.values() ?? []) queue.postpone(delayMs)
     }
   }
@@ -272,7 +272,7 @@ export class UserOperations implements CallOwner {
   }
 
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
-    this.#left()
+    this.#operationEnded()
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
     if (this.#hasObserver(options)) {
@@ -286,7 +286,7 @@ export class UserOperations implements CallOwner {
   }
 
   failed(call: UserCall, { code }: Failure, outcome: Outcome): void {
-    this.#left()
+    this.#operationEnded()
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
     if (this.#hasObserver(options)) {
@@ -298,14 +298,14 @@ export class UserOperations implements CallOwner {
   }
 
   /** Asks for one page of a scan. Ends as `run` does. */
-  page(request: ScanPageRequest, options: OperationOptions): Promise<ShownPage> {
+  page(request: ScanPageRequest, options: OperationOptions): Promise<FetchedPage> {
     if (!commandChannel.hasSubscribers) return this.#page(request, options)
     return traced(request.prefix, 'scan', options, (_prefix, tracedOptions) =>
       this.#page(request, tracedOptions),
     )
   }
 
-  async #page(request: ScanPageRequest, options: OperationOptions): Promise<ShownPage> {
+  async #page(request: ScanPageRequest, options: OperationOptions): Promise<FetchedPage> {
     const { signal } = options
     const { now } = this.#calls
     const call = new PageCall(request, now, checkedTimeout(options.timeout, this.#timeoutMs))
@@ -339,20 +339,20 @@ export class UserOperations implements CallOwner {
     return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
-  async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<PageEnd> {
+  async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<PageResult> {
     this.#count += 1
     const stop =
       signal === undefined ? undefined : onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
     this.#calls.start(call, this.#calls.now)
     const end = await call.end
     stop?.()
-    this.#left()
+    this.#operationEnded()
     return end
   }
 
   /** Returns why an operation of this size cannot begin now; null if it can. */
-  #refusal(bytes: number, isLast: boolean): Failure | null {
-    if (this.#closed && (!isLast || this.#calls.isClosed)) return clientClosed
+  #refusal(bytes: number, isCleanup: boolean): Failure | null {
+    if (this.#closed && (!isCleanup || this.#calls.isClosed)) return clientClosed
     if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX) {
       const cause = `${this.#count} operations (${this.#bytes} bytes) are in flight in this client`
       return {

@@ -1,25 +1,25 @@
 // Lets one loader run for a key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is written only if
 // that entry still has its version (H9, H10). The reasons are in decision 20.
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
-import { isAway } from '../calls/failures.ts'
-import type { Seen, SeenKey } from '../compound/seen.ts'
-import type { Span } from '../compound/span.ts'
+import { isUnavailable } from '../calls/failures.ts'
+import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
+import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { Events } from '../observe/events.ts'
 import { leaseUntilOf } from './lease.ts'
 import { Load } from './load.ts'
-import { checkNotOwn } from './own-key.ts'
-import { loadsTooLong, waitsTooLong } from './too-long.ts'
+import { checkNotRecursive } from './recursion-guard.ts'
+import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
 import type { Waiter, Waiters } from './waiters.ts'
 
 export interface Fill<V> {
   readonly key: Uint8Array
   readonly waiters: Waiters
   readonly events: Events
-  readonly access: SeenKey<V>
+  readonly access: KeyHandle<V>
   readonly loader: Loader<V>
   readonly times: FillTimes
   /** Is called for a value in its stale part, and may load the next one in the background. */
-  readonly stale: (seen: Seen<V>) => void
+  readonly stale: (seen: KeyState<V>) => void
 }
 
 /**
@@ -27,44 +27,44 @@ export interface Fill<V> {
  * loaded before a deletion which ended before the call. Deleting or writing the key replaces the lease, and a value that was loaded before
  * is then not kept (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
  */
-export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
+export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<V> {
   const { key, waiters, access, times } = fill
   const knownLoads = waiters.loads
-  let holder = { load: 0, since: span.now }
+  let holder = { load: 0, since: scope.now }
   let waiter: Waiter | null = null
   let failure: unknown
   try {
     for (;;) {
-      const readAt = span.now
-      const seen = await tryRead(access, times, span)
+      const readAt = scope.now
+      const seen = await tryRead(access, times, scope)
       if (seen?.value !== undefined) {
         if (isStale(seen, times)) fill.stale(seen)
         return seen.value
       }
-      if (waiter === null) checkNotOwn(waiters, key)
+      if (waiter === null) checkNotRecursive(waiters, key)
       waiter ??= waiters.join(key, times.timeoutMs)
-      const missed = waiter.sharedEndSince(knownLoads)
+      const missed = waiter.sharedOutcomeSince(knownLoads)
       if (missed !== null) return missed() as V
       const leaseUntil = seen === null ? 0 : leaseUntilOf(seen)
       // Both times are of the log clock. No client's clock decides when a lease is over.
       const isFree = seen === null ? !waiter.isLoading : leaseUntil <= seen.t && waiter.isFreeSince(readAt)
       if (isFree) {
-        const load = new Load({ ...fill, waiter, isAborted: () => span.isAborted })
-        const loading = load.run(seen, readAt, Math.min(span.remainingMs, times.requestTimeoutMs))
-        const loaded = await span.race(loading, () => loadsTooLong(times.timeoutMs))
+        const load = new Load({ ...fill, waiter, isAborted: () => scope.isAborted })
+        const loading = load.run(seen, readAt, Math.min(scope.remainingMs, times.requestTimeoutMs))
+        const loaded = await scope.race(loading, () => loaderTimeout(times.timeoutMs))
         if (loaded === 'late') continue
         if (loaded !== 'lost') return loaded.value
       }
       const load = leaseUntil % 1
-      if (load !== holder.load) holder = { load, since: span.now }
-      const waitedMs = seen === null ? null : span.now - holder.since
-      await span.race(waiter.next(waitedMs), () => waitsTooLong(times.timeoutMs))
-      const end = waiter.sharedEndSince(knownLoads)
+      if (load !== holder.load) holder = { load, since: scope.now }
+      const waitedMs = seen === null ? null : scope.now - holder.since
+      await scope.race(waiter.next(waitedMs), () => waiterTimeout(times.timeoutMs))
+      const end = waiter.sharedOutcomeSince(knownLoads)
       if (end !== null) return end() as V
     }
   } catch (error) {
     // The value itself is good: only writing it takes too long.
-    const loaded = span.isAborted ? null : waiter?.loadedSince(knownLoads)
+    const loaded = scope.isAborted ? null : waiter?.loadedSince(knownLoads)
     if (loaded) return loaded.value as V
     failure = error
     throw error
@@ -74,16 +74,20 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
 }
 
 /** Reads the key. Resolves with null if the cluster does not answer in time, and the caller may do without it. */
-async function tryRead<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promise<Seen<V> | null> {
+async function tryRead<V>(
+  access: KeyHandle<V>,
+  times: FillTimes,
+  scope: DeadlineScope,
+): Promise<KeyState<V> | null> {
   try {
-    return await access.see(span.callOptions(times.requestTimeoutMs))
+    return await access.read(scope.callOptions(times.requestTimeoutMs))
   } catch (error) {
-    if (times.mayDoWithout && isAway(error) && span.remainingMs > 0) return null
+    if (times.loadsIfUnavailable && isUnavailable(error) && scope.remainingMs > 0) return null
     throw error
   }
 }
 
 /** Whether the value is past its `ttl` and only still served while the next one loads. */
-export function isStale({ expiresAt, t }: Seen, { staleMs }: FillTimes): boolean {
+export function isStale({ expiresAt, t }: KeyState, { staleMs }: FillTimes): boolean {
   return staleMs > 0 && expiresAt > 0 && t >= expiresAt - staleMs
 }

@@ -3,15 +3,15 @@
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
-import { isAway, isUnkeepable } from '../calls/failures.ts'
-import type { Seen, SeenKey } from '../compound/seen.ts'
+import { isUnavailable, isUncacheable } from '../calls/failures.ts'
+import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import { callLoader } from './call-loader.ts'
-import { type Fence, isUnkept, Lease, Note } from './lease.ts'
-import { whileLoading } from './own-key.ts'
-import { loadsTooLong } from './too-long.ts'
-import { leaveNote, notKept } from './unkeepable.ts'
+import { type Fence, isMarkedUncacheable, FillLease, UncacheableMarker } from './lease.ts'
+import { whileLoading } from './recursion-guard.ts'
+import { loaderTimeout } from './timeout-errors.ts'
+import { markUncacheable, notCachedError } from './uncacheable.ts'
 import type { RunningLoad, Waiter, Waiters } from './waiters.ts'
 
 export interface LoadDeps<V> {
@@ -19,7 +19,7 @@ export interface LoadDeps<V> {
   readonly events: Events
   readonly waiters: Waiters
   readonly waiter: Waiter
-  readonly access: SeenKey<V>
+  readonly access: KeyHandle<V>
   readonly loader: Loader<V>
   readonly times: FillTimes
   /** Whether the caller whose loader this is has aborted. */
@@ -27,7 +27,7 @@ export interface LoadDeps<V> {
 }
 
 /** `lost`: another client got the lease first. `late`: it was over when its answer came, so another client may be loading already. */
-export type LoadEnd<V> = { readonly value: V } | 'lost' | 'late'
+export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
 
 export class Load<V> implements RunningLoad {
   heldAt: number = Number.POSITIVE_INFINITY
@@ -50,28 +50,29 @@ export class Load<V> implements RunningLoad {
    * Takes the lease of the key, which was free when it was `seen`, and loads. The lease counts from `readAt`, when that read began. Null as
    * `seen`: the cluster does not answer, and the value will not be kept.
    */
-  run(seen: Seen<V> | null, readAt: number, timeoutMs: number): Promise<LoadEnd<V>> {
+  run(seen: KeyState<V> | null, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, waiter } = this.#deps
-    const work = async (): Promise<LoadEnd<V>> =>
+    const work = async (): Promise<LoadOutcome<V>> =>
       seen === null ? { value: await this.#load(null) } : this.#run(seen, readAt, timeoutMs)
-    const end = waiters.held(waiter.during(this, work()))
+    const end = waiters.held(waiter.trackLoad(this, work()))
     // Nobody may be left to hear of a failure.
     end.catch(() => undefined)
     return end
   }
 
-  async #run(seen: Seen<V>, readAt: number, timeoutMs: number): Promise<LoadEnd<V>> {
+  async #run(seen: KeyState<V>, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, access, times } = this.#deps
     const { clock, timers, random } = waiters.runtime
     // Callers that waited for another client's load of such a value would have to load it themselves afterwards.
-    if (isUnkept(seen)) return { value: await this.#load(new Note(access, seen.version)) }
+    if (isMarkedUncacheable(seen))
+      return { value: await this.#load(new UncacheableMarker(access, seen.version)) }
     const { leaseMs } = times
     const leaseUntil = seen.t + leaseMs + random.next()
     // Not with the signal of the caller: a lease that was taken and not heard of would hold up all others.
     const held = await access
-      .hold(seen, { leaseMs, leaseUntil }, { timeout: timeoutMs })
+      .writeLease(seen, { leaseMs, leaseUntil }, { timeout: timeoutMs })
       .catch((error: unknown) => {
-        if (times.mayDoWithout && isAway(error)) return null
+        if (times.loadsIfUnavailable && isUnavailable(error)) return null
         throw error
       })
     if (held === null) return { value: await this.#load(null) }
@@ -80,7 +81,7 @@ export class Load<V> implements RunningLoad {
     if (now - readAt >= leaseMs) return 'late'
     this.heldAt = now
     return {
-      value: await this.#load(new Lease(access, { version: held.version, leaseUntil }, times, timers)),
+      value: await this.#load(new FillLease(access, { version: held.version, leaseUntil }, times, timers)),
     }
   }
 
@@ -89,10 +90,10 @@ export class Load<V> implements RunningLoad {
    */
   async #load(fence: Fence | null): Promise<V> {
     const { waiters, waiter } = this.#deps
-    this.#number = waiters.begun()
+    this.#number = waiters.nextLoadNumber()
     try {
-      const value = await this.#called()
-      if (value !== undefined && fence !== null) return await this.#keep(fence, value)
+      const value = await this.#runLoader()
+      if (value !== undefined && fence !== null) return await this.#store(fence, value)
       waiter.ended(this.#number, () => value)
       this.#wakeAfter(fence?.release())
       return value
@@ -104,18 +105,18 @@ export class Load<V> implements RunningLoad {
   }
 
   /** Writes the value, and returns it, or the newer one that is there. Never rejects: the value itself is good. */
-  async #keep(fence: Fence, value: V): Promise<V> {
+  async #store(fence: Fence, value: V): Promise<V> {
     const { waiters, waiter, times } = this.#deps
     // A renewal of the lease may have to end first. The write goes on behind, and its condition tells whether it still may.
     const writeTimeout = new Promise<null>((resolve) => {
       this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve(null))
     })
     const write = waiters.held(this.#write(fence, value))
-    const kept = await waiter.writing(this.#number, value, Promise.race([write, writeTimeout]))
+    const stored = await waiter.writing(this.#number, value, Promise.race([write, writeTimeout]))
     this.#limit?.cancel()
-    if (kept === null) waiter.ended(this.#number, () => value)
+    if (stored === null) waiter.ended(this.#number, () => value)
     waiter.wake()
-    return kept === null ? value : kept.value
+    return stored === null ? value : stored.value
   }
 
   /**
@@ -126,12 +127,12 @@ export class Load<V> implements RunningLoad {
     const { access, times } = this.#deps
     const { requestTimeoutMs, ttl } = times
     try {
-      const kept = await access.replace(await fence.end(), value, { timeout: requestTimeoutMs, ttl })
-      if (kept.applied) return { value }
-      if (kept.value !== undefined) return { value: kept.value as V }
-      if (kept.version > 0) this.#wakeAfter(fence.releaseTouched())
+      const stored = await access.replace(await fence.end(), value, { timeout: requestTimeoutMs, ttl })
+      if (stored.applied) return { value }
+      if (stored.value !== undefined) return { value: stored.value as V }
+      if (stored.version > 0) this.#wakeAfter(fence.releaseTouched())
     } catch (error) {
-      this.#wakeAfter(isUnkeepable(error) ? this.#refused(fence, error) : fence.release())
+      this.#wakeAfter(isUncacheable(error) ? this.#refused(fence, error) : fence.release())
     }
     return null
   }
@@ -139,20 +140,20 @@ export class Load<V> implements RunningLoad {
   /** Tells of a value that no cluster could keep, and leaves a note of it for the others. Never rejects. */
   async #refused(fence: Fence, error: QuorateError): Promise<void> {
     const { key, access, events } = this.#deps
-    events.emit('error', { error: notKept(key, error) })
-    await leaveNote(access, await fence.end())
+    events.emit('error', { error: notCachedError(key, error) })
+    await markUncacheable(access, await fence.end())
   }
 
   /** Calls the loader, and gives it up if it takes longer than all who wait for it would: it may hang, and nobody else loads meanwhile. */
-  async #called(): Promise<V> {
+  async #runLoader(): Promise<V> {
     const { key, waiters, waiter, loader } = this.#deps
     const { clock, timers } = waiters.runtime
-    const beganAt = clock.monotonicMs()
+    const startedAt = clock.monotonicMs()
     const checkDeadline = (): void => {
-      const longestMs = Math.max(FILL_LOAD_MS, waiter.longestMs)
-      const leftMs = beganAt + longestMs - clock.monotonicMs()
-      if (leftMs > 0) this.#limit = timers.after(leftMs, checkDeadline)
-      else this.abort(loadsTooLong(longestMs))
+      const maxMs = Math.max(FILL_LOAD_MS, waiter.maxMs)
+      const remainingMs = startedAt + maxMs - clock.monotonicMs()
+      if (remainingMs > 0) this.#limit = timers.after(remainingMs, checkDeadline)
+      else this.abort(loaderTimeout(maxMs))
     }
     checkDeadline()
     try {

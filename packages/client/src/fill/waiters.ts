@@ -6,7 +6,7 @@ import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /** Repeats the end of a load that left nothing in the cluster: throws what the loader threw, or returns what it brought. */
-export type SharedEnd = () => unknown
+export type SharedOutcome = () => unknown
 
 /** A load that this client runs for the callers of a key. */
 export interface RunningLoad {
@@ -21,11 +21,11 @@ interface WaitedKey {
   readonly name: string
   callers: number
   /** The longest `timeout` of all callers so far, ms. */
-  longestMs: number
+  maxMs: number
   /** One, or several if somebody deleted the key or a lease ended meanwhile. */
   readonly loads: Set<RunningLoad>
   /** The newest load of this client that left nothing in the cluster. */
-  sharedEnd: { readonly load: number; readonly end: SharedEnd } | null
+  sharedOutcome: { readonly load: number; readonly end: SharedOutcome } | null
   /** What the newest load has brought, while it is being written. */
   loaded: { readonly load: number; readonly value: unknown } | null
   /** Resolve the promises of callers that wait to read again. */
@@ -58,7 +58,7 @@ export class Waiters {
   }
 
   /** Counts a load that begins. Returns its number. */
-  begun(): number {
+  nextLoadNumber(): number {
     this.#loads += 1
     return this.#loads
   }
@@ -74,11 +74,11 @@ export class Waiters {
     }
   }
 
-  /** Resolves when this client holds no fill lease, or after `longestMs`. */
-  async idle(longestMs: number): Promise<void> {
+  /** Resolves when this client holds no fill lease, or after `maxMs`. */
+  async idle(maxMs: number): Promise<void> {
     if (this.#held === 0) return
     await new Promise<void>((resolve) => {
-      const timer = this.runtime.timers.after(longestMs, resolve)
+      const timer = this.runtime.timers.after(maxMs, resolve)
       this.#freed = () => {
         timer.cancel()
         resolve()
@@ -92,16 +92,16 @@ export class Waiters {
     const waited = this.#keys.get(name) ?? {
       name,
       callers: 0,
-      longestMs: 0,
+      maxMs: 0,
       loads: new Set(),
-      sharedEnd: null,
+      sharedOutcome: null,
       loaded: null,
       waiting: [],
       timer: null,
     }
     this.#keys.set(name, waited)
     waited.callers += 1
-    waited.longestMs = Math.max(waited.longestMs, timeoutMs)
+    waited.maxMs = Math.max(waited.maxMs, timeoutMs)
     return new Waiter(this, waited)
   }
 
@@ -111,22 +111,22 @@ export class Waiters {
     if (waited.callers > 0) return
     waited.timer?.cancel()
     this.#keys.delete(waited.name)
-    for (const load of waited.loads) load.abort(reason ?? unwanted())
+    for (const load of waited.loads) load.abort(reason ?? abandonedError())
   }
 
   /** Lets the callers read again soon. `waitedMs` is how long one of them has waited for the present loader. */
-  plan(waited: WaitedKey, waitedMs: number): void {
+  schedulePoll(waited: WaitedKey, waitedMs: number): void {
     const { timers, random } = this.runtime
     // The pause is random, so that waiting clients do not all read at the same moments.
-    const longestMs = Math.min(Math.max(waitedMs, FILL_PAUSE_MS_MIN), FILL_PAUSE_MS_MAX)
-    const pauseMs = (longestMs * (1 + 2 * random.next())) / 3
-    waited.timer ??= timers.after(pauseMs, () => begin(waited))
+    const maxMs = Math.min(Math.max(waitedMs, FILL_PAUSE_MS_MIN), FILL_PAUSE_MS_MAX)
+    const pauseMs = (maxMs * (1 + 2 * random.next())) / 3
+    waited.timer ??= timers.after(pauseMs, () => wakeAll(waited))
   }
 
   /** Lets the callers that wait for the key read again at once. */
   wake(name: string): void {
     const waited = this.#keys.get(name)
-    if (waited !== undefined) begin(waited)
+    if (waited !== undefined) wakeAll(waited)
   }
 }
 
@@ -141,8 +141,8 @@ export class Waiter {
   }
 
   /** How long a load for this key may take, as far as its callers are concerned, ms. */
-  get longestMs(): number {
-    return this.#waited.longestMs
+  get maxMs(): number {
+    return this.#waited.maxMs
   }
 
   /** Whether this client is loading the key. */
@@ -155,7 +155,7 @@ export class Waiter {
    * of a load of this client, as reading makes no sense.
    */
   next(waitedMs: number | null): Promise<void> {
-    if (waitedMs !== null) this.#waiters.plan(this.#waited, waitedMs)
+    if (waitedMs !== null) this.#waiters.schedulePoll(this.#waited, waitedMs)
     return new Promise((resolve) => void this.#waited.waiting.push(resolve))
   }
 
@@ -174,7 +174,7 @@ export class Waiter {
   }
 
   /** Runs a load until its end, or until the last caller has left. */
-  async during<T>(load: RunningLoad, work: Promise<T>): Promise<T> {
+  async trackLoad<T>(load: RunningLoad, work: Promise<T>): Promise<T> {
     this.#waited.loads.add(load)
     try {
       return await work
@@ -184,17 +184,17 @@ export class Waiter {
   }
 
   /** Notes how a load ended that left nothing in the cluster. */
-  ended(load: number, end: SharedEnd): void {
-    this.#waited.sharedEnd = { load, end }
+  ended(load: number, end: SharedOutcome): void {
+    this.#waited.sharedOutcome = { load, end }
   }
 
   /**
    * Returns how the newest load that left nothing in the cluster ended, if it began after the call, when `loads` had begun; null if there
    * is none. The end of an older load proves nothing: the source may have got another value since, and before the call.
    */
-  sharedEndSince(loads: number): SharedEnd | null {
-    const { sharedEnd } = this.#waited
-    return sharedEnd !== null && sharedEnd.load > loads ? sharedEnd.end : null
+  sharedOutcomeSince(loads: number): SharedOutcome | null {
+    const { sharedOutcome } = this.#waited
+    return sharedOutcome !== null && sharedOutcome.load > loads ? sharedOutcome.end : null
   }
 
   /** Notes what a load has brought, and runs the write of it. A caller whose time is over meanwhile has the value all the same. */
@@ -221,7 +221,7 @@ export class Waiter {
 }
 
 /** Resolves the promises of all callers that wait for the key. */
-function begin(waited: WaitedKey): void {
+function wakeAll(waited: WaitedKey): void {
   const { waiting, timer } = waited
   timer?.cancel()
   waited.timer = null
@@ -229,5 +229,5 @@ function begin(waited: WaitedKey): void {
   for (const resolve of waiting) resolve()
 }
 
-const unwanted = (): QuorateError =>
+const abandonedError = (): QuorateError =>
   new QuorateError('ABORTED', 'not-done', 'no caller is waiting for the value any more')

@@ -7,7 +7,7 @@ export type JsonRequest = { readonly type: 'status' } | { readonly type: 'operat
 interface PendingRequest {
   readonly request: JsonRequest
   readonly answered: (answer: NodeAnswer) => void
-  hasLeft: boolean
+  isSent: boolean
 }
 
 /** The questions to one node that are not answered yet. They leave as soon as the node takes them. */
@@ -23,18 +23,18 @@ export class PendingAdminRequests {
 
   /** Returns a function after which the answer is no longer wanted. It returns whether the question had left. */
   submit(requestId: number, request: JsonRequest, answered: PendingRequest['answered']): () => boolean {
-    const pending = { request, answered, hasLeft: false }
+    const pending = { request, answered, isSent: false }
     this.#pending.set(requestId, pending)
-    if (this.#features !== null) this.#leave(requestId, pending, this.#features)
+    if (this.#features !== null) this.#transmit(requestId, pending, this.#features)
     return () => {
       this.#pending.delete(requestId)
-      return pending.hasLeft
+      return pending.isSent
     }
   }
 
   welcomed(features: number): void {
     this.#features = features
-    for (const [requestId, pending] of this.#pending) this.#leave(requestId, pending, features)
+    for (const [requestId, pending] of this.#pending) this.#transmit(requestId, pending, features)
   }
 
   answered(requestId: number, json: string): void {
@@ -47,20 +47,20 @@ export class PendingAdminRequests {
   closed(code: ErrorCode, message: string): void {
     const ended = [...this.#pending.values()]
     this.#pending.clear()
-    for (const { request, answered, hasLeft } of ended) {
-      const outcome = hasLeft && request.type === 'operate' ? 'unknown' : 'not-done'
+    for (const { request, answered, isSent } of ended) {
+      const outcome = isSent && request.type === 'operate' ? 'unknown' : 'not-done'
       answered({ failure: new QuorateError(code, outcome, message) })
     }
   }
 
-  #leave(requestId: number, pending: PendingRequest, features: number): void {
+  #transmit(requestId: number, pending: PendingRequest, features: number): void {
     const { request, answered } = pending
     if (request.type === 'operate' && (features & FEATURE_CLUSTER_PLAN) === 0) {
       this.#pending.delete(requestId)
       const message = 'the node is too old for admin requests'
       return answered({ failure: new QuorateError('UNKNOWN_COMMAND', 'not-done', message) })
     }
-    pending.hasLeft = true
+    pending.isSent = true
     this.#send(encodeClientFrame({ ...request, requestId }))
   }
 }

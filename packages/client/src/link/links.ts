@@ -4,16 +4,16 @@ import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import type { SessionPools } from '../calls/session-pools.ts'
-import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_MS } from '../limits.ts'
+import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_PROPAGATION_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
-import { Replacement } from './replacement.ts'
+import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { type AttemptEvents, type LinkEvents, NodeLink } from './node-link.ts'
 
-/** The part of `Calls` that links report to. */
+/** The part of `CallDispatcher` that links report to. */
 export interface LinksOwner extends AttemptEvents {
   readonly isClosed: boolean
   /** The topology has taken a newer map. */
@@ -35,7 +35,7 @@ export class Links implements LinkEvents {
   /** Why the last connection that ended did so. */
   lastFailure: Failure | null = null
   readonly #deps: LinksDeps
-  readonly #replacement: Replacement
+  readonly #replacement: ReplacementDetector
   readonly #links = new Map<string, NodeLink>()
   /** Nodes that have not let this client in since one last did, and when each first refused, monotonic ms. */
   readonly #refusedBy = new Map<string, number>()
@@ -46,7 +46,7 @@ export class Links implements LinkEvents {
 
   constructor(deps: LinksDeps) {
     this.#deps = deps
-    this.#replacement = new Replacement(deps.topology)
+    this.#replacement = new ReplacementDetector(deps.topology)
     this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
   }
 
@@ -59,20 +59,20 @@ export class Links implements LinkEvents {
   get failedRounds(): number {
     // The first to end may have been a good one.
     if (this.#failures < 2 || [...this.#links.values()].some(({ isReady }) => isReady)) return 0
-    const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.everyAddress().length)
+    const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.allAddresses().length)
     return Math.min(rounds, OUTAGE_ROUNDS_MAX)
   }
 
   /** Since when no node at all answers, monotonic ms; infinite if one may. */
-  get nobodySince(): number {
-    return this.connected.length > 0 ? Infinity : (this.refresh.inVainSince ?? Infinity)
+  get unreachableSince(): number {
+    return this.connected.length > 0 ? Infinity : (this.refresh.failingSince ?? Infinity)
   }
 
   /** Every known node refuses to let this client in. One that has not heard of a new token yet changes its mind a moment later. */
-  get isUnwanted(): boolean {
+  get isAccessDenied(): boolean {
     const { topology, runtime } = this.#deps
-    const since = topology.everyAddress().map((address) => this.#refusedBy.get(address) ?? Infinity)
-    return runtime.clock.monotonicMs() - Math.max(...since) >= TOKEN_MS
+    const since = topology.allAddresses().map((address) => this.#refusedBy.get(address) ?? Infinity)
+    return runtime.clock.monotonicMs() - Math.max(...since) >= TOKEN_PROPAGATION_MS
   }
 
   /** The failure of all calls, watches and locks while another cluster answers in place of this client's own; otherwise null. */
@@ -91,7 +91,8 @@ export class Links implements LinkEvents {
 
   /** Lets claims that wait at other nodes follow a shard's new leader. */
   followLeader(shard: number, address: string): void {
-    for (const link of this.#links.values()) if (link.address !== address) link.locks.ledBy(shard, address)
+    for (const link of this.#links.values())
+      if (link.address !== address) link.locks.redirectWaiters(shard, address)
   }
 
   /** Shows grants to all nodes that take requests now. */
@@ -179,7 +180,7 @@ export class Links implements LinkEvents {
   }
 
   /** Lets calls go to other nodes first, while the link stays and may still become ready. */
-  late({ address }: NodeLink, failure: Failure): void {
+  handshakeDelayed({ address }: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
     this.#deps.topology.avoidEverywhere(address)
@@ -198,7 +199,7 @@ export class Links implements LinkEvents {
     if (this.#deps.calls.isClosed) return
     const { topology, events } = this.#deps
     const { code, message } = failure
-    if (link.isSilent) topology.avoidEverywhere(link.address)
+    if (link.isUnresponsive) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })
     if (code === 'WRONG_CLUSTER') this.refresh.request()
     // Connecting again does not help here: an operator has to look at the node, or the user at the address.

@@ -20,7 +20,7 @@ export interface LockWire {
   suspect(sentAt: number): void
 }
 
-interface Open {
+interface PendingLockRequest {
   readonly group: GroupId
   readonly answered: (outcome: LockOutcome) => void
   /** The node has said `queued`, and says nothing more until the claim's turn. */
@@ -33,12 +33,12 @@ export class LockChannel {
   readonly #runtime: ClientRuntime
   readonly #wire: LockWire
   /** By number: the questions whose answer is wanted, and those of them that have not left yet. */
-  readonly #open = new Map<number, Open>()
+  readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
   /** The features that the node told; null while it takes no questions. */
   #features: number | null = null
   #isFlushDue = false
-  #watch: Timer | null = null
+  #livenessTimer: Timer | null = null
   /** When the unanswered request for a sign of life left, monotonic ms. */
   #pingedAt: number | null = null
 
@@ -48,7 +48,7 @@ export class LockChannel {
   }
 
   /** Sends the question at the end of the turn, together with all others. `answered` is never called before this returns. */
-  submit(request: LockRequest, answered: Open['answered']): void {
+  submit(request: LockRequest, answered: PendingLockRequest['answered']): void {
     this.#open.set(request.number, { group: request.group, answered, isQueued: false })
     this.#unsent.set(request.number, request)
     this.#flushSoon()
@@ -71,14 +71,14 @@ export class LockChannel {
   }
 
   /** Sends the waiters of a shard to another node, which has answered as the shard's leader. */
-  ledBy(shard: GroupId, leader: string): void {
+  redirectWaiters(shard: GroupId, leader: string): void {
     for (const [number, { group }] of this.#queued())
       if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
   }
 
   closed(code: ErrorCode): void {
     this.#features = null
-    this.#watch?.cancel()
+    this.#livenessTimer?.cancel()
     for (const number of Array.from(this.#open.keys()))
       this.#answer(number, { type: 'refused', code, leader: null })
   }
@@ -108,7 +108,7 @@ export class LockChannel {
         this.#answer(number, { type: 'failed', code: 'MIXED_VERSIONS', message })
       return
     }
-    this.#watchLater()
+    this.#scheduleLivenessCheck()
     while (questions.length > 0) this.#send(questions.splice(0, limits.lockRequests))
   }
 
@@ -116,12 +116,12 @@ export class LockChannel {
     this.#wire.sendRequest(encodeClientFrame({ type: 'locks', requests }))
   }
 
-  #watchLater(): void {
+  #scheduleLivenessCheck(): void {
     if (this.#open.size === 0 || this.#features === null) return
-    this.#watch ??= this.#runtime.timers.after(LOCK_SILENCE_MS, () => {
-      this.#watch = null
+    this.#livenessTimer ??= this.#runtime.timers.after(LOCK_SILENCE_MS, () => {
+      this.#livenessTimer = null
       if (this.#open.size > 0) this.#checkLiveness()
-      this.#watchLater()
+      this.#scheduleLivenessCheck()
     })
   }
 
@@ -143,7 +143,7 @@ export class LockChannel {
     }
   }
 
-  #queued(): (readonly [number, Open])[] {
+  #queued(): (readonly [number, PendingLockRequest])[] {
     return [...this.#open].filter(([, { isQueued }]) => isQueued)
   }
 }

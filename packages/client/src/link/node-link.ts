@@ -24,8 +24,8 @@ import { type Connection, messageOf, type Timer } from '@quorate/runtime'
 import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
-import { isStaleRead } from '../calls/user-body.ts'
-import { REACHED_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
+import { isStaleRead } from '../calls/operation-body.ts'
+import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
 import type { NodeAnswer } from '../observe/status.ts'
@@ -33,13 +33,13 @@ import { encodeHello } from '../route/hello.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
-import { LATE_MS } from '../time/stall-tolerant-timers.ts'
+import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { frameOf, packFrames } from './pack.ts'
 import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
-import { faultOf } from './reply-fault.ts'
+import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
 
 /** The reports of a link on attempts. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
@@ -59,7 +59,7 @@ export interface AttemptEvents {
     time: LogTime | null,
   ): void
   /** One call may still take effect: the node said so, or the connection closed after the frame had left. */
-  leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void
+  indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void
   /** One call did not leave before the connection ended: this attempt has no effect. */
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
 }
@@ -75,7 +75,7 @@ export interface LinkEvents {
   /** The node takes requests from now on. */
   welcomed(link: NodeLink): void
   /** The node has not let this client in yet, and may still do so. Comes before the reports on the calls that waited for that. */
-  late(link: NodeLink, failure: Failure): void
+  handshakeDelayed(link: NodeLink, failure: Failure): void
   /** The link takes no more calls. Comes before the reports on the calls that were under way. */
   closed(link: NodeLink, failure: Failure): void
 }
@@ -113,10 +113,10 @@ export class NodeLink implements Destination {
   /** The holders that this link had when it ended. The next link to the node releases them. */
   formerHolders: readonly number[] = []
   /** The node was given up because it did not answer, or calls do not wait for it for that reason. */
-  isSilent = false
-  knowsMoves = false
-  #knowsTokens = false
-  #knowsNear = false
+  isUnresponsive = false
+  supportsMoves = false
+  #supportsTokens = false
+  #supportsNearCache = false
   #state: 'opening' | 'ready' | 'closing' | 'closed' = 'opening'
   #flushArmed = false
   /** When the first of the calls that leave next was made, monotonic ms. */
@@ -152,7 +152,7 @@ export class NodeLink implements Destination {
       send: (frame) => this.#connection.send(frame),
       silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
-    this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#late())
+    this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#handshakeDelayed())
     this.#connection = runtime.network.dial(address, {
       opened: () => this.#connection.send(encodeHello(topology.clusterId)),
       frame: (bytes) => this.#receive(bytes),
@@ -177,7 +177,7 @@ export class NodeLink implements Destination {
 
   /** Asks the node. Returns a function after which the answer is no longer wanted; it returns whether the question had left. */
   requestAdmin(request: JsonRequest, answered: (answer: NodeAnswer) => void): () => boolean {
-    if (this.isSilent && this.#state === 'opening') {
+    if (this.isUnresponsive && this.#state === 'opening') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false
     }
@@ -209,13 +209,13 @@ export class NodeLink implements Destination {
 
   /** Shows the node to whom sessions belong, ahead of all requests that leave from now on. */
   claim(grants: readonly SessionGrant[]): void {
-    if (!this.#knowsTokens) return
+    if (!this.#supportsTokens) return
     for (const frame of claimFrames(grants)) this.#connection.send(frame)
   }
 
   /** Tells the node that the near cache has given up these holders, so that writes need not wait for them. */
   release(holders: readonly number[]): void {
-    if (this.#knowsNear) this.#near?.release(holders)
+    if (this.#supportsNearCache) this.#near?.release(holders)
   }
 
   /** Ends a request that is over, or that no call waits for any more. Returns the calls that were in it. */
@@ -250,22 +250,22 @@ export class NodeLink implements Destination {
     this.#connection.close()
   }
 
-  #late(): void {
+  #handshakeDelayed(): void {
     if (this.#state !== 'opening') return
     // A client without a map dials anew: behind the same name there may be other nodes.
     const mayStay = this.#connection.isReached === true && this.#topology.map !== null
-    if (this.isSilent || !mayStay) return this.#giveUp('CANNOT_CONNECT', UNANSWERED)
-    this.isSilent = true
-    const leftMs = REACHED_TIMEOUT_MS - WELCOME_TIMEOUT_MS
-    this.#welcomeTimer = this.#runtime.timers.after(leftMs, () => this.#late())
+    if (this.isUnresponsive || !mayStay) return this.#giveUp('CANNOT_CONNECT', UNANSWERED)
+    this.isUnresponsive = true
+    const remainingMs = HANDSHAKE_TIMEOUT_MS - WELCOME_TIMEOUT_MS
+    this.#welcomeTimer = this.#runtime.timers.after(remainingMs, () => this.#handshakeDelayed())
     const message = `${this.address}: ${UNANSWERED}`
-    this.#links.late(this, { code: 'CANNOT_CONNECT', message })
+    this.#links.handshakeDelayed(this, { code: 'CANNOT_CONNECT', message })
     this.#adminRequests.closed('CANNOT_CONNECT', message)
     this.#reportUnsent(this.#endQueued(), 'CANNOT_CONNECT', UNANSWERED)
   }
 
   #giveUp(code: ErrorCode, reason: string): void {
-    this.isSilent = true
+    this.isUnresponsive = true
     this.close(code, reason)
   }
 
@@ -275,7 +275,7 @@ export class NodeLink implements Destination {
     this.#readAt = this.#lastContactAt
     this.#waitingSince = null
     try {
-      this.#take(decodeServerFrame(bytes))
+      this.#handleFrame(decodeServerFrame(bytes))
     } catch (error) {
       // A frame that does not decode, or a map of another cluster, ends the connection. The calls sent on it may still take effect.
       const code = error instanceof QuorateError ? error.code : 'BAD_FRAME'
@@ -283,7 +283,7 @@ export class NodeLink implements Destination {
     }
   }
 
-  #take(frame: ServerFrame): void {
+  #handleFrame(frame: ServerFrame): void {
     switch (frame.type) {
       case 'welcome':
         if (agreeProtocol(frame.protocol, frame.protocol) === null)
@@ -293,9 +293,9 @@ export class NodeLink implements Destination {
           )
         this.#relaxedReads = (frame.features & FEATURE_RELAXED_READS) !== 0
         this.#scans = (frame.features & FEATURE_SCANS) !== 0
-        this.knowsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
-        this.#knowsTokens = (frame.features & FEATURE_TOKENS) !== 0
-        this.#knowsNear = (frame.features & FEATURE_NEAR_CACHES) !== 0
+        this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
+        this.#supportsTokens = (frame.features & FEATURE_TOKENS) !== 0
+        this.#supportsNearCache = (frame.features & FEATURE_NEAR_CACHES) !== 0
         this.#links.map(frame.map)
         return this.#welcomed(frame.features)
       case 'unwelcome':
@@ -327,7 +327,7 @@ export class NodeLink implements Destination {
         for (const reply of frame.replies)
           if (reply.type === 'recall' || reply.type === 'renewed') this.#near?.notice(reply)
           else this.#reply(reply)
-        this.#near?.confirm()
+        this.#near?.ackInvalidations()
         this.#links.mapEpoch(frame.mapEpoch)
     }
   }
@@ -335,7 +335,7 @@ export class NodeLink implements Destination {
   #welcomed(features: number): void {
     this.#welcomeTimer.cancel()
     this.#state = 'ready'
-    this.isSilent = false
+    this.isUnresponsive = false
     this.#adminRequests.welcomed(features)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
@@ -373,7 +373,7 @@ export class NodeLink implements Destination {
 
   /** A busy program may compute between the call and the end of the turn. To read first would then only double the time of the call. */
   #isUnread(now: number): boolean {
-    return this.#armedAt - this.#readAt >= LATE_MS || now - this.#readAt >= UNREAD_MS_MAX
+    return this.#armedAt - this.#readAt >= STALL_THRESHOLD_MS || now - this.#readAt >= UNREAD_MS_MAX
   }
 
   #flush(): void {
@@ -386,9 +386,9 @@ export class NodeLink implements Destination {
         this.#lastRequestId += 1
         if (!this.#relaxedReads) request.how = null
         if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
-        if (!this.#knowsNear) request.near = null
-        request.isMarked = request.settles && this.knowsMoves
-        request.left(this.#lastRequestId, sentAt, mapEpoch)
+        if (!this.#supportsNearCache) request.near = null
+        request.isMarked = request.settles && this.supportsMoves
+        request.markSent(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)
       }
       this.#connection.send(frameOf(requests, mapEpoch, this.#topology))
@@ -418,12 +418,12 @@ export class NodeLink implements Destination {
       for (const call of this.end(request)) {
         if (!call.awaits(request)) continue
         if (reply.type === 'refused') this.#calls.refused(call, request, reply, reply.leader, time)
-        else this.#calls.leftOpen(call, request, reply.code, reply.leader)
+        else this.#calls.indeterminate(call, request, reply.code, reply.leader)
       }
       return
     }
     const stale = isStaleRead(request.how)
-    const fault = faultOf(reply, request, stale)
+    const fault = validateReply(reply, request, stale)
     if (fault !== null) throw new QuorateError('BAD_FRAME', 'unknown', fault)
     const calls = this.end(request)
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#lastContactAt }
@@ -431,14 +431,14 @@ export class NodeLink implements Destination {
     else this.#calls.leaderReplied(request, time)
     // Nothing is remembered over a link that is closing, as no recall would be read.
     const near = this.isReady ? this.#near : null
-    const holding = near?.granted(reply, request) ?? null
+    const nearLease = near?.granted(reply, request) ?? null
     let index = -1
     for (const call of calls) {
       index += call.commands
       const given = reply.answers[index]
       if (given === undefined || !call.awaits(request)) continue
       if (call.before !== null) call.before.answers = reply.answers.slice(index + 1 - call.commands, index)
-      const granted = reply.grant?.keys[index] === true ? holding : null
+      const granted = reply.grant?.keys[index] === true ? nearLease : null
       const answer =
         call.near === null
           ? given
@@ -473,7 +473,7 @@ export class NodeLink implements Destination {
     const queued = this.#endQueued()
     for (const [request, calls] of sent)
       for (const call of calls)
-        if (call.awaits(request)) this.#calls.leftOpen(call, request, this.#closeCode, null)
+        if (call.awaits(request)) this.#calls.indeterminate(call, request, this.#closeCode, null)
     this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
     this.#adminRequests.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
     this.locks.closed(this.#closeCode)

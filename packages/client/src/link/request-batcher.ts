@@ -19,10 +19,10 @@ export class RequestBatcher {
 
   /** Adds the call to the newest request of its kind, or to a new one. Commands of one session keep their order. */
   add(call: Call, group: GroupId, settles: boolean): Request {
-    const isAlone = call.kind === 'open' || call.alone
+    const isAlone = call.kind === 'open' || call.isUnbatched
     const kind = kindOf(call, group, settles)
     const newest = isAlone ? undefined : this.#newest.get(kind)
-    if (newest !== undefined && newest.group === group && newest.hasRoomFor(call)) {
+    if (newest !== undefined && newest.group === group && newest.canFit(call)) {
       newest.join(call)
       return newest
     }
@@ -50,7 +50,9 @@ function kindOf(call: Call, group: GroupId, settles: boolean): Session | GroupId
   if (session !== null) {
     if (settles) return `${session.id.group}.${session.id.version} settles`
     // A shard without room for pinned entries refuses their whole request. Other writes must not share that fate on every retry.
-    return call.crowded > 0 && !call.pins ? `${session.id.group}.${session.id.version} unpinned` : session
+    return call.overloadCount > 0 && !call.pins
+      ? `${session.id.group}.${session.id.version} unpinned`
+      : session
   }
   const kind = how === null ? group : readKindOf(group, how)
   return near === null ? kind : `${kind} near ${near.remembers}`

@@ -32,7 +32,7 @@ export interface WatchLinkOwner {
   silent(): void
 }
 
-interface Opened {
+interface OpenStream {
   readonly spec: StreamSpec
   readonly listener: StreamListener
   hasBegun: boolean
@@ -41,10 +41,10 @@ interface Opened {
 export class WatchLink {
   readonly #timers: ClientRuntime['timers']
   readonly #owner: WatchLinkOwner
-  readonly #streams = new Map<number, Opened>()
+  readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
   /** Null while the node takes no requests. */
-  #knowsWatches: boolean | null = null
+  #supportsWatches: boolean | null = null
   #timer: Timer | null = null
   #missed = 0
 
@@ -58,16 +58,16 @@ export class WatchLink {
     this.#lastStream += 1
     const stream = this.#lastStream
     this.#streams.set(stream, { spec, listener, hasBegun: false })
-    if (this.#knowsWatches !== null) this.#sendWatch(stream, spec)
+    if (this.#supportsWatches !== null) this.#sendWatch(stream, spec)
     this.#arm()
     return () => {
-      if (this.#take(stream) !== undefined && this.#knowsWatches === true)
+      if (this.#take(stream) !== undefined && this.#supportsWatches === true)
         this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
     }
   }
 
   welcomed(features: number): void {
-    this.#knowsWatches = (features & FEATURE_WATCHES) !== 0
+    this.#supportsWatches = (features & FEATURE_WATCHES) !== 0
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
@@ -84,13 +84,13 @@ export class WatchLink {
 
   /** Ends all streams, as the connection has ended. */
   closed(code: ErrorCode): void {
-    this.#knowsWatches = null
+    this.#supportsWatches = null
     for (const stream of Array.from(this.#streams.keys()))
       this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
   #sendWatch(stream: number, spec: StreamSpec): void {
-    if (this.#knowsWatches === false) {
+    if (this.#supportsWatches === false) {
       // Never before `open` has returned.
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
@@ -106,7 +106,7 @@ export class WatchLink {
     }
   }
 
-  #take(stream: number): Opened | undefined {
+  #take(stream: number): OpenStream | undefined {
     const opened = this.#streams.get(stream)
     this.#streams.delete(stream)
     if (this.#streams.size > 0) return opened
@@ -121,7 +121,7 @@ export class WatchLink {
       this.#timer = null
       this.#missed += 1
       // The streams look for another node, while this connection may still open.
-      if (this.#knowsWatches === null) this.closed('CANNOT_CONNECT')
+      if (this.#supportsWatches === null) this.closed('CANNOT_CONNECT')
       else if (this.#missed >= MISSED_MAX) this.#owner.silent()
       else this.#arm()
     })

@@ -2,23 +2,23 @@
 import { type LockRequestBody, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
-import type { Sent } from '../near/holding.ts'
+import type { SendTime } from '../near/near-lease.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { checkedSignal } from './checked-signal.ts'
 import {
   type LockRequestOwner,
   LockRequester,
   type LockRequesterDeps,
-  type Verdict,
+  type LockResult,
 } from './lock-requester.ts'
-import type { Renewals } from './renewals.ts'
-import { ageOf, trustMsOf } from './trust.ts'
+import type { RenewalScheduler } from './renewal-scheduler.ts'
+import { ageOf, validityMsOf } from './validity.ts'
 
 /** A renewal goes to another node after this part of the trusted time, so that a few attempts fit. */
 const ATTEMPT_TIMEOUT_FRACTION = 1 / 6
 
 export interface HeldLockDeps extends LockRequesterDeps {
-  readonly renewals: Renewals
+  readonly renewals: RenewalScheduler
 }
 
 export interface Granted {
@@ -26,7 +26,7 @@ export interface Granted {
   readonly ttl: number
   readonly token: number
   /** The question that the leader answered with the grant. */
-  readonly sent: Sent
+  readonly sent: SendTime
 }
 
 export class HeldLock implements LockRequestOwner {
@@ -39,10 +39,10 @@ export class HeldLock implements LockRequestOwner {
   readonly #deps: HeldLockDeps
   readonly #controller = new AbortController()
   readonly #requester: LockRequester
-  readonly #trustMs: number
+  readonly #validityMs: number
   readonly #stopRenewing: () => void
   /** The newest question that a leader has confirmed. The time counts from its sending, as the answer may have travelled for any time. */
-  #confirmed: Sent
+  #confirmed: SendTime
   #timer: Timer | null = null
   /** The caller's signal. It may be the signal of another lock, which a look aborts before any timer does. */
   #outer: AbortSignal | null = null
@@ -55,19 +55,19 @@ export class HeldLock implements LockRequestOwner {
     this.key = key
     this.token = token
     this.#confirmed = sent
-    this.#trustMs = trustMsOf(ttl)
+    this.#validityMs = validityMsOf(ttl)
     this.ended = new Promise((resolve) => (this.#resolveEnded = resolve))
     this.signal = checkedSignal(this.#controller, () => {
       this.#check()
       this.#checkOuter()
     })
-    this.attemptTimeoutMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * ATTEMPT_TIMEOUT_FRACTION)
+    this.attemptTimeoutMs = Math.min(LOCK_SILENCE_MS, this.#validityMs * ATTEMPT_TIMEOUT_FRACTION)
     this.#requester = new LockRequester(deps, this)
-    this.#stopRenewing = deps.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
+    this.#stopRenewing = deps.renewals.add(this.#validityMs / LOCK_RENEWALS, () => {
       this.#check()
       if (!this.#isOver && !this.#requester.isPending) this.#requester.send()
     })
-    this.#watch()
+    this.#armExpiryTimer()
     this.#renewIfLate()
   }
 
@@ -81,7 +81,7 @@ export class HeldLock implements LockRequestOwner {
     return { type: 'renew', token: this.token }
   }
 
-  answered(verdict: Verdict, sent: Sent): void {
+  answered(verdict: LockResult, sent: SendTime): void {
     if (verdict.type === 'held') {
       this.#confirmed = sent
       this.#renewIfLate()
@@ -124,27 +124,27 @@ export class HeldLock implements LockRequestOwner {
 
   /** A slow answer has used up much of its time, and the next regular renewal may be almost a whole interval away. */
   #renewIfLate(): void {
-    if (this.#trustMs - this.#leftMs > this.#trustMs / LOCK_RENEWALS / 2) this.#requester.send()
+    if (this.#validityMs - this.#remainingMs > this.#validityMs / LOCK_RENEWALS / 2) this.#requester.send()
   }
 
-  get #leftMs(): number {
-    return this.#trustMs - ageOf(this.#confirmed, this.#deps.runtime.clock)
+  get #remainingMs(): number {
+    return this.#validityMs - ageOf(this.#confirmed, this.#deps.runtime.clock)
   }
 
   #check(): void {
-    if (this.#isOver || this.#leftMs > 0) return
+    if (this.#isOver || this.#remainingMs > 0) return
     const why = this.#requester.lastFailure?.message ?? 'this process or the cluster stalled'
-    this.lose(`no renewal was confirmed for ${Math.round(this.#trustMs)} ms (${why})`)
+    this.lose(`no renewal was confirmed for ${Math.round(this.#validityMs)} ms (${why})`)
   }
 
   #checkOuter(): void {
     if (this.#outer?.aborted === true) this.#controller.abort(this.#outer.reason)
   }
 
-  #watch(): void {
-    this.#timer = this.#deps.runtime.timers.after(Math.max(1, this.#leftMs), () => {
+  #armExpiryTimer(): void {
+    this.#timer = this.#deps.runtime.timers.after(Math.max(1, this.#remainingMs), () => {
       this.#check()
-      if (!this.#isOver) this.#watch()
+      if (!this.#isOver) this.#armExpiryTimer()
     })
   }
 }

@@ -5,11 +5,11 @@ import type { LockSettings } from '../api/lock.ts'
 import { clientClosed, explain, REPLACED_HINT, timedOut } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
-import type { Sent } from '../near/holding.ts'
+import type { SendTime } from '../near/near-lease.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { type LockRequestOwner, LockRequester, type Verdict } from './lock-requester.ts'
+import { type LockRequestOwner, LockRequester, type LockResult } from './lock-requester.ts'
 import { HeldLock, type HeldLockDeps } from './held-lock.ts'
-import { ageOf, trustMsOf } from './trust.ts'
+import { ageOf, validityMsOf } from './validity.ts'
 
 const ID_BYTES = 16
 /** After so many confirmations that came too late the claim gives up. It would otherwise keep a lock that it can never use. */
@@ -78,7 +78,7 @@ export class LockAcquisition implements LockRequestOwner {
     return { type: 'acquire', id: this.#id, ttl, holder, place: this.#place, waits: timeout > 0 }
   }
 
-  answered(verdict: Verdict, sent: Sent): void {
+  answered(verdict: LockResult, sent: SendTime): void {
     if (verdict.type === 'queued') this.#place = verdict.place
     else if (verdict.type === 'held') this.#confirmed(verdict.token, sent)
     else if (verdict.type === 'failed') this.#giveUp(verdict)
@@ -135,10 +135,10 @@ export class LockAcquisition implements LockRequestOwner {
     this.#abandonRelease()
   }
 
-  #confirmed(token: number, sent: Sent): void {
+  #confirmed(token: number, sent: SendTime): void {
     const { ttl } = this.#settings
     // The program gets the lock only with enough time left for the first renewal. Asking again renews.
-    if (ageOf(sent, this.#deps.runtime.clock) > trustMsOf(ttl) / 2) {
+    if (ageOf(sent, this.#deps.runtime.clock) > validityMsOf(ttl) / 2) {
       this.#lateGrants += 1
       if (this.#lateGrants < LATE_GRANTS_MAX) return this.#requester.send()
       return this.#giveUp({

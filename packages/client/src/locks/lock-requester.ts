@@ -8,11 +8,11 @@ import {
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
-import { backoffMs, reactionTo } from '../calls/refusal.ts'
-import { PROMPT_RETRIES_MAX } from '../limits.ts'
+import { backoffMs, retryActionFor } from '../calls/retry-policy.ts'
+import { IMMEDIATE_RETRIES_MAX } from '../limits.ts'
 import type { Links } from '../link/links.ts'
 import type { LockChannel } from '../link/lock-channel.ts'
-import type { Sent } from '../near/holding.ts'
+import type { SendTime } from '../near/near-lease.ts'
 import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -34,7 +34,7 @@ export interface LockRequesterDeps {
   nextNumber(): number
 }
 
-export type Verdict = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
+export type LockResult = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
 
 export interface LockRequestOwner {
   readonly key: Uint8Array
@@ -42,10 +42,10 @@ export interface LockRequestOwner {
   readonly attemptTimeoutMs: number
   buildRequest(): LockRequestBody
   /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
-  answered(verdict: Verdict, sent: Sent): void
+  answered(result: LockResult, sent: SendTime): void
 }
 
-interface Attempt extends Sent {
+interface Attempt extends SendTime {
   readonly number: number
   readonly group: GroupId
   readonly address: string
@@ -62,7 +62,7 @@ export class LockRequester {
   /** The attempt whose end begins the next one; null during a backoff and at rest. */
   #newest: Attempt | null = null
   #timer: Timer | null = null
-  #promptRetries = 0
+  #immediateRetries = 0
   #backoffs = 0
 
   constructor(deps: LockRequesterDeps, owner: LockRequestOwner) {
@@ -83,7 +83,7 @@ export class LockRequester {
     if (address === null) {
       links.refresh.request()
       this.lastFailure = links.lastFailure
-      return links.isUnwanted ? this.#unwanted() : this.#backOff()
+      return links.isAccessDenied ? this.#failAccessDenied() : this.#backOff()
     }
     const number = this.#deps.nextNumber()
     const channel = links.to(address).locks
@@ -100,10 +100,10 @@ export class LockRequester {
   stop(): void {
     this.#forgetAllBut(0)
     this.#newest = null
-    this.#rest()
+    this.#cancelTimer()
   }
 
-  #now(): Sent {
+  #now(): SendTime {
     const { clock } = this.#deps.runtime
     return { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
   }
@@ -126,14 +126,14 @@ export class LockRequester {
     const { topology, events } = this.#deps
     const { group, address } = attempt
     this.lastFailure = null
-    this.#promptRetries = 0
+    this.#immediateRetries = 0
     this.#backoffs = 0
     if (outcome.type === 'turn') return this.send()
     if (outcome.type === 'queued') {
       this.#forgetAllBut(1)
-      this.#rest()
+      this.#cancelTimer()
     } else this.stop()
-    const isNewLeader = outcome.type !== 'failed' && topology.leads(group, address)
+    const isNewLeader = outcome.type !== 'failed' && topology.recordLeader(group, address)
     this.#owner.answered(outcome, attempt)
     // Last, as a listener may do anything.
     if (isNewLeader) events.emit('leader', { shard: group, address })
@@ -142,20 +142,20 @@ export class LockRequester {
   #refused({ group, address }: Attempt, { code, reason }: CodeWithReason, leader: string | null): void {
     const { topology, links } = this.#deps
     this.lastFailure = { code, reason, message: `${address}: ${code}${overloadCause(reason)}` }
-    if (code === 'NOT_ALLOWED' && links.isUnwanted) return this.#unwanted()
+    if (code === 'NOT_ALLOWED' && links.isAccessDenied) return this.#failAccessDenied()
     if (code === 'DISK_FULL') return this.#fail({ code, message: `${address} answered ${code}` })
-    const reaction = reactionTo(code)
+    const reaction = retryActionFor(code)
     const hasMoved = topology.groupOf(slotOf(this.#owner.key)) !== group
     if ((reaction === 'remap' && !hasMoved) || links.connected.length === 0) links.refresh.request()
     if (code !== 'MOVED' && (reaction !== 'later' || (leader !== null && leader !== address)))
-      topology.doesNotLead(group, address, leader)
-    const isPrompt = hasMoved || (reaction === 'elsewhere' && links.failedRounds === 0)
-    if (!isPrompt || this.#promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff()
-    this.#promptRetries += 1
+      topology.recordNotLeader(group, address, leader)
+    const isImmediate = hasMoved || (reaction === 'elsewhere' && links.failedRounds === 0)
+    if (!isImmediate || this.#immediateRetries >= IMMEDIATE_RETRIES_MAX) return this.#backOff()
+    this.#immediateRetries += 1
     this.send()
   }
 
-  #unwanted(): void {
+  #failAccessDenied(): void {
     this.#fail(
       this.#deps.links.lastFailure ?? {
         code: 'NOT_ALLOWED',
@@ -172,20 +172,20 @@ export class LockRequester {
   #backOff(): void {
     const { links, runtime } = this.#deps
     this.#newest = null
-    this.#promptRetries = 0
+    this.#immediateRetries = 0
     this.#backoffs += 1
     // A holder has no time to lose.
-    const crowded =
+    const overloadCount =
       this.#owner.buildRequest().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
-    this.#after(backoffMs({ crowded }, links.failedRounds, runtime.random.next()), () => this.send())
+    this.#after(backoffMs({ overloadCount }, links.failedRounds, runtime.random.next()), () => this.send())
   }
 
   #after(delayMs: number, then: () => void): void {
-    this.#rest()
+    this.#cancelTimer()
     this.#timer = this.#deps.runtime.timers.after(delayMs, then)
   }
 
-  #rest(): void {
+  #cancelTimer(): void {
     this.#timer?.cancel()
     this.#timer = null
   }

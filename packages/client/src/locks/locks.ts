@@ -19,7 +19,7 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { LockAcquisition, type LockAcquisitionDeps, waitAborted } from './lock-acquisition.ts'
-import { Renewals } from './renewals.ts'
+import { RenewalScheduler } from './renewal-scheduler.ts'
 import type { HeldLock } from './held-lock.ts'
 
 /** `lead` asks again after this pause if the cluster could not grant the lock for a temporary reason, ms. */
@@ -41,7 +41,7 @@ export class Locks implements LockAcquisitionDeps {
   readonly links: Links
   readonly events: Events
   readonly timeoutMs: number
-  readonly renewals: Renewals
+  readonly renewals: RenewalScheduler
   readonly acquisitions: Set<LockAcquisition> = new Set()
   isClosed = false
   readonly #holder: string
@@ -54,7 +54,7 @@ export class Locks implements LockAcquisitionDeps {
     this.links = links
     this.events = events
     this.timeoutMs = timeoutMs
-    this.renewals = new Renewals(runtime.timers)
+    this.renewals = new RenewalScheduler(runtime.timers)
     this.#holder = holder
     events.on('leader', ({ shard, address }) => links.followLeader(shard, address))
     events.on('replaced', ({ error: { code, message } }) => {

@@ -6,9 +6,9 @@ import type { Key } from '../api/options.ts'
 import type { NearReadOptions } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { HeapSizes } from '../values/heap-size.ts'
-import { KeptValue } from '../values/kept-value.ts'
-import type { Holding } from './holding.ts'
+import { HeapSizeEstimator } from '../values/heap-size.ts'
+import { CachedValue } from '../values/cached-value.ts'
+import type { NearLease } from './near-lease.ts'
 
 /** Memory that an entry takes beside its key and value: its place in the map, its objects, and rounding up by the allocator. */
 const OVERHEAD_BYTES = 512
@@ -32,7 +32,7 @@ export function nearName(key: Key): string {
 }
 
 /** An answer as it has come from a node. */
-export interface Brought {
+export interface FetchedAnswer {
   readonly answer: AppliedAnswer
   readonly group: GroupId
   /** The answer was current at this moment or later, monotonic ms; minus infinity if nobody can tell. */
@@ -41,10 +41,10 @@ export interface Brought {
   readonly currentAtWall: number
   readonly isStale: boolean
   /** Null unless the leader has allowed this client to remember the answer. */
-  readonly holding: Holding | null
+  readonly nearLease: NearLease | null
 }
 
-export class Kept extends KeptValue {
+export class NearCacheEntry extends CachedValue {
   /** The bytes of its value are never given to a user, who might write into them. */
   readonly answer: AppliedAnswer
   readonly group: GroupId
@@ -55,7 +55,7 @@ export class Kept extends KeptValue {
   currentAt: number
   currentAtWall: number
   /** Invariant: not null only from a grant of this very answer until the recall of the key. */
-  holding: Holding | null
+  nearLease: NearLease | null
   /** Reads from memory since the grant. */
   reads = 0
   /** It was read since the last search for entries to drop. */
@@ -67,7 +67,7 @@ export class Kept extends KeptValue {
 
   constructor(
     cache: NearCache,
-    { answer, group, currentAt, currentAtWall, holding }: Brought,
+    { answer, group, currentAt, currentAtWall, nearLease }: FetchedAnswer,
     bytes: number,
   ) {
     super()
@@ -79,7 +79,7 @@ export class Kept extends KeptValue {
     this.bytes = bytes
     this.currentAt = currentAt
     this.currentAtWall = currentAtWall
-    this.holding = holding
+    this.nearLease = nearLease
   }
 
   protected reserve(decoded: unknown): boolean {
@@ -89,10 +89,10 @@ export class Kept extends KeptValue {
 
 export class NearCache {
   /** By name. The first entries are the next to be dropped, unless they were used. */
-  readonly #kept = new Map<string, Kept>()
+  readonly #cached = new Map<string, NearCacheEntry>()
   readonly #clock: ClientRuntime['clock']
   readonly #bytesMax: number
-  readonly #heapSizes = new HeapSizes()
+  readonly #heapSizes = new HeapSizeEstimator()
   /** Invariant: the sum of the entries' `bytes`, and at most `#bytesMax`. */
   #bytes = 0
 
@@ -101,90 +101,90 @@ export class NearCache {
     this.#clock = clock
   }
 
-  find(name: string): Kept | undefined {
-    return this.#kept.get(name)
+  find(name: string): NearCacheEntry | undefined {
+    return this.#cached.get(name)
   }
 
   /** Returns what a read that goes to a node tells it. */
   readOptions(name: string, isLease: boolean, now: number): NearReadOptions {
-    const kept = this.#kept.get(name)
-    if (kept === undefined) return { name, known: null, remembers: isLease }
-    kept.isUsed = true
-    const known = kept.answer.result.type === 'entry' ? kept.answer.result : null
-    return { name, known, remembers: isLease && now >= kept.pausedUntil }
+    const cached = this.#cached.get(name)
+    if (cached === undefined) return { name, known: null, remembers: isLease }
+    cached.isUsed = true
+    const known = cached.answer.result.type === 'entry' ? cached.answer.result : null
+    return { name, known, remembers: isLease && now >= cached.pausedUntil }
   }
 
   /** Keeps an answer, also a miss, if a later read can use it. Drops entries that were not used lately if memory is short. */
-  keep(name: string, brought: Brought): void {
-    const { answer, currentAt, isStale } = brought
-    const before = this.#kept.get(name)
+  store(name: string, fetched: FetchedAnswer): void {
+    const { answer, currentAt, isStale } = fetched
+    const before = this.#cached.get(name)
     // A placeholder stands for a load that is under way, and its readers have to see the log time of the shard.
-    const holding = isLoading(answer) ? null : brought.holding
-    if (before !== undefined && holding === null) {
+    const nearLease = isLoading(answer) ? null : fetched.nearLease
+    if (before !== undefined && nearLease === null) {
       if (versionOf(before.answer) === versionOf(answer)) {
         if (currentAt <= before.currentAt) return
         before.currentAt = currentAt
-        before.currentAtWall = brought.currentAtWall
+        before.currentAtWall = fetched.currentAtWall
         return
       }
       // A replica may be behind the leader.
-      if (isStale && (before.currentAt >= currentAt || before.holding?.isTrusted(this.#clock) === true))
+      if (isStale && (before.currentAt >= currentAt || before.nearLease?.isValid(this.#clock) === true))
         return
     }
     const size = valueBytes(answer)
-    const isUseful = holding !== null || (isStale && currentAt > -Infinity) || size >= KNOWN_BYTES_MIN
+    const isUseful = nearLease !== null || (isStale && currentAt > -Infinity) || size >= KNOWN_BYTES_MIN
     if (before === undefined && !isUseful) return
     this.#drop(name)
     const bytes = name.length + size + OVERHEAD_BYTES
     if (bytes > this.#bytesMax) return
-    this.#makeRoom(bytes)
-    const kept = new Kept(this, { ...brought, holding }, bytes)
-    kept.pauseMs = before?.pauseMs ?? 0
-    kept.pausedUntil = before?.pausedUntil ?? -Infinity
-    this.#kept.set(name, kept)
+    this.#evictFor(bytes)
+    const cached = new NearCacheEntry(this, { ...fetched, nearLease }, bytes)
+    cached.pauseMs = before?.pauseMs ?? 0
+    cached.pausedUntil = before?.pausedUntil ?? -Infinity
+    this.#cached.set(name, cached)
     this.#bytes += bytes
   }
 
   /** Counts the entry's decoded value, which its first read from memory makes. Returns false if the two exceed the limit by themselves. */
-  reserve(kept: Kept, decoded: unknown): boolean {
-    if (kept.bytes === 0) return false
-    const wanted = kept.encodedBytes + this.#heapSizes.of(decoded)
+  reserve(cached: NearCacheEntry, decoded: unknown): boolean {
+    if (cached.bytes === 0) return false
+    const wanted = cached.encodedBytes + this.#heapSizes.of(decoded)
     const fits = wanted <= this.#bytesMax
-    this.#resize(kept, fits ? wanted : kept.encodedBytes)
-    this.#makeRoom(0)
+    this.#resize(cached, fits ? wanted : cached.encodedBytes)
+    this.#evictFor(0)
     return fits
   }
 
   /** Takes back what this holding got for the key. The answer stays, as its version may still be the newest. */
-  invalidate(name: string, holding: Holding): void {
-    const kept = this.#kept.get(name)
-    if (kept?.holding !== holding) return
-    kept.holding = null
-    kept.pauseMs =
-      kept.reads >= WORTHWHILE_READS ? 0 : Math.min(PAUSE_MS_MAX, 2 * kept.pauseMs || PAUSE_MS_MIN)
-    kept.pausedUntil = this.#clock.monotonicMs() + kept.pauseMs
+  invalidate(name: string, nearLease: NearLease): void {
+    const cached = this.#cached.get(name)
+    if (cached?.nearLease !== nearLease) return
+    cached.nearLease = null
+    cached.pauseMs =
+      cached.reads >= WORTHWHILE_READS ? 0 : Math.min(PAUSE_MS_MAX, 2 * cached.pauseMs || PAUSE_MS_MIN)
+    cached.pausedUntil = this.#clock.monotonicMs() + cached.pauseMs
   }
 
   /** An entry that was used since it last stood first goes to the end once more, so that a read from memory only has to set a flag. */
-  #makeRoom(bytes: number): void {
-    for (const [name, oldest] of this.#kept) {
+  #evictFor(bytes: number): void {
+    for (const [name, oldest] of this.#cached) {
       if (this.#bytes + bytes <= this.#bytesMax) return
-      this.#kept.delete(name)
-      if (oldest.isUsed) this.#kept.set(name, oldest)
+      this.#cached.delete(name)
+      if (oldest.isUsed) this.#cached.set(name, oldest)
       else this.#resize(oldest, 0)
       oldest.isUsed = false
     }
   }
 
   #drop(name: string): void {
-    const kept = this.#kept.get(name)
-    if (kept !== undefined) this.#resize(kept, 0)
-    this.#kept.delete(name)
+    const cached = this.#cached.get(name)
+    if (cached !== undefined) this.#resize(cached, 0)
+    this.#cached.delete(name)
   }
 
-  #resize(kept: Kept, bytes: number): void {
-    this.#bytes += bytes - kept.bytes
-    kept.bytes = bytes
+  #resize(cached: NearCacheEntry, bytes: number): void {
+    this.#bytes += bytes - cached.bytes
+    cached.bytes = bytes
   }
 }
 

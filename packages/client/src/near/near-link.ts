@@ -11,9 +11,9 @@ import {
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NearReadOptions, Request } from '../calls/call.ts'
-import { isStaleRead } from '../calls/user-body.ts'
+import { isStaleRead } from '../calls/operation-body.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { Holding, type Sent } from './holding.ts'
+import { NearLease, type SendTime } from './near-lease.ts'
 import { copyOf, type NearCache, nearName } from './near-cache.ts'
 
 /** Half of the time for which a renewal holds. The other half is for its way to the leader and back. */
@@ -28,9 +28,9 @@ export class NearLink {
   readonly #cache: NearCache
   readonly #connection: { send(frame: Uint8Array): void }
   /** By the number of the holder. Invariant: at most one for each shard, and none that has ended. */
-  readonly #holdings = new Map<number, Holding>()
+  readonly #nearLeases = new Map<number, NearLease>()
   /** Renewals whose answers would still count, by their numbers. */
-  readonly #renewals = new Map<number, Sent>()
+  readonly #renewals = new Map<number, SendTime>()
   #lastRenewal = 0
   #lastInvalidation = 0
   #ackedInvalidation = 0
@@ -45,29 +45,29 @@ export class NearLink {
   }
 
   /** Takes the grant of a reply, which also renews its holding. Returns null for a reply without one. */
-  granted({ grant, leaderTime }: Answers, request: Request): Holding | null {
+  granted({ grant, leaderTime }: Answers, request: Request): NearLease | null {
     if (grant === undefined) return null
-    const holding = this.#holdings.get(grant.holder) ?? this.#begin(grant.holder, request.group)
-    holding.renew(request, leaderTime)
+    const nearLease = this.#nearLeases.get(grant.holder) ?? this.#begin(grant.holder, request.group)
+    nearLease.renew(request, leaderTime)
     this.#usedAt = request.sentAt
     this.#renewLater()
-    return holding
+    return nearLease
   }
 
-  #begin(id: number, group: GroupId): Holding {
-    for (const former of this.#holdings.values()) if (former.group === group) this.#end(former)
-    const holding = new Holding(id, group)
-    this.#holdings.set(id, holding)
-    return holding
+  #begin(id: number, group: GroupId): NearLease {
+    for (const former of this.#nearLeases.values()) if (former.group === group) this.#end(former)
+    const nearLease = new NearLease(id, group)
+    this.#nearLeases.set(id, nearLease)
+    return nearLease
   }
 
-  /** Keeps the answer to one read, and returns it with the value that the node has left out. `holding` is null unless this key was granted. */
+  /** Keeps the answer to one read, and returns it with the value that the node has left out. `nearLease` is null unless this key was granted. */
   answered(
     { name, known }: NearReadOptions,
     given: Answer,
     { age }: Answers,
     request: Request,
-    holding: Holding | null,
+    nearLease: NearLease | null,
   ): Answer {
     if (given.type === 'refused') return given
     const answer =
@@ -76,16 +76,16 @@ export class NearLink {
     const currentAt = age === null ? -Infinity : request.sentAt - (age ?? 0)
     const currentAtWall = request.sentAtWall - (request.sentAt - currentAt)
     const isStale = isStaleRead(request.how)
-    this.#cache.keep(name, { answer, group: request.group, currentAt, currentAtWall, isStale, holding })
+    this.#cache.store(name, { answer, group: request.group, currentAt, currentAtWall, isStale, nearLease })
     return answer
   }
 
   /** @throws QuorateError `BAD_FRAME` if a recall is missing: then nothing that came over this connection can be trusted. */
   notice(notice: NearNotice): void {
-    const holding = this.#holdings.get(notice.holder)
+    const nearLease = this.#nearLeases.get(notice.holder)
     if (notice.type === 'renewed') {
       const sent = this.#renewals.get(notice.renewal)
-      if (sent !== undefined) holding?.renew(sent, notice.leaderTime)
+      if (sent !== undefined) nearLease?.renew(sent, notice.leaderTime)
       return
     }
     if (notice.number !== this.#lastInvalidation + 1)
@@ -95,13 +95,13 @@ export class NearLink {
         `invalidation ${notice.number} arrived out of sequence, after ${this.#lastInvalidation}`,
       )
     this.#lastInvalidation = notice.number
-    if (holding === undefined) return
-    if (notice.key === null) this.#end(holding)
-    else this.#cache.invalidate(nearName(notice.key), holding)
+    if (nearLease === undefined) return
+    if (notice.key === null) this.#end(nearLease)
+    else this.#cache.invalidate(nearName(notice.key), nearLease)
   }
 
   /** Confirms the recalls that have come. It does not wait for the end of the turn, as other programs wait for this. */
-  confirm(): void {
+  ackInvalidations(): void {
     if (this.#ackedInvalidation === this.#lastInvalidation) return
     this.#ackedInvalidation = this.#lastInvalidation
     this.#send({ type: 'forgotten', upTo: this.#lastInvalidation })
@@ -109,8 +109,8 @@ export class NearLink {
 
   /** Ends all holdings, as recalls can no longer arrive. Returns the numbers of their holders. */
   close(): number[] {
-    const holders = [...this.#holdings.keys()]
-    for (const holding of this.#holdings.values()) this.#end(holding)
+    const holders = [...this.#nearLeases.keys()]
+    for (const nearLease of this.#nearLeases.values()) this.#end(nearLease)
     this.#timer?.cancel()
     return holders
   }
@@ -120,9 +120,9 @@ export class NearLink {
     if (holders.length > 0) this.#send({ type: 'release', holders: holders.slice(0, limits.releasedHolders) })
   }
 
-  #end(holding: Holding): void {
-    holding.end()
-    this.#holdings.delete(holding.id)
+  #end(nearLease: NearLease): void {
+    nearLease.end()
+    this.#nearLeases.delete(nearLease.id)
   }
 
   #renewLater(): void {
@@ -136,12 +136,12 @@ export class NearLink {
     const { clock } = this.#runtime
     const sent = { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
     let reads = 0
-    for (const holding of this.#holdings.values()) {
-      reads += holding.reads
-      holding.reads = 0
+    for (const nearLease of this.#nearLeases.values()) {
+      reads += nearLease.reads
+      nearLease.reads = 0
     }
     if (reads > 0) this.#usedAt = sent.sentAt
-    if (this.#holdings.size === 0 || sent.sentAt - this.#usedAt >= UNUSED_MS) return
+    if (this.#nearLeases.size === 0 || sent.sentAt - this.#usedAt >= UNUSED_MS) return
     for (const [renewal, { sentAt }] of this.#renewals)
       if (sent.sentAt - sentAt >= limits.nearTrustMs) this.#renewals.delete(renewal)
     this.#lastRenewal += 1

@@ -22,8 +22,8 @@ export function healthOf(reports: readonly NodeReport[], topology: Topology): He
 function statusOf(nodes: Health['nodes'], shards: readonly ShardHealth[]): Health['status'] {
   const served = shards.filter(({ shard, leader }) => shard === META_GROUP || leader !== null)
   if (shards.length === 0 || served.length < shards.length) return 'unavailable'
-  const whole = shards.every(({ leader, live, replicas }) => leader !== null && live >= replicas)
-  return whole && nodes.every(({ error }) => error === null) ? 'ok' : 'degraded'
+  const isFullyReplicated = shards.every(({ leader, live, replicas }) => leader !== null && live >= replicas)
+  return isFullyReplicated && nodes.every(({ error }) => error === null) ? 'ok' : 'degraded'
 }
 
 /** Returns the replicas in a node's status document. The document comes from another process: parts of the wrong form are left out. */

@@ -26,13 +26,13 @@ export class MapRefresh {
   /** The addresses at which this refresh has met another cluster. */
   readonly #foreign = new Set<string>()
   /** How many nodes this refresh may still ask. */
-  #left = 0
+  #remainingNodes = 0
   #next = 0
   /** Fires when the next node is to be asked, or when the last one is given up. */
   #timer: Timer | null = null
   #lastStart = Number.NEGATIVE_INFINITY
   /** When the first refresh began since a node last answered, if it has asked all nodes in vain; monotonic ms, else null. */
-  #inVainSince: number | null = null
+  #failingSince: number | null = null
   /** From one start to the next at least. It grows while no node answers. */
   #pauseMs = MAP_REFRESH_MS_MIN
   #stopped = false
@@ -43,17 +43,17 @@ export class MapRefresh {
     this.#owner = owner
   }
 
-  get inVainSince(): number | null {
-    return this.#inVainSince
+  get failingSince(): number | null {
+    return this.#failingSince
   }
 
   /** Is told that a node answers. */
   answered(): void {
-    this.#inVainSince = null
+    this.#failingSince = null
   }
 
   request(): void {
-    if (this.#connections.size + this.#left > 0 || this.#stopped) return
+    if (this.#connections.size + this.#remainingNodes > 0 || this.#stopped) return
     const now = this.#runtime.clock.monotonicMs()
     if (now < this.#lastStart + this.#pauseMs) return
     this.#start(now)
@@ -63,7 +63,7 @@ export class MapRefresh {
     this.#foreign.clear()
     this.#lastStart = now
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAP_REFRESH_MS_MAX)
-    this.#left = this.#topology.everyAddress().length
+    this.#remainingNodes = this.#topology.allAddresses().length
     this.#queryNextNode()
   }
 
@@ -73,10 +73,10 @@ export class MapRefresh {
   }
 
   #queryNextNode(): void {
-    const addresses = this.#topology.everyAddress()
+    const addresses = this.#topology.allAddresses()
     const address = addresses[this.#next % addresses.length]
     this.#next += 1
-    this.#left -= 1
+    this.#remainingNodes -= 1
     if (address === undefined) return this.#finish()
     const connection = this.#runtime.network.dial(address, {
       opened: () => connection.send(encodeHello(this.#topology.clusterId)),
@@ -86,13 +86,13 @@ export class MapRefresh {
       closed: () => this.#failed(connection),
     })
     this.#connections.add(connection)
-    this.#arm(this.#left > 0 ? CONNECT_STAGGER_MS : WELCOME_TIMEOUT_MS)
+    this.#arm(this.#remainingNodes > 0 ? CONNECT_STAGGER_MS : WELCOME_TIMEOUT_MS)
   }
 
   #arm(delayMs: number): void {
     this.#timer?.cancel()
     this.#timer = this.#runtime.timers.after(delayMs, () =>
-      this.#left > 0 ? this.#queryNextNode() : this.#fail(),
+      this.#remainingNodes > 0 ? this.#queryNextNode() : this.#fail(),
     )
   }
 
@@ -115,21 +115,21 @@ export class MapRefresh {
 
   #failed(connection: Connection): void {
     if (!this.#connections.delete(connection)) return
-    if (this.#left > 0) this.#arm(MAP_REFRESH_MS_MIN)
+    if (this.#remainingNodes > 0) this.#arm(MAP_REFRESH_MS_MIN)
     else if (this.#connections.size === 0) this.#fail()
   }
 
   /** Ends a refresh that no node has answered. */
   #fail(): void {
     const { timers, clock } = this.#runtime
-    this.#inVainSince ??= this.#lastStart
+    this.#failingSince ??= this.#lastStart
     this.#finish()
     if (this.#owner.refreshFailed(this.#foreign) && !this.#stopped && this.#connections.size === 0)
       this.#timer = timers.after(this.#pauseMs, () => this.#start(clock.monotonicMs()))
   }
 
   #finish(): void {
-    this.#left = 0
+    this.#remainingNodes = 0
     this.#timer?.cancel()
     const connections = [...this.#connections]
     this.#connections.clear()

@@ -94,7 +94,7 @@ export class Topology {
   }
 
   /** Returns the client address of every node, then the addresses that the user gave. */
-  everyAddress(): readonly string[] {
+  allAddresses(): readonly string[] {
     const known = this.#map?.nodes.map((node) => node.clientAddress) ?? []
     return [...new Set([...known, ...this.seeds])]
   }
@@ -118,7 +118,7 @@ export class Topology {
   }
 
   /** Notes that the node at `address` answered as the group's leader. Returns true if another one did so last, or none. */
-  leads(group: GroupId, address: string): boolean {
+  recordLeader(group: GroupId, address: string): boolean {
     const route = this.#route(group)
     route.leader = address
     if (route.announced === address) return false
@@ -127,7 +127,7 @@ export class Topology {
   }
 
   /** Notes that the node at `address` said that it does not lead. `hint` is the client address of the leader that it named, if any. */
-  doesNotLead(group: GroupId, address: string, hint: string | null): void {
+  recordNotLeader(group: GroupId, address: string, hint: string | null): void {
     this.avoid(group, address)
     if (hint !== null && hint !== address) this.#route(group).leader = hint
   }
@@ -140,17 +140,17 @@ export class Topology {
     if (addresses[route.candidate % addresses.length] !== address) return
     route.candidate += 1
     // All hosts have been asked in vain: the slots may have gone back, and nobody here would say so.
-    if (route.candidate % addresses.length === group % addresses.length) this.#doubt(group)
+    if (route.candidate % addresses.length === group % addresses.length) this.#dropHintsTo(group)
   }
 
   /** Whether a hint leads to the group, so that a slot may still be on its way there. */
-  isAwaited(group: GroupId): boolean {
+  isHintTarget(group: GroupId): boolean {
     for (const to of this.#hints.values()) if (to === group) return true
     return false
   }
 
   /** Forgets the hints that lead to a group. */
-  #doubt(group: GroupId): void {
+  #dropHintsTo(group: GroupId): void {
     for (const [slot, to] of this.#hints) if (to === group) this.#hints.delete(slot)
   }
 

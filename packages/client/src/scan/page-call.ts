@@ -13,20 +13,20 @@ export interface ScanPageRequest {
   readonly sectionFor: (group: GroupId) => ScanSection
 }
 
-export type PageEnd =
+export type PageResult =
   | { readonly answer: AppliedAnswer; readonly group: GroupId }
   | { readonly failure: Failure; readonly outcome: Outcome }
 
 export class PageCall extends Call {
-  readonly end: Promise<PageEnd>
+  readonly end: Promise<PageResult>
   readonly #request: ScanPageRequest
   readonly #sections = new Map<GroupId, ScanSection>()
-  #settle: (end: PageEnd) => void = () => undefined
+  #settle: (end: PageResult) => void = () => undefined
 
   constructor(request: ScanPageRequest, now: number, timeoutMs: number) {
     super('scan', now, timeoutMs)
     this.#request = request
-    this.alone = true
+    this.isUnbatched = true
     this.end = new Promise((resolve) => {
       this.#settle = resolve
     })

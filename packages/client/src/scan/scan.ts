@@ -2,10 +2,10 @@
 import { limits, type Page, type Result, type ScannedEntry, type ScanSection } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import type { ScanPageRequest } from './page-call.ts'
-import { type SlotRange, SlotsLeft } from './slots-left.ts'
+import { type SlotRange, ScanProgress } from './scan-progress.ts'
 
 /** A page, with the request that it answers. */
-export interface ShownPage {
+export interface FetchedPage {
   readonly page: Page
   readonly section: ScanSection
   /** Time of the log clock when the page was read, ms. */
@@ -14,42 +14,42 @@ export interface ShownPage {
   readonly version: number
 }
 
-export interface ScanWalk<Shown> {
+export interface ScanSpec<Item> {
   readonly prefix: Uint8Array
   /** Missing: all slots. */
   readonly slots?: SlotRange | undefined
   /** How many entries to show at most. */
   readonly limit: number
   readonly topology: Topology
-  readonly fetchPage: (request: ScanPageRequest) => Promise<ShownPage>
+  readonly fetchPage: (request: ScanPageRequest) => Promise<FetchedPage>
   /** Returns what the user sees of an entry that was read at `t`; undefined if it is not one of the user's entries. */
-  readonly show: (entry: ScannedEntry, t: number) => Shown | undefined
+  readonly toItem: (entry: ScannedEntry, t: number) => Item | undefined
 }
 
 /** Shows the entries. The next page is asked for when the entries of the last one have been taken, so a user who stops causes no more. */
-export async function* scanEntries<Shown>({
+export async function* scanEntries<Item>({
   prefix,
   slots,
   limit: entriesMax,
   topology,
   fetchPage,
-  show,
-}: ScanWalk<Shown>): AsyncGenerator<Shown, void, undefined> {
-  const left = new SlotsLeft(prefix, slots)
+  toItem,
+}: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
+  const progress = new ScanProgress(prefix, slots)
   let wanted = entriesMax
-  for (let { place } = left; place !== null && wanted > 0; { place } = left) {
-    const { slot, after } = place
+  for (let { position } = progress; position !== null && wanted > 0; { position } = progress) {
+    const { slot, after } = position
     const limit = Math.min(wanted, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
-      return { group, slots: left.of(group, topology), after, prefix, limit }
+      return { group, slots: progress.of(group, topology), after, prefix, limit }
     }
     const { page, section, t } = await fetchPage({ prefix, slot, sectionFor })
-    left.shown(section.slots, page.next)
+    progress.advance(section.slots, page.next)
     for (const entry of page.entries) {
-      const shown = show(entry, t)
-      if (shown === undefined) continue
+      const item = toItem(entry, t)
+      if (item === undefined) continue
       wanted -= 1
-      yield shown
+      yield item
     }
   }
 }

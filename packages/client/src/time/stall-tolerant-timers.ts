@@ -6,7 +6,7 @@ import type { ClientRuntime } from '../runtime.ts'
  * A timer that fires later than this shows that nothing ran here meanwhile, ms: the program computed, or was stopped. Nodes use the same
  * bound.
  */
-export const LATE_MS: number = limits.heartbeatMs
+export const STALL_THRESHOLD_MS: number = limits.heartbeatMs
 
 /**
  * Returns timers whose late callbacks run one turn of the event loop later, after the sockets have been read (docs/internals/time.md,
@@ -23,7 +23,7 @@ export function stallTolerantTimers({
       const dueAt = clock.monotonicMs() + delayMs
       let isCancelled = false
       const timer = timers.after(delayMs, () => {
-        if (clock.monotonicMs() - dueAt < LATE_MS) return callback()
+        if (clock.monotonicMs() - dueAt < STALL_THRESHOLD_MS) return callback()
         timers.endOfTurn(() => {
           if (!isCancelled) callback()
         })

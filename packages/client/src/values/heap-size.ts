@@ -23,7 +23,7 @@ const KNOWN_NAME_LENGTH_MAX = 64
 const WIDE_CHARACTER = /[\u0100-\uffff]/
 const ARRAY_INDEX = /^(?:0|[1-9]\d{0,9})$/
 
-export class HeapSizes {
+export class HeapSizeEstimator {
   /** Property names of recent values. Objects share names and hidden classes, so only the first object with a name counts them. */
   readonly #knownNames = new Set<string>()
 

@@ -3,15 +3,15 @@ import { Packr, isNativeAccelerationEnabled } from 'msgpackr'
 import type { Codec } from './codec.ts'
 import { plainData } from './plain-data.ts'
 
-const carries = { bytes: true, nonFinite: true, bigInt: true } as const
+const supportedTypes = { bytes: true, nonFinite: true, bigInt: true } as const
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
 export function createMsgpackCodec(): Codec {
   // `copyBuffers`: byte arrays inside a value get memory of their own. As views they would share it, and keep all of it alive.
   const packr = new Packr({ useRecords: false, copyBuffers: true })
   return {
-    encode: (value) => packr.pack(plainData(value, carries)),
-    decode: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : markKeeping(bytes)) as unknown,
+    encode: (value) => packr.pack(plainData(value, supportedTypes)),
+    decode: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown,
   }
 }
 
@@ -20,14 +20,14 @@ export function createMsgpackCodec(): Codec {
  * than 64 bytes, and nothing else, to a `TextDecoder`, as sub-arrays of what it reads. The decoder drops one byte order mark at the
  * beginning, so the sub-array begins with one more.
  */
-function markKeeping(bytes: Uint8Array): Uint8Array {
+function preserveBom(bytes: Uint8Array): Uint8Array {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(BYTE_ORDER_MARK)
-    ? new MarkKeeping(bytes)
+    ? new BomPreservingBytes(bytes)
     : bytes
 }
 
 /** Bytes whose sub-arrays begin with a second byte order mark if they begin with one. */
-class MarkKeeping extends Uint8Array {
+class BomPreservingBytes extends Uint8Array {
   /** Copies are plain arrays: they become bytes of the decoded value. */
   static get [Symbol.species](): typeof Uint8Array {
     return Uint8Array

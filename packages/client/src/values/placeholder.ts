@@ -5,7 +5,7 @@ import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, type Value } from '
  * Stands in the place of a lease's end where a loaded value could not be kept: whoever misses the key loads for itself, and does not wait
  * for others. Clients that do not know this take it for a lease that is over.
  */
-export const UNKEPT = -1
+export const UNCACHEABLE = -1
 
 /** Returns the placeholder of a fill lease that ends at `leaseUntil`, log time, ms. */
 export function placeholder(leaseUntil: number): Value {

@@ -1,10 +1,10 @@
 // Refuses values that would not come back equal, before anything is sent.
 import { QuorateError, limits } from '@quorate/protocol'
 import { valueInvalid } from './codec.ts'
-import { isArrayPrototype, isBytes, isObjectPrototype, ownData } from './realm.ts'
+import { isArrayPrototype, isBytes, isObjectPrototype, copyIntoRealm } from './realm.ts'
 
 /** The kinds of data that a codec can carry and JSON cannot. */
-export interface Carries {
+export interface SupportedTypes {
   readonly bytes: boolean
   readonly nonFinite: boolean
   readonly bigInt: boolean
@@ -20,24 +20,24 @@ const UINT64_MAX = 2n ** 64n - 1n
  * into ordinary ones of this realm, as encoders recognise objects and bytes by this realm's constructors.
  * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the value has more parts than it may have bytes; `not-done`.
  */
-export function plainData(value: unknown, carries: Carries): unknown {
-  const check = new PlainDataCheck(carries)
+export function plainData(value: unknown, supported: SupportedTypes): unknown {
+  const check = new PlainDataCheck(supported)
   check.check(value)
-  return check.isForeign ? ownData(value) : value
+  return check.needsCopy ? copyIntoRealm(value) : value
 }
 
 class PlainDataCheck {
-  readonly #carries: Carries
+  readonly #supported: SupportedTypes
   readonly #ancestors: object[] = []
   /** The path to the part that is being checked. Only a refusal turns it into text. */
   readonly #path: (string | number)[] = []
   /** How many parts were checked. Each takes a byte at least, and an object that occurs several times is encoded as often. */
   #elementCount = 0
   /** Whether a part of the value belongs to another realm, or has no prototype. */
-  isForeign = false
+  needsCopy = false
 
-  constructor(carries: Carries) {
-    this.#carries = carries
+  constructor(supported: SupportedTypes) {
+    this.#supported = supported
   }
 
   check(value: unknown): void {
@@ -57,10 +57,10 @@ class PlainDataCheck {
         return
       case 'number':
         if (Object.is(value, -0)) this.#refuse('-0')
-        if (!this.#carries.nonFinite && !Number.isFinite(value)) this.#refuse(String(value))
+        if (!this.#supported.nonFinite && !Number.isFinite(value)) this.#refuse(String(value))
         return
       case 'bigint':
-        if (!this.#carries.bigInt) this.#refuse('a BigInt')
+        if (!this.#supported.bigInt) this.#refuse('a BigInt')
         if (value < INT64_MIN || value > UINT64_MAX) this.#refuse('a BigInt of more than 64 bits')
         return
       case 'object':
@@ -75,8 +75,8 @@ class PlainDataCheck {
 
   #checkObject(value: object): void {
     if (isBytes(value)) {
-      if (!this.#carries.bytes) this.#refuse('a Uint8Array')
-      this.isForeign ||= !(value instanceof Uint8Array)
+      if (!this.#supported.bytes) this.#refuse('a Uint8Array')
+      this.needsCopy ||= !(value instanceof Uint8Array)
       return
     }
     if (this.#ancestors.includes(value)) this.#refuse('a cycle')
@@ -90,7 +90,7 @@ class PlainDataCheck {
   #checkArray(value: readonly unknown[]): void {
     const prototype: unknown = Object.getPrototypeOf(value)
     if (!isArrayPrototype(prototype)) this.#refuse('an instance of a class')
-    this.isForeign ||= prototype !== Array.prototype
+    this.needsCopy ||= prototype !== Array.prototype
     for (let index = 0; index < value.length; index += 1) {
       this.#path.push(index)
       if (!Object.hasOwn(value, index)) this.#refuse('a hole in an array')
@@ -104,7 +104,7 @@ class PlainDataCheck {
   #checkRecord(value: object): void {
     const prototype: unknown = Object.getPrototypeOf(value)
     if (!isBare(prototype) && !isObjectPrototype(prototype)) this.#refuse(describe(value))
-    this.isForeign ||= prototype !== Object.prototype
+    this.needsCopy ||= prototype !== Object.prototype
     const keys = Object.keys(value)
     if (Reflect.ownKeys(value).length !== keys.length) this.#refuse('a symbol or hidden property')
     for (const key of keys) {

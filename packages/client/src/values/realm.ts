@@ -23,9 +23,9 @@ export function isArrayPrototype(prototype: unknown): boolean {
 }
 
 /** Copies plain data into objects of this realm. */
-export function ownData(value: unknown): unknown {
+export function copyIntoRealm(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (isBytes(value)) return new Uint8Array(value)
-  if (Array.isArray(value)) return Array.from(value, ownData)
-  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, ownData(part)]))
+  if (Array.isArray(value)) return Array.from(value, copyIntoRealm)
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copyIntoRealm(part)]))
 }

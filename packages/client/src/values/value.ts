@@ -10,13 +10,13 @@ import { isBytes } from './realm.ts'
 /** The built-in codecs: `msgpack` for plain data and bytes, `json` for JSON's data, and `raw` for bytes only. */
 export type CodecName = 'msgpack' | 'json' | 'raw'
 
-const jsonCarries = { bytes: false, nonFinite: false, bigInt: false } as const
+const jsonTypes = { bytes: false, nonFinite: false, bigInt: false } as const
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** JSON in UTF-8, for values that other languages read too. */
 const jsonCodec: Codec = {
-  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonCarries))),
+  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonTypes))),
   decode: (bytes) => JSON.parse(decoder.decode(bytes)) as unknown,
 }
 

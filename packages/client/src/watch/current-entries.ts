@@ -10,14 +10,14 @@ import {
 } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import type { ScanPageRequest } from '../scan/page-call.ts'
-import type { ShownPage } from '../scan/scan.ts'
-import { SlotsLeft } from '../scan/slots-left.ts'
+import type { FetchedPage } from '../scan/scan.ts'
+import { ScanProgress } from '../scan/scan-progress.ts'
 
 export class CurrentEntries {
   /** The shards that pages have come from. */
   readonly shards: Set<GroupId> = new Set()
   readonly #filter: WatchFilter
-  readonly #left: SlotsLeft
+  readonly #progress: ScanProgress
   /** For each slot the version of the page that finished it; infinite until one has. */
   readonly #finishedAt: Float64Array
   /** For a slot in which pages ended: the last key and the version of each of these pages, in order. */
@@ -30,40 +30,40 @@ export class CurrentEntries {
   constructor(filter: WatchFilter) {
     const slot = slotOfFilter(filter)
     this.#filter = filter
-    this.#left = new SlotsLeft(filter.key, slot === null ? undefined : [slot, slot])
+    this.#progress = new ScanProgress(filter.key, slot === null ? undefined : [slot, slot])
     this.#finishedAt = new Float64Array(slot === null ? limits.slots : 1).fill(Infinity)
   }
 
   /** Returns the page to ask for; null if all have come. */
   nextPageRequest(topology: Topology): ScanPageRequest | null {
-    const { place } = this.#left
-    if (place === null || this.#isDone) return null
+    const { position } = this.#progress
+    if (position === null || this.#isDone) return null
     const { key: prefix, isPrefix } = this.#filter
     // A key is the first of all keys that begin with it.
     const limit = isPrefix ? limits.scanEntries : 1
     return {
       prefix,
-      slot: place.slot,
+      slot: position.slot,
       sectionFor: (group) => ({
         group,
-        slots: this.#left.of(group, topology),
-        after: place.after,
+        slots: this.#progress.of(group, topology),
+        after: position.after,
         prefix,
         limit,
       }),
     }
   }
 
-  shown({ page: { entries, next }, section, t, version }: ShownPage): void {
+  addPage({ page: { entries, next }, section, t, version }: FetchedPage): void {
     const { key, isPrefix } = this.#filter
     this.shards.add(section.group)
     this.#t = t
     this.#entries = entries.filter((entry) => isPrefix || entry.key.length === key.length).toReversed()
     this.#isDone = !isPrefix
-    this.#left.shown(section.slots, next)
+    this.#progress.advance(section.slots, next)
     const finishedAt = this.#finishedAt
     if (finishedAt.length === 1) {
-      if (this.#isDone || this.#left.place === null) finishedAt[0] = version
+      if (this.#isDone || this.#progress.position === null) finishedAt[0] = version
     } else {
       for (let slot = 0; slot < (next?.slot ?? limits.slots); slot += 1)
         if (((section.slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0) finishedAt[slot] = version

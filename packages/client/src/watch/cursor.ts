@@ -39,7 +39,7 @@ export function parseCursor(text: unknown, filter: WatchFilter): Cursor {
   const fields = typeof text === 'string' ? text.split('_') : []
   const checksum = fields.pop()
   const [format, cluster = '', ofFilter, ...shards] = fields
-  if (format !== FORMAT || checksum !== crc32(fields.join('_')).toString(RADIX)) throw damaged()
+  if (format !== FORMAT || checksum !== crc32(fields.join('_')).toString(RADIX)) throw invalidCursor()
   if (ofFilter !== filterHash(filter))
     throw argumentInvalid('the cursor belongs to a watch of another key or prefix', HINT)
   return { cluster: numberIn(cluster), shards: shards.map(parseShard) }
@@ -47,24 +47,24 @@ export function parseCursor(text: unknown, filter: WatchFilter): Cursor {
 
 function parseShard(field: string): ShardCursor {
   const [group = 0, knownAt, first, index] = field.split('-').map(numberIn)
-  if (group === 0 || group >= 2 ** 32 || knownAt === undefined) throw damaged()
+  if (group === 0 || group >= 2 ** 32 || knownAt === undefined) throw invalidCursor()
   if (first === undefined) return { group, knownAt, origin: { type: 'birth' } }
   if (index !== undefined) return { group, knownAt, origin: { type: 'after', version: first, index } }
-  if (first === 0) throw damaged()
+  if (first === 0) throw invalidCursor()
   return { group, knownAt, origin: { type: 'arrival', move: first } }
 }
 
 function numberIn(text: string): number {
   const number = Number.parseInt(text, RADIX)
-  if (!Number.isSafeInteger(number)) throw damaged()
+  if (!Number.isSafeInteger(number)) throw invalidCursor()
   return number
 }
 
 const HINT = 'pass an unmodified cursor from a watch of the same key or prefix, or watch without one'
-const damaged = (): Error => argumentInvalid('not a valid watch cursor', HINT)
+const invalidCursor = (): Error => argumentInvalid('not a valid watch cursor', HINT)
 
 /** The cursors of a watch, one after the other. They share their memory, so that a change costs the same with any number of shards. */
-export class CursorTrail {
+export class CursorLog {
   /** The cursors of all shards, then newer ones of single shards. Invariant: a list is only appended to. */
   #steps: ShardCursor[] = []
   #shards = 0
@@ -80,7 +80,7 @@ export class CursorTrail {
   }
 
   /** Returns a function that lists the shards as they are now, whenever it is called. */
-  hold(): () => ShardCursor[] {
+  snapshot(): () => ShardCursor[] {
     const steps = this.#steps
     const { length } = steps
     return () => newest(steps.slice(0, length))

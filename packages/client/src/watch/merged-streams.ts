@@ -7,17 +7,17 @@ import {
   type WatchedChange,
   type WatchedMove,
 } from '@quorate/protocol'
-import { CursorTrail, type ShardCursor } from './cursor.ts'
+import { CursorLog, type ShardCursor } from './cursor.ts'
 import { ShardStream, type StreamOwner, type StreamDeps } from './shard-stream.ts'
 
-export interface Taken {
+export interface MergedRecord {
   readonly record: WatchedChange | WatchedMove
   /** The log time at which it was sent. */
   readonly t: number
 }
 
 export class MergedStreams {
-  readonly trail: CursorTrail = new CursorTrail()
+  readonly cursorLog: CursorLog = new CursorLog()
   readonly #deps: StreamDeps
   readonly #owner: StreamOwner
   /** A watch of one slot follows the slot; any other has a stream from every shard. */
@@ -26,20 +26,20 @@ export class MergedStreams {
   /** The streams that have something to take, in the order of their turns. */
   readonly #due = new Set<ShardStream>()
   /** The stream of the last record. Its batch is finished first, so that nothing comes between the changes of a `transact`. */
-  #inTurn: ShardStream | null = null
+  #activeStream: ShardStream | null = null
   #batchesTaken = 0
   /** The map that the streams fit; null if they may not. */
   #followed: ShardMap | null = null
   readonly #retired = new Set<GroupId>()
   /** Streams have come or gone since the trail was last reset. */
-  #isReshaped = true
+  #haveStreamsChanged = true
 
   constructor(shards: readonly ShardCursor[], deps: StreamDeps, owner: StreamOwner) {
     this.#deps = deps
     this.#owner = owner
     this.#slot = slotOfFilter(owner.filter)
     for (const shard of shards) this.#add(shard)
-    this.#note(null)
+    this.#recordCursor(null)
   }
 
   get all(): ShardStream[] {
@@ -48,12 +48,12 @@ export class MergedStreams {
 
   /** True between two batches, and so never within a `transact`. */
   get isBetweenBatches(): boolean {
-    return this.#inTurn?.next === undefined
+    return this.#activeStream?.next === undefined
   }
 
   /** True if `take` returns a change of the same batch as the last record. */
-  get hasChangeInTurn(): boolean {
-    const next = this.#inTurn?.next
+  get hasChangeInBatch(): boolean {
+    const next = this.#activeStream?.next
     return next !== undefined && 'key' in next
   }
 
@@ -84,16 +84,16 @@ export class MergedStreams {
     }
     for (const group of this.#slot === null ? mapped : [])
       if (!this.#streams.has(group)) this.#add({ group, knownAt: map.epoch, origin: { type: 'birth' } })
-    this.#note(null)
+    this.#recordCursor(null)
     if (retired.length === 0) this.#followed = map
     return this.#streams.size > 0
   }
 
   /** Takes the next record that may be told. Returns null if there is none yet, and `gap` if the order cannot be kept. */
-  take(): Taken | 'gap' | null {
-    const taken = this.#inTurn === null ? null : this.#takeFrom(this.#inTurn)
+  take(): MergedRecord | 'gap' | null {
+    const taken = this.#activeStream === null ? null : this.#takeFrom(this.#activeStream)
     if (taken !== null) return taken
-    this.#inTurn = null
+    this.#activeStream = null
     // The end of one stream's batch may be what another stream waits for.
     for (let before = -1; before !== this.#batchesTaken;) {
       before = this.#batchesTaken
@@ -106,9 +106,9 @@ export class MergedStreams {
   }
 
   /** Returns null at the end of a batch, which passes the turn on, and at an arrival that has to wait. */
-  #takeFrom(stream: ShardStream): Taken | 'gap' | null {
+  #takeFrom(stream: ShardStream): MergedRecord | 'gap' | null {
     const { next: record, t } = stream
-    if (record?.type === 'arrived' && !this.#mayGoOn(stream)) return this.#waitFor(record)
+    if (record?.type === 'arrived' && !this.#canProceed(stream)) return this.#waitFor(record)
     if (record?.type === 'left' && record.other === 0 && this.#slot !== null) return 'gap'
     stream.take()
     if (record === undefined) {
@@ -116,14 +116,14 @@ export class MergedStreams {
       this.#due.delete(stream)
       this.streamUpdated(stream)
     } else if ('slots' in record) this.#moved(stream, record)
-    this.#note(stream)
+    this.#recordCursor(stream)
     if (record === undefined) return null
-    this.#inTurn = stream
+    this.#activeStream = stream
     return { record, t }
   }
 
   /** Slots may arrive once their source has told all that happened to them there, including their own arrival there. */
-  #mayGoOn({ group, next }: ShardStream): boolean {
+  #canProceed({ group, next }: ShardStream): boolean {
     if (next?.type !== 'arrived' || next.other === group) return true
     const source = this.#streams.get(next.other)
     if (source === undefined) return false
@@ -160,22 +160,22 @@ export class MergedStreams {
     if (former !== undefined) this.#drop(former)
     this.#streams.set(shard.group, new ShardStream(shard, this.#deps, this.#owner))
     this.#followed = null
-    this.#isReshaped = true
+    this.#haveStreamsChanged = true
   }
 
   #drop(stream: ShardStream): void {
     stream.stop()
     this.#streams.delete(stream.group)
     this.#due.delete(stream)
-    if (this.#inTurn === stream) this.#inTurn = null
-    this.#isReshaped = true
+    if (this.#activeStream === stream) this.#activeStream = null
+    this.#haveStreamsChanged = true
   }
 
   /** Makes the trail show where the streams are. */
-  #note(advanced: ShardStream | null): void {
-    if (this.#isReshaped) this.trail.reset(this.all.map(({ cursor }) => cursor))
-    else if (advanced !== null) this.trail.step(advanced.cursor)
-    this.#isReshaped = false
+  #recordCursor(advanced: ShardStream | null): void {
+    if (this.#haveStreamsChanged) this.cursorLog.reset(this.all.map(({ cursor }) => cursor))
+    else if (advanced !== null) this.cursorLog.step(advanced.cursor)
+    this.#haveStreamsChanged = false
   }
 }
 

@@ -14,8 +14,8 @@ import {
   type WatchRecord,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { backoffMs, reactionTo } from '../calls/refusal.ts'
-import { PROMPT_RETRIES_MAX, TOKEN_MS } from '../limits.ts'
+import { backoffMs, retryActionFor } from '../calls/retry-policy.ts'
+import { IMMEDIATE_RETRIES_MAX, TOKEN_PROPAGATION_MS } from '../limits.ts'
 import type { Links } from '../link/links.ts'
 import type { StreamListener } from '../link/watch-link.ts'
 import type { Topology } from '../route/topology.ts'
@@ -31,7 +31,10 @@ const RECORD_BYTES = 100
 export interface StreamDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
-  readonly links: Pick<Links, 'to' | 'refresh' | 'failedRounds' | 'isUnwanted' | 'replaced' | 'lastFailure'>
+  readonly links: Pick<
+    Links,
+    'to' | 'refresh' | 'failedRounds' | 'isAccessDenied' | 'replaced' | 'lastFailure'
+  >
 }
 
 export interface StreamOwner {
@@ -57,7 +60,7 @@ export class ShardStream implements StreamListener {
   readonly knownAt: number
   /** The slots that the shard served where a stream of all slots began `now`. */
   served: Uint8Array | null = null
-  /** The shard's position after the stream was opened or last asked to `confirm`; null until the leader has told it. */
+  /** The shard's position after the stream was opened or last asked to `refreshHead`; null until the leader has told it. */
   head: WatchProgress | null = null
   /** The highest number of a move that the shard had seen, as far as the watch has taken the stream. */
   move = 0
@@ -76,7 +79,7 @@ export class ShardStream implements StreamListener {
   #timer: Timer | null = null
   /** The stream asks again once the watch has taken enough. */
   #isPaused = false
-  #promptRetries = 0
+  #immediateRetries = 0
   /** When a node first refused the token since the stream last began, monotonic ms. */
   #deniedAt: number | null = null
 
@@ -137,7 +140,7 @@ export class ShardStream implements StreamListener {
   }
 
   /** Asks the leader for a new `head`. */
-  confirm(): void {
+  refreshHead(): void {
     this.head = null
     this.stop()
     this.#subscribe()
@@ -153,7 +156,7 @@ export class ShardStream implements StreamListener {
   // Reports of the link (`StreamListener`).
 
   begun(head: WatchProgress, served: Uint8Array | null): void {
-    this.#promptRetries = 0
+    this.#immediateRetries = 0
     this.#deniedAt = null
     this.head ??= head
     if (this.#received.type === 'now') {
@@ -191,22 +194,22 @@ export class ShardStream implements StreamListener {
     if (why === 'gap' || why === 'MOVED') return this.#owner.lost()
     if (why === 'full')
       return this.#owner.isNew ? this.#owner.failed(full(this.#address)) : this.#subscribeLater()
-    if (why === 'NOT_ALLOWED' && !this.#isDeniedForGood()) return this.#subscribeLater()
-    const reaction = reactionTo(why)
+    if (why === 'NOT_ALLOWED' && !this.#isPermanentlyDenied()) return this.#subscribeLater()
+    const reaction = retryActionFor(why)
     if (reaction === 'end') return this.#owner.failed(refused(why, this.#address, this.#owner.filter))
-    if (reaction !== 'later') topology.doesNotLead(this.group, this.#address, leader)
-    this.#promptRetries += 1
-    const isPrompt = this.#promptRetries <= PROMPT_RETRIES_MAX && links.failedRounds === 0
-    if (reaction === 'remap' || (reaction === 'elsewhere' && !isPrompt)) links.refresh.request()
-    if (reaction === 'elsewhere' && isPrompt) this.#subscribe()
+    if (reaction !== 'later') topology.recordNotLeader(this.group, this.#address, leader)
+    this.#immediateRetries += 1
+    const isImmediate = this.#immediateRetries <= IMMEDIATE_RETRIES_MAX && links.failedRounds === 0
+    if (reaction === 'remap' || (reaction === 'elsewhere' && !isImmediate)) links.refresh.request()
+    if (reaction === 'elsewhere' && isImmediate) this.#subscribe()
     else this.#subscribeLater()
   }
 
   /** A node that has not heard of a new token yet changes its mind a moment later. */
-  #isDeniedForGood(): boolean {
+  #isPermanentlyDenied(): boolean {
     const now = this.#deps.runtime.clock.monotonicMs()
     this.#deniedAt ??= now
-    return now - this.#deniedAt >= TOKEN_MS
+    return now - this.#deniedAt >= TOKEN_PROPAGATION_MS
   }
 
   #subscribe(): void {
@@ -227,7 +230,7 @@ export class ShardStream implements StreamListener {
 
   #subscribeLater(): void {
     const { runtime, links } = this.#deps
-    const pauseMs = backoffMs({ crowded: 0 }, links.failedRounds, runtime.random.next())
+    const pauseMs = backoffMs({ overloadCount: 0 }, links.failedRounds, runtime.random.next())
     this.#timer = runtime.timers.after(pauseMs, () => this.#subscribe())
   }
 }

@@ -11,16 +11,16 @@ import type { Timer } from '@quorate/runtime'
 import type { Key } from '../api/options.ts'
 import type { Watch, WatchEvent } from '../api/watch.ts'
 import { errorOf } from '../calls/failures.ts'
-import { isFinal } from '../calls/refusal.ts'
+import { isFinal } from '../calls/retry-policy.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
 import type { ScanPageRequest } from '../scan/page-call.ts'
-import type { ShownPage } from '../scan/scan.ts'
+import type { FetchedPage } from '../scan/scan.ts'
 import { decodedKey, type OnUnreadable, reportUnreadable } from '../api/unreadable.ts'
 import { CurrentEntries } from './current-entries.ts'
 import { clusterHash, type Cursor, cursorText, type ShardCursor } from './cursor.ts'
 import { MergedStreams, shardsIn } from './merged-streams.ts'
 import type { ShardStream, StreamOwner, StreamDeps } from './shard-stream.ts'
-import { Start } from './start.ts'
+import { StreamAligner } from './stream-aligner.ts'
 
 /** How often a watch looks at the map while nothing else happens. */
 const POLL_MS = 1_000
@@ -28,7 +28,7 @@ const POLL_MS = 1_000
 const RECORDS_BETWEEN_PAGES = 4_000
 
 export interface WatchRunDeps extends StreamDeps {
-  readonly page: (spec: ScanPageRequest, signal: AbortSignal) => Promise<ShownPage>
+  readonly page: (spec: ScanPageRequest, signal: AbortSignal) => Promise<FetchedPage>
   /** Called once, when the watch has ended. */
   readonly ended: (run: WatchRun) => void
 }
@@ -47,7 +47,7 @@ export interface WatchSpec {
 }
 
 type AnyWatchEvent = WatchEvent<unknown, Key>
-type Settlers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
+type Resolvers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
 
 /** Tells entries until `current`. No record is taken while a page is under way: the page might be older than a change that was dropped. */
 interface Scan {
@@ -66,13 +66,13 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly #spec: WatchSpec
   readonly #deps: WatchRunDeps
   /** Null once `ready` is settled. */
-  #readiness: Settlers<void> | null = null
+  #readiness: Resolvers<void> | null = null
   /** The cursor that the streams will go on from when there is a map. */
-  #given: Cursor | null
+  #resumeCursor: Cursor | null
   /** Null while there is no map, before another try, and after the end. */
   #streams: MergedStreams | null = null
   /** Not null until streams that began `now` fit together. */
-  #start: Start | null = null
+  #aligner: StreamAligner | null = null
   #scan: Scan | null = null
   /** A `gap` is told as soon as the new streams are ready. */
   #hasGap = false
@@ -81,7 +81,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #mapEpoch = 0
   #timer: Timer | null = null
   /** Calls of `next` that wait. */
-  readonly #takers: Settlers<IteratorResult<AnyWatchEvent>>[] = []
+  readonly #pendingReads: Resolvers<IteratorResult<AnyWatchEvent>>[] = []
   #end: { error: unknown } | 'done' | null = null
   /** The cursor at the end. */
   #lastCursor: string | null = null
@@ -90,7 +90,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#spec = spec
     this.#deps = deps
     this.filter = spec.filter
-    this.#given = spec.cursor
+    this.#resumeCursor = spec.cursor
     this.ready = new Promise((resolve, reject) => (this.#readiness = { resolve, reject }))
     // The iteration throws the same error, and most programs only iterate.
     this.ready.catch(() => undefined)
@@ -101,7 +101,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   get cursor(): string {
-    return this.#lastCursor ?? this.#holdCursor()()
+    return this.#lastCursor ?? this.#snapshotCursor()()
   }
 
   [Symbol.asyncIterator](): this {
@@ -110,7 +110,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
 
   next(): Promise<IteratorResult<AnyWatchEvent>> {
     return new Promise((resolve, reject) => {
-      this.#takers.push({ resolve, reject })
+      this.#pendingReads.push({ resolve, reject })
       this.#serve()
     })
   }
@@ -133,7 +133,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const { map } = topology
     this.#schedulePoll(map === null ? BACKOFF_MS_MAX : POLL_MS)
     if (map === null) {
-      if (!links.isUnwanted) return links.refresh.request()
+      if (!links.isAccessDenied) return links.refresh.request()
       return this.failed(
         new QuorateError('NOT_ALLOWED', 'not-done', links.lastFailure?.message ?? 'not allowed'),
       )
@@ -142,7 +142,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#mapEpoch = map.epoch
     const streams = this.#streams
     if (streams === null) return this.#begin()
-    if (this.#start === null) {
+    if (this.#aligner === null) {
       if (!streams.follow(map)) return this.lost()
     } else if (isNewMap && this.#shardsNow().join() !== streams.all.map(({ group }) => group).join()) {
       this.#stopStreams()
@@ -159,8 +159,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   lost(): void {
-    const wasStarting = this.#start !== null
-    this.#isLost = !wasStarting && this.#streams?.hasChangeInTurn === true
+    const wasStarting = this.#aligner !== null
+    this.#isLost = !wasStarting && this.#streams?.hasChangeInBatch === true
     if (this.#isLost) return
     this.#stopStreams()
     if (!wasStarting) {
@@ -178,18 +178,22 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
 
   #begin(): void {
     const { topology } = this.#deps
-    const given = this.#given
-    this.#given = null
-    if (given !== null && given.shards.length > 0 && given.cluster === clusterHash(topology.clusterId)) {
-      this.#streams = new MergedStreams(given.shards, this.#deps, this)
+    const resumeCursor = this.#resumeCursor
+    this.#resumeCursor = null
+    if (
+      resumeCursor !== null &&
+      resumeCursor.shards.length > 0 &&
+      resumeCursor.cluster === clusterHash(topology.clusterId)
+    ) {
+      this.#streams = new MergedStreams(resumeCursor.shards, this.#deps, this)
       return this.poll()
     }
-    this.#hasGap ||= given !== null
+    this.#hasGap ||= resumeCursor !== null
     const now = (group: number): ShardCursor => ({ group, knownAt: topology.epoch, origin: { type: 'now' } })
     const shards = this.#shardsNow().map(now)
     if (shards.length === 0) return this.#deps.links.refresh.request()
     this.#streams = new MergedStreams(shards, this.#deps, this)
-    this.#start = new Start(this.#streams)
+    this.#aligner = new StreamAligner(this.#streams)
   }
 
   #shardsNow(): number[] {
@@ -203,12 +207,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #advance(): void {
     const streams = this.#streams
     if (streams === null) return
-    const state = this.#start?.advance()
+    const state = this.#aligner?.advance()
     if (state === 'gap') return this.lost()
     if (state === 'uncovered') this.#deps.links.refresh.request()
     if (state === 'ready') {
-      this.#start = null
-      streams.trail.reset(streams.all.map(({ cursor }) => cursor))
+      this.#aligner = null
+      streams.cursorLog.reset(streams.all.map(({ cursor }) => cursor))
       if (this.#spec.current) {
         const entries = new CurrentEntries(this.filter)
         this.#scan = {
@@ -220,7 +224,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
         }
       }
     }
-    if (this.#start !== null) return
+    if (this.#aligner !== null) return
     if (this.#readiness !== null && streams.all.every(({ head }) => head !== null)) {
       this.#readiness.resolve()
       this.#readiness = null
@@ -229,18 +233,18 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   #serve(): void {
-    while (this.#takers.length > 0) {
+    while (this.#pendingReads.length > 0) {
       const end = this.#end
       if (end !== null) {
         this.#end = 'done'
-        if (end === 'done') this.#takers.shift()?.resolve({ done: true, value: undefined })
-        else this.#takers.shift()?.reject(end.error)
+        if (end === 'done') this.#pendingReads.shift()?.resolve({ done: true, value: undefined })
+        else this.#pendingReads.shift()?.reject(end.error)
         continue
       }
       try {
         const value = this.#nextEvent()
         if (value === null) return
-        this.#takers.shift()?.resolve({ done: false, value })
+        this.#pendingReads.shift()?.resolve({ done: false, value })
       } catch (error) {
         this.failed(error)
       }
@@ -251,7 +255,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #nextEvent(): AnyWatchEvent | null {
     const streams = this.#streams
     const scan = this.#scan
-    if (streams === null || this.#start !== null || scan?.isFetching === true) return null
+    if (streams === null || this.#aligner !== null || scan?.isFetching === true) return null
     if (this.#hasGap) {
       this.#hasGap = false
       return { type: 'gap' }
@@ -262,12 +266,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
     for (;;) {
       const isScanDue = scan !== null && scan.passed >= RECORDS_BETWEEN_PAGES && streams.isBetweenBatches
-      const hasToBeginAgain = this.#isLost && !streams.hasChangeInTurn
+      const hasToBeginAgain = this.#isLost && !streams.hasChangeInBatch
       const taken = hasToBeginAgain ? 'gap' : isScanDue ? null : streams.take()
       if (taken === 'gap') this.lost()
       if (taken === 'gap' || (taken === null && scan === null)) return null
       if (taken === null) {
-        const event = scan === null ? null : this.#goOn(scan, streams)
+        const event = scan === null ? null : this.#continueScan(scan, streams)
         if (event !== null || !isScanDue || scan.isFetching) return event
         continue
       }
@@ -280,7 +284,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
-  #goOn(scan: Scan, streams: MergedStreams): AnyWatchEvent | null {
+  #continueScan(scan: Scan, streams: MergedStreams): AnyWatchEvent | null {
     scan.passed = 0
     const spec = scan.entries.nextPageRequest(this.#deps.topology)
     if (spec !== null) {
@@ -288,7 +292,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return null
     }
     const { all } = streams
-    if (!scan.isCatchingUp) for (const stream of all) stream.confirm()
+    if (!scan.isCatchingUp) for (const stream of all) stream.refreshHead()
     scan.isCatchingUp = true
     if (!all.every(({ isAtHead }) => isAtHead)) return null
     if ([...scan.entries.shards].some((group) => streams.awaits(group))) return null
@@ -299,7 +303,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   async #fetchPage(scan: Scan, spec: ScanPageRequest): Promise<void> {
     scan.isFetching = true
     try {
-      scan.entries.shown(await this.#deps.page(spec, scan.abort.signal))
+      scan.entries.addPage(await this.#deps.page(spec, scan.abort.signal))
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
@@ -331,7 +335,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): AnyWatchEvent | null {
     const value = this.#spec.valueOf(key, stored)
     if (value === undefined) return null
-    const cursor = this.#holdCursor()
+    const cursor = this.#snapshotCursor()
     return {
       type: 'set',
       key: this.#spec.keyOf(key),
@@ -345,7 +349,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): AnyWatchEvent {
-    const cursor = this.#holdCursor()
+    const cursor = this.#snapshotCursor()
     return {
       type: 'gone',
       key: this.#spec.keyOf(key),
@@ -358,12 +362,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /** Returns a function that makes the text of the cursor as it is now. Before `current`, and before a `gap` is told, it leads to a gap. */
-  #holdCursor(): () => string {
+  #snapshotCursor(): () => string {
     const { filter } = this
-    const given = this.#given
-    if (given !== null) return () => cursorText(given, filter)
-    const isWhole = this.#start === null && this.#scan === null && !this.#hasGap
-    const shards = isWhole ? this.#streams?.trail.hold() : undefined
+    const resumeCursor = this.#resumeCursor
+    if (resumeCursor !== null) return () => cursorText(resumeCursor, filter)
+    const isResumable = this.#aligner === null && this.#scan === null && !this.#hasGap
+    const shards = isResumable ? this.#streams?.cursorLog.snapshot() : undefined
     const { clusterId } = this.#deps.topology
     return () => cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [] }, filter)
   }
@@ -377,7 +381,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const scan = this.#scan
     this.#streams?.stop()
     this.#streams = null
-    this.#start = null
+    this.#aligner = null
     this.#scan = null
     scan?.abort.abort()
   }

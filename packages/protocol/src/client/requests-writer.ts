@@ -40,7 +40,7 @@ export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8
 export interface NamedDraft extends Draft {
   readonly sequence: number
   /** Offsets of the commands after the first, which have the next sequences. */
-  readonly further?: readonly number[]
+  readonly extraOffsets?: readonly number[]
 }
 
 const NONE: readonly number[] = []
@@ -78,9 +78,9 @@ export class RequestsWriter {
     if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
     let count = drafts.length
     let firstSequence = Number.MAX_SAFE_INTEGER
-    for (const { sequence, further = NONE } of drafts) {
+    for (const { sequence, extraOffsets = NONE } of drafts) {
       if (sequence < firstSequence) firstSequence = sequence
-      count += further.length
+      count += extraOffsets.length
     }
     checkCount(count)
     this.#writeHead(header, length)
@@ -98,13 +98,13 @@ export class RequestsWriter {
     this.#writeDrafts(drafts)
     for (const draft of drafts) {
       const distance = draft.sequence - firstSequence
-      const { further = NONE } = draft
+      const { extraOffsets = NONE } = draft
       const latest = notAfter(draft)
-      if (header.settles === true) markDraft(writer, at, further)
+      if (header.settles === true) markDraft(writer, at, extraOffsets)
       writer.replaceU32(at + SEQUENCE_OFFSET, distance, 'sequence')
       writer.replaceNatural(at + NOT_AFTER_OFFSET, latest, 'notAfter')
-      for (let index = 0; index < further.length; index += 1) {
-        const start = at + (further[index] ?? 0)
+      for (let index = 0; index < extraOffsets.length; index += 1) {
+        const start = at + (extraOffsets[index] ?? 0)
         writer.replaceU32(start + SEQUENCE_OFFSET, distance + index + 1, 'sequence')
         writer.replaceNatural(start + NOT_AFTER_OFFSET, latest, 'notAfter')
       }
@@ -188,9 +188,9 @@ export class RequestsWriter {
 }
 
 /** Marks the command at `at`, and the further commands of its draft. */
-function markDraft(writer: ByteWriter, at: number, further: readonly number[]): void {
+function markDraft(writer: ByteWriter, at: number, extraOffsets: readonly number[]): void {
   writer.setBits(at + FLAGS_OFFSET, SETTLES)
-  for (const offset of further) writer.setBits(at + offset + FLAGS_OFFSET, SETTLES)
+  for (const offset of extraOffsets) writer.setBits(at + offset + FLAGS_OFFSET, SETTLES)
 }
 
 function checkCount(count: number): void {

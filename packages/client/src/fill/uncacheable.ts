@@ -1,20 +1,20 @@
 // Values that a loader brings and no cluster can keep: a text of 1.1 MB, a row with a `Date`. That comes with the data, not with the
 // program.
 import { QuorateError } from '@quorate/protocol'
-import type { Seen, SeenKey } from '../compound/seen.ts'
-import { FILL_UNKEPT_MS } from '../limits.ts'
-import { UNKEPT } from '../values/placeholder.ts'
+import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
+import { FILL_UNCACHEABLE_MS } from '../limits.ts'
+import { UNCACHEABLE } from '../values/placeholder.ts'
 
 /** Returns the error that an `error` event tells: the caller has the value, and hears of nothing. */
-export function notKept(key: Uint8Array, cause: QuorateError): QuorateError {
+export function notCachedError(key: Uint8Array, cause: QuorateError): QuorateError {
   const message = `the value loaded for ${JSON.stringify(Buffer.from(key).toString())} was not cached: ${cause.message}`
   return new QuorateError(cause.code, 'not-done', message, { cause, hint: cause.hint })
 }
 
 /** Puts a note in the place of what was seen: no older value stays there, and who misses the key waits for nobody. Never rejects. */
-export async function leaveNote(access: SeenKey, seen: Pick<Seen, 'version'>): Promise<void> {
+export async function markUncacheable(access: KeyHandle, seen: Pick<KeyState, 'version'>): Promise<void> {
   try {
-    await access.hold(seen, { leaseMs: FILL_UNKEPT_MS, leaseUntil: UNKEPT }, {})
+    await access.writeLease(seen, { leaseMs: FILL_UNCACHEABLE_MS, leaseUntil: UNCACHEABLE }, {})
   } catch {
     // The entry that was seen ends by itself.
   }

@@ -1,9 +1,9 @@
 // The body of an operation: what its user asks of the key.
 import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
 import { isKeyCommand } from '@quorate/protocol'
-import type { Series } from '../api/series.ts'
+import type { CommandSequence } from '../api/command-sequence.ts'
 
-export type UserBody = CommandBody | Series | ReadBody
+export type OperationBody = CommandBody | CommandSequence | ReadBody
 
 export interface ReadBody {
   readonly op: 'get'
@@ -16,13 +16,13 @@ export interface ReadBody {
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'
 
 /** Returns true for a write that may be answered with a condition that did not hold. */
-export function isConditional(body: Exclude<UserBody, ReadBody>): boolean {
+export function isConditional(body: Exclude<OperationBody, ReadBody>): boolean {
   if (isKeyCommand(body)) return body.condition.type !== 'always'
   return body.op === 'transact' && body.changes.some(({ condition }) => condition.type !== 'always')
 }
 
 /** Returns how many bytes the body has besides its key. */
-export function valueBytesOf(body: UserBody | Change): number {
+export function valueBytesOf(body: OperationBody | Change): number {
   if (body.op === 'transact')
     return body.changes.reduce((sum, change) => sum + change.key.length + valueBytesOf(change), 0)
   const own = body.op === 'set' && body.value.type === 'bytes' ? body.value.bytes.byteLength : 0

@@ -12,15 +12,26 @@ import {
   timedOut,
 } from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
-import { backoffMs, isFinal, isPromptly, type Reaction, reactionTo } from '../calls/refusal.ts'
-import { OpenCall, type OpenCallOwner, type SessionPool, SessionPools } from '../calls/session-pools.ts'
+import {
+  backoffMs,
+  isFinal,
+  retriesImmediately,
+  type RetryAction,
+  retryActionFor,
+} from '../calls/retry-policy.ts'
+import {
+  OpenSessionCall,
+  type OpenSessionCallOwner,
+  type SessionPool,
+  SessionPools,
+} from '../calls/session-pools.ts'
 import { Session } from '../calls/session.ts'
-import { isStaleRead } from '../calls/user-body.ts'
+import { isStaleRead } from '../calls/operation-body.ts'
 import {
   ARRIVING_BACKOFF,
   THROTTLED_MS_MIN,
   OUTAGE_PAUSE_MS,
-  PROMPT_RETRIES_MAX,
+  IMMEDIATE_RETRIES_MAX,
   SESSION_POLL_MS,
   WELCOME_TIMEOUT_MS,
 } from '../limits.ts'
@@ -32,17 +43,17 @@ import { NearestReplicas } from '../route/nearest-replicas.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
-import { Outages, type OutagesOwner } from './outages.ts'
+import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 
-const unfound: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
+const noNodeAnswered: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
 const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }
-const unwanted: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
+const sessionUnneeded: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
 
 /**
  * A call that is not done waits for one of three things (`Call.phase`), and each leads back to `#attempt`: a session, the end of a backoff,
  * or the end of its newest attempt. Every way out leads through `#end`.
  */
-export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, OutagesOwner {
+export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCallOwner, CircuitBreakerOwner {
   readonly links: Links
   readonly deadlines: Deadlines
   readonly drafts: Drafts = new Drafts()
@@ -53,7 +64,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   readonly #timeoutMs: number
   readonly #sessions = new SessionPools()
   readonly #replicas: NearestReplicas
-  readonly #outages: Outages
+  readonly #breaker: CircuitBreaker
   #closed = false
 
   constructor(
@@ -78,7 +89,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
       calls: this,
       near,
     })
-    this.#outages = new Outages(topology, this, timeoutMs)
+    this.#breaker = new CircuitBreaker(topology, this, timeoutMs)
   }
 
   get isClosed(): boolean {
@@ -112,18 +123,18 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     if (now >= call.deadlineAt) return this.#timeOut(call, now)
     const wanted = call.groupIn(this.#topology)
     const outage =
-      call.unrefused > 0 ? null : (this.links.replaced ?? this.#outages.against(call, wanted, now))
+      call.openAttempts > 0 ? null : (this.links.replaced ?? this.#breaker.failureFor(call, wanted, now))
     if (outage !== null) return this.#failForOutage(call, wanted, outage, now)
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
-    if (call.kind === 'write' && call.session === null && !this.#name(call, group)) return
+    if (call.kind === 'write' && call.session === null && !this.#assignSequence(call, group)) return
     call.phase = 'attempt'
-    const settles = call.unrefused > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
+    const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
     const request = link.enqueue(call, group, settles)
-    const attemptMs = link.isSilent ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
-    this.deadlines.travel(call, request, Math.min(now + attemptMs, call.deadlineAt))
+    const attemptMs = link.isUnresponsive ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
+    this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))
   }
 
   /**
@@ -134,31 +145,31 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   #targetGroup(call: Call, wanted: GroupId): GroupId {
     const { session } = call
     if (session === null || session.id.group === wanted) return wanted
-    if (call.unrefused > 0) return session.id.group
-    this.#releaseName(call)
+    if (call.openAttempts > 0) return session.id.group
+    this.#releaseSequence(call)
     return wanted
   }
 
   #addressFor(call: Call, group: GroupId, now: number): string | null {
     if (!isStaleRead(call.how)) return this.#topology.addressFor(group)
-    return this.#replicas.addressFor(group, (call.passed ??= new Set()), now)
+    return this.#replicas.addressFor(group, (call.triedAddresses ??= new Set()), now)
   }
 
   #waitForMap(call: Call): void {
     this.links.refresh.request()
     const hasNoMap = this.#topology.map === null
-    if (hasNoMap) call.lastFailure = this.links.lastFailure ?? unfound
+    if (hasNoMap) call.lastFailure = this.links.lastFailure ?? noNodeAnswered
     call.lastFailure ??= unassigned
-    if (hasNoMap && this.links.isUnwanted) this.fail(call, call.lastFailure)
+    if (hasNoMap && this.links.isAccessDenied) this.fail(call, call.lastFailure)
     else this.#backOff(call)
   }
 
   // A write gets its name (docs/internals/sessions.md, "Sessions").
 
   /** Gives the call a name and returns true, or lets it wait for a session and returns false. */
-  #name(call: Call, group: GroupId): boolean {
+  #assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
-    if (pool.name(call)) return true
+    if (pool.assignSequence(call)) return true
     call.phase = 'session'
     pool.wait(call)
     // The call looks again meanwhile: the shard may be found to answer nobody.
@@ -168,7 +179,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   }
 
   /** Takes the name from a call that is answered or given up: the shard may forget it, and its place in the window is free. */
-  #releaseName(call: Call): void {
+  #releaseSequence(call: Call): void {
     const { session } = call
     if (session === null) return
     call.session = null
@@ -184,7 +195,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     pool.isServing = true
     try {
       for (const call of pool.waiting) {
-        if (!pool.name(call)) return
+        if (!pool.assignSequence(call)) return
         pool.leave(call)
         this.#attempt(call)
       }
@@ -196,7 +207,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   #openSession(pool: SessionPool): void {
     if (pool.opening !== null || pool.waiting.size === 0 || this.#closed) return
     const { now } = this
-    pool.opening = new OpenCall(pool, now, this.#timeoutMs, this)
+    pool.opening = new OpenSessionCall(pool, now, this.#timeoutMs, this)
     this.start(pool.opening, now)
   }
 
@@ -211,22 +222,22 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   }
 
   remapped({ epoch }: ShardMap): void {
-    this.#outages.remapped()
+    this.#breaker.remapped()
     this.#events.emit('topology', { epoch })
     // The slots of waiting calls may belong to other shards now, and a session of the former shard would not help them.
     for (const pool of this.#sessions.pools) for (const call of pool.takeWaiting()) this.#attempt(call)
     // A shard that is gone would be asked for a session until the deadline, and each refusal would fetch a map.
     for (const { opening, waiting } of this.#sessions.pools)
-      if (opening !== null && waiting.size === 0) this.fail(opening, unwanted)
+      if (opening !== null && waiting.size === 0) this.fail(opening, sessionUnneeded)
   }
 
   // An attempt ends, as its link reports (`AttemptEvents`), or has waited long enough.
 
   leaderReplied({ destination, group, session }: Request, time: LogTime): void {
     const { address } = destination
-    if (this.#topology.leads(group, address)) this.#events.emit('leader', { shard: group, address })
+    if (this.#topology.recordLeader(group, address)) this.#events.emit('leader', { shard: group, address })
     this.#topology.noteTime(group, time)
-    this.#outages.answered(group)
+    this.#breaker.answered(group)
     if (session === null) return
     session.time = tighterTime(session.time, time)
     session.used(time.sentAt)
@@ -242,7 +253,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
       if (answer.code === 'MOVED' && request.isMarked) this.#settle(call, request)
       return this.refused(call, request, answer, null, null)
     }
-    if (answer.result.type === 'sessionOpened' && call instanceof OpenCall) {
+    if (answer.result.type === 'sessionOpened' && call instanceof OpenSessionCall) {
       const { session } = answer.result
       const grant = request.destination.takeGrant(session)
       if (grant !== null) this.links.claim([grant])
@@ -263,8 +274,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     call.request = call.phase === 'attempt' ? request : null
     call.older = null
     // The attempt in this request still counts: it is about to be reported as refused.
-    call.unrefused = 1
-    this.#releaseName(call)
+    call.openAttempts = 1
+    this.#releaseSequence(call)
   }
 
   refused(
@@ -276,19 +287,19 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   ): void {
     const { code: given, reason } = why
     const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
-    call.unrefused -= 1
+    call.openAttempts -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
     // One key of a request may be forbidden, and the others are not: each call learns its own answer.
     const isShared = code === 'NOT_ALLOWED' && request.commands > call.commands
-    if (isShared) call.alone = true
-    const reaction = time !== null || isShared ? 'again' : reactionTo(code)
+    if (isShared) call.isUnbatched = true
+    const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
     const message = `${request.destination.address} answered ${code}${missingRight(call, code)}${overloadCause(reason)}`
-    this.#react(call, request, { code, reason, message }, leader, reaction)
+    this.#handleFailure(call, request, { code, reason, message }, leader, reaction)
   }
 
-  leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void {
+  indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void {
     const message = `${request.destination.address}: ${code} after the request was sent`
-    this.#react(call, request, { code, message }, leader, reactionTo(code))
+    this.#handleFailure(call, request, { code, message }, leader, retryActionFor(code))
   }
 
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void {
@@ -298,10 +309,10 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     call.lastFailure =
       known !== null && isLeaderless(known) ? { ...known, elsewhere: message } : { code, message }
     // More attempts would be refused as well, each with a new connection.
-    if (call.unrefused === 0 && this.links.isUnwanted) return this.fail(call, call.lastFailure)
+    if (call.openAttempts === 0 && this.links.isAccessDenied) return this.fail(call, call.lastFailure)
     this.#avoid(call, request)
     // If none of the known nodes answers, the cluster may have moved to others.
-    if (call.promptRetries >= PROMPT_RETRIES_MAX || this.links.connected.length === 0)
+    if (call.immediateRetries >= IMMEDIATE_RETRIES_MAX || this.links.connected.length === 0)
       this.links.refresh.request()
     this.#retry(call, request, this.links.failedRounds === 0)
   }
@@ -312,12 +323,12 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
       return this.#timeOut(call, this.now)
     }
-    if (call.phase === 'attempt' && call.request !== null) this.#passOver(call, call.request)
+    if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }
 
   /** Gives up waiting for the newest attempt, so that the next one begins at another node. If the attempt has left, it stays open. */
-  #passOver(call: Call, request: Request): void {
+  #timeOutAttempt(call: Call, request: Request): void {
     const { destination } = request
     call.request = null
     traceRetry(call, 'TIMEOUT')
@@ -336,7 +347,13 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   // The next attempt is prepared.
 
   /** Decides what a call does after a node has refused an attempt, or has left it open. */
-  #react(call: Call, request: Request, failure: Failure, leader: string | null, reaction: Reaction): void {
+  #handleFailure(
+    call: Call,
+    request: Request,
+    failure: Failure,
+    leader: string | null,
+    reaction: RetryAction,
+  ): void {
     const { destination, group } = request
     const { code } = failure
     const isRepeated = call.lastFailure?.code === code
@@ -351,23 +368,24 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     // `WRONG_SHARD` too: the node may have led the shard before it lost it, and is not asked again before the others. A replica that says
     // `MOVED` is as good as before, and may also have the slot's new shard.
     if (isStaleRead(call.how)) {
-      if (code === 'MOVED') call.passed?.clear()
+      if (code === 'MOVED') call.triedAddresses?.clear()
       else this.#avoid(call, request)
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
-      this.#topology.doesNotLead(group, destination.address, leader)
-    if (reaction === 'rename' && !this.#rename(call, request, failure)) return
+      this.#topology.recordNotLeader(group, destination.address, leader)
+    if (reaction === 'rename' && !this.#resetSequence(call, request, failure)) return
     // All answers to one section have to fit into one frame. Many large values may not, a single one does. But if the size was not the
     // reason, a request of its own would only cost five times as much of the client's share.
     if (call.kind === 'read' && code === 'OVERLOADED' && this.#mayBeTooLarge(request, failure, leader))
-      call.alone = true
+      call.isUnbatched = true
     const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
-    if (call.unrefused === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
+    if (call.openAttempts === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
-    call.crowded = code === 'OVERLOADED' && !isArriving ? call.crowded + 1 : 0
+    call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // A call that came by a hint is served in a moment.
-    if (isArriving) return this.#retry(call, request, false, call.promptRetries > 0 ? ARRIVING_BACKOFF : 1)
-    const isPrompt = reaction === 'remap' ? this.#remap(call, request, isRepeated) : isPromptly(reaction)
-    this.#retry(call, request, isPrompt)
+    if (isArriving) return this.#retry(call, request, false, call.immediateRetries > 0 ? ARRIVING_BACKOFF : 1)
+    const isImmediate =
+      reaction === 'remap' ? this.#remap(call, request, isRepeated) : retriesImmediately(reaction)
+    this.#retry(call, request, isImmediate)
   }
 
   /** An older node gives no reason. Its refusal of a request that has waited for its share comes late and names no leader. */
@@ -379,19 +397,19 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   /** Sends the next attempt to another node. A stale read says nothing about who leads, so it leaves the topology as it is. */
   #avoid(call: Call, { destination: { address }, group }: Request): void {
     if (!isStaleRead(call.how)) return this.#topology.avoid(group, address)
-    call.passed?.add(address)
+    call.triedAddresses?.add(address)
     this.#replicas.failed(address, this.now)
   }
 
   /** Takes the name from a call whose name was refused. Returns false if that ended the call. */
-  #rename(call: Call, request: Request, failure: Failure): boolean {
+  #resetSequence(call: Call, request: Request, failure: Failure): boolean {
     const { session, group } = request
     if (session === null) return true
     if (failure.code === 'SESSION_EXPIRED' && session.id.group === group)
       this.#sessions.of(group).expire(session)
     // An older attempt's refusal decides nothing while the newest is under way.
     if (call.request !== request) return true
-    if (call.unrefused === 0) this.#releaseName(call)
+    if (call.openAttempts === 0) this.#releaseSequence(call)
     else if (failure.code === 'SESSION_EXPIRED') {
       // Under another name the operation could be executed twice. Under this one nobody can tell any more whether the open attempt was.
       this.fail(call, failure)
@@ -402,7 +420,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
 
   /** Whether the call's slot may still be on its way to this group, as a hint led here. */
   #isArriving(call: Call, group: GroupId): boolean {
-    return this.#topology.isAwaited(group) && call.groupIn(this.#topology) === group
+    return this.#topology.isHintTarget(group) && call.groupIn(this.#topology) === group
   }
 
   /**
@@ -412,18 +430,18 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
     // A node that tells where slots went, and did not, will know it in a moment: that spares thousands of clients a new map each.
-    if (!isKnown && (isRepeated || !destination.knowsMoves)) this.links.refresh.request()
+    if (!isKnown && (isRepeated || !destination.supportsMoves)) this.links.refresh.request()
     // While an attempt is open the next one goes to the same shard, and has the mark that this one lacked.
-    return call.session !== null && call.unrefused > 0 ? !settles : isKnown
+    return call.session !== null && call.openAttempts > 0 ? !settles : isKnown
   }
 
   /** Begins the next attempt, at once or after a backoff, if it was the newest that ended. `fraction` is as in `#backOff`. */
-  #retry(call: Call, request: Request, isPrompt: boolean, fraction: number = 1): void {
+  #retry(call: Call, request: Request, isImmediate: boolean, fraction: number = 1): void {
     if (call.request !== request || call.phase !== 'attempt') return
     call.request = null
     traceRetry(call, call.lastFailure?.code ?? null)
-    if (!isPrompt || call.promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff(call, fraction)
-    call.promptRetries += 1
+    if (!isImmediate || call.immediateRetries >= IMMEDIATE_RETRIES_MAX) return this.#backOff(call, fraction)
+    call.immediateRetries += 1
     this.#attempt(call)
   }
 
@@ -431,7 +449,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   #backOff(call: Call, fraction: number = 1): void {
     call.phase = 'backoff'
     this.drafts.isolate(call)
-    call.promptRetries = 0
+    call.immediateRetries = 0
     const pauseMs = fraction * backoffMs(call, this.links.failedRounds, this.#runtime.random.next())
     this.deadlines.pause(call, Math.min(this.now + pauseMs, call.deadlineAt))
   }
@@ -440,21 +458,21 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
 
   #timeOut(call: Call, now: number): void {
     const { code, message } = call.lastFailure ?? timedOut
-    this.#outages.unanswered(call, call.groupIn(this.#topology), { code, message }, now)
+    this.#breaker.unanswered(call, call.groupIn(this.#topology), { code, message }, now)
     this.fail(call, timedOut)
   }
 
   /** Ends a call without an attempt, a moment after it has begun. */
   #failForOutage(call: Call, group: GroupId, outage: Failure, now: number): void {
     if (call.phase !== 'new') return this.fail(call, outage)
-    this.#outages.wanted(group, now)
+    this.#breaker.expediteProbe(group, now)
     call.phase = 'backoff'
     this.deadlines.pause(call, Math.min(now + OUTAGE_PAUSE_MS, call.deadlineAt))
   }
 
   /** Ends a call without an answer, unless it has ended. Its outcome is `unknown` if an attempt may still take effect. */
   fail(call: Call, failure: Failure): void {
-    const outcome = call.unrefused > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
+    const outcome = call.openAttempts > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
     if (this.#end(call)) call.failed(explain(failure, call.lastFailure, outcome), outcome)
   }
 
@@ -468,7 +486,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     if (call.older !== null) for (const request of call.older) request.forget(call)
     call.request = null
     call.older = null
-    this.#releaseName(call)
+    this.#releaseSequence(call)
     return true
   }
 }

@@ -4,7 +4,7 @@ import type { EvictOption, OperationOptions, TtlOption } from '../api/options.ts
 import type { ConditionalResult } from '../api/results.ts'
 import type { Transacted } from '../api/transaction.ts'
 
-export interface Seen<V = unknown> {
+export interface KeyState<V = unknown> {
   /** Version of the entry; 0 if there is none. */
   readonly version: number
   /** The decoded value; undefined on a miss. While the key is being loaded it is a miss with an entry, the placeholder. */
@@ -28,23 +28,31 @@ export interface LeaseTimes {
 }
 
 /** One key, with the operations that `update` and `getOrSet` are made of. */
-export interface SeenKey<V = unknown> {
+export interface KeyHandle<V = unknown> {
   /** Reads the key. */
-  see(options: OperationOptions): Promise<Seen<V>>
+  read(options: OperationOptions): Promise<KeyState<V>>
   /** Writes the value if the key has not changed since it was seen. */
   replace(
-    seen: Pick<Seen, 'version'>,
+    seen: Pick<KeyState, 'version'>,
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption,
   ): Promise<ConditionalResult>
   /**
    * Does the same, and leaves the entry its time to live and its `evict`. Rejects with `MIXED_VERSIONS` while a node is too old for that.
    */
-  revalue(seen: Pick<Seen, 'version'>, value: unknown, options: OperationOptions): Promise<Transacted>
+  replaceValue(
+    seen: Pick<KeyState, 'version'>,
+    value: unknown,
+    options: OperationOptions,
+  ): Promise<Transacted>
   /** Gives the entry another time to live if it has not changed since it was seen. */
-  touch(seen: Pick<Seen, 'version'>, ttl: number, options: OperationOptions): Promise<ConditionalResult>
+  touch(seen: Pick<KeyState, 'version'>, ttl: number, options: OperationOptions): Promise<ConditionalResult>
   /** Writes the placeholder of a fill lease if the key has not changed since it was seen. */
-  hold(seen: Pick<Seen, 'version'>, times: LeaseTimes, options: OperationOptions): Promise<ConditionalResult>
+  writeLease(
+    seen: Pick<KeyState, 'version'>,
+    times: LeaseTimes,
+    options: OperationOptions,
+  ): Promise<ConditionalResult>
   /** Deletes the entry if it has this version. */
   remove(version: number): Promise<ConditionalResult>
 }

@@ -1,12 +1,12 @@
 // Judges whether answers can belong to the request that they name.
 import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
 import { commandForms } from '@quorate/protocol'
-import type { CommandsBefore } from '../api/series.ts'
+import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { Call, Request } from '../calls/call.ts'
-import { isConditional } from '../calls/user-body.ts'
+import { isConditional } from '../calls/operation-body.ts'
 
 /** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
-export function faultOf(
+export function validateReply(
   { answers: given, age, grant }: Extract<ClientReply, { type: 'answers' }>,
   { calls, commands, group, near }: Request,
   stale: boolean,
@@ -18,7 +18,7 @@ export function faultOf(
   for (const call of calls) {
     index += call.commands
     const answer = given[index]
-    if (call.before !== null && !isBegun(call.before, given, index, group))
+    if (call.before !== null && !isSequenceConsistent(call.before, given, index, group))
       return `the answer to ${call.op} is inconsistent with the answers to the commands before it`
     if (answer?.type === 'applied' && !answers(call, answer.result, group))
       return `unexpected result ${answer.result.type} for ${call.op}`
@@ -42,8 +42,8 @@ function answers(
 }
 
 /** Whether all commands of a series were executed, or none: a correct shard never executes only some. `last` is the index of the last answer. */
-function isBegun(
-  { commands }: CommandsBefore,
+function isSequenceConsistent(
+  { commands }: PrecedingCommands,
   given: readonly Answer[],
   last: number,
   group: GroupId,

@@ -2,28 +2,28 @@
 import type { ClientRuntime } from '../runtime.ts'
 
 /** A part of the client in which something may be under way. */
-export interface Busy {
+export interface IdleSource {
   readonly isIdle: boolean
   onIdle: (() => void) | null
 }
 
-/** Resolves when all parts are idle at once, or after `longestMs`. An `update` is under way also between two of its operations. */
-export function quiet(
-  components: readonly Busy[],
+/** Resolves when all parts are idle at once, or after `maxMs`. An `update` is under way also between two of its operations. */
+export function waitUntilIdle(
+  components: readonly IdleSource[],
   timers: ClientRuntime['timers'],
-  longestMs: number,
+  maxMs: number,
 ): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel()
-      for (const part of components) part.onIdle = null
+      for (const component of components) component.onIdle = null
       resolve()
     }
-    const timer = timers.after(longestMs, finish)
+    const timer = timers.after(maxMs, finish)
     const check = (): void => {
       if (components.every(({ isIdle }) => isIdle)) finish()
     }
-    for (const part of components) part.onIdle = check
+    for (const component of components) component.onIdle = check
     check()
   })
 }

@@ -6,9 +6,9 @@ import type { Answer, CommandBody } from '@quorate/protocol'
  * one section in every attempt. The shard applies them in their order in one step at one time, so nothing expires, is evicted or is written
  * by others between them; and all are executed, repeated and refused as one.
  */
-export type Series = CommandBody & { readonly before: CommandsBefore }
+export type CommandSequence = CommandBody & { readonly before: PrecedingCommands }
 
-export interface CommandsBefore {
+export interface PrecedingCommands {
   readonly commands: readonly CommandBody[]
   /** Set just before the call gets the answer to its last command. */
   answers: readonly Answer[]

@@ -12,8 +12,8 @@ const ROUNDING_MS = 0.001
 export interface Alarm<Owner> {
   /** The step at which the alarm rings; null while it is not set. */
   step: AlarmStep<Owner> | null
-  before: Owner | null
-  behind: Owner | null
+  previous: Owner | null
+  next: Owner | null
 }
 
 /** The alarms of one step, in the order in which they were set. */
@@ -23,22 +23,22 @@ export interface AlarmStep<Owner> {
   last: Owner | null
 }
 
-export class Wheel<Owner extends Alarm<Owner>> {
+export class TimerWheel<Owner extends Alarm<Owner>> {
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #ring: (alarm: Owner) => void
+  readonly #fire: (alarm: Owner) => void
   readonly #steps = new Map<number, AlarmStep<Owner>>()
   /** The step whose alarms ring right now. It is no longer in `#steps`, since an alarm may set itself or others to the same step again. */
-  #ringing: AlarmStep<Owner> | null = null
+  #firing: AlarmStep<Owner> | null = null
   #timer: Timer | null = null
   #armedStep = Number.POSITIVE_INFINITY
   /** The end of this turn will look whether the timer is still needed. */
   #isIdleCheckScheduled = false
 
-  constructor(clock: Clock, timers: Timers, ring: (alarm: Owner) => void) {
+  constructor(clock: Clock, timers: Timers, fire: (alarm: Owner) => void) {
     this.#clock = clock
     this.#timers = timers
-    this.#ring = ring
+    this.#fire = fire
   }
 
   /** Sets or moves the alarm: it rings not before `atMs` of the monotonic clock, and at most one step later. */
@@ -59,7 +59,7 @@ export class Wheel<Owner extends Alarm<Owner>> {
     const { step } = alarm
     if (step === null) return
     remove(step, alarm)
-    if (step.first !== null || step === this.#ringing) return
+    if (step.first !== null || step === this.#firing) return
     this.#steps.delete(step.step)
     if (this.#steps.size === 0 && !this.#isIdleCheckScheduled) {
       this.#isIdleCheckScheduled = true
@@ -79,9 +79,9 @@ export class Wheel<Owner extends Alarm<Owner>> {
   /** Returns every alarm that is set, also those that are about to ring in this turn. */
   alarms(): Owner[] {
     const alarms: Owner[] = []
-    const steps = this.#ringing === null ? this.#steps.values() : [this.#ringing, ...this.#steps.values()]
+    const steps = this.#firing === null ? this.#steps.values() : [this.#firing, ...this.#steps.values()]
     for (const { first } of steps) {
-      for (let alarm = first; alarm !== null; alarm = alarm.behind) alarms.push(alarm)
+      for (let alarm = first; alarm !== null; alarm = alarm.next) alarms.push(alarm)
     }
     return alarms
   }
@@ -96,51 +96,51 @@ export class Wheel<Owner extends Alarm<Owner>> {
     this.#timer?.cancel()
     this.#armedStep = step
     const delay = Math.max(0, step * WHEEL_STEP_MS - this.#clock.monotonicMs())
-    this.#timer = this.#timers.after(delay, () => this.#turn())
+    this.#timer = this.#timers.after(delay, () => this.#tick())
   }
 
-  #turn(): void {
+  #tick(): void {
     this.#timer = null
     this.#armedStep = Number.POSITIVE_INFINITY
     // The clock has fractions of a ms, and the timer that was armed for a step must find that step due.
     const now = Math.floor((this.#clock.monotonicMs() + ROUNDING_MS) / WHEEL_STEP_MS)
     const due = [...this.#steps.keys()].filter((step) => step <= now).toSorted((one, other) => one - other)
-    for (const step of due) this.#ringAll(step)
+    for (const step of due) this.#fireAll(step)
     let next = Number.POSITIVE_INFINITY
     for (const step of this.#steps.keys()) next = Math.min(next, step)
     if (next < this.#armedStep) this.#arm(next)
   }
 
-  #ringAll(at: number): void {
+  #fireAll(at: number): void {
     const step = this.#steps.get(at)
     // An alarm of an earlier step may have cancelled all of this one.
     if (step === undefined) return
     this.#steps.delete(at)
-    this.#ringing = step
+    this.#firing = step
     for (let alarm = step.first; alarm !== null; alarm = step.first) {
       remove(step, alarm)
-      this.#ring(alarm)
+      this.#fire(alarm)
     }
-    this.#ringing = null
+    this.#firing = null
   }
 }
 
 function append<Owner extends Alarm<Owner>>(step: AlarmStep<Owner>, alarm: Owner): void {
   alarm.step = step
-  alarm.before = step.last
+  alarm.previous = step.last
   if (step.last === null) step.first = alarm
-  else step.last.behind = alarm
+  else step.last.next = alarm
   step.last = alarm
 }
 
 /** Takes the alarm out of its step. It keeps no reference to its neighbours: a finished operation would keep live ones in memory. */
 function remove<Owner extends Alarm<Owner>>(step: AlarmStep<Owner>, alarm: Owner): void {
-  const { before, behind } = alarm
-  if (before === null) step.first = behind
-  else before.behind = behind
-  if (behind === null) step.last = before
-  else behind.before = before
+  const { previous, next } = alarm
+  if (previous === null) step.first = next
+  else previous.next = next
+  if (next === null) step.last = previous
+  else next.previous = previous
   alarm.step = null
-  alarm.before = null
-  alarm.behind = null
+  alarm.previous = null
+  alarm.next = null
 }

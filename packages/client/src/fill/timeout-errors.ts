@@ -5,16 +5,16 @@ const HINT =
   'the timeout covers the loader: give getOrSet a timeout that is longer than its loader takes, up to 60,000 ms'
 
 /** The caller's own loader did not end in time. */
-export function loadsTooLong(timeoutMs: number): QuorateError {
-  return tooLong('the loader', timeoutMs)
+export function loaderTimeout(timeoutMs: number): QuorateError {
+  return timeoutError('the loader', timeoutMs)
 }
 
 /** Another caller's loader did not end in time. */
-export function waitsTooLong(timeoutMs: number): QuorateError {
-  return tooLong('another caller’s loader', timeoutMs)
+export function waiterTimeout(timeoutMs: number): QuorateError {
+  return timeoutError('another caller’s loader', timeoutMs)
 }
 
-function tooLong(whose: string, timeoutMs: number): QuorateError {
+function timeoutError(whose: string, timeoutMs: number): QuorateError {
   const message = `${whose} took longer than the timeout of ${timeoutMs} ms`
   return new QuorateError('TIMEOUT', 'not-done', message, { hint: HINT })
 }

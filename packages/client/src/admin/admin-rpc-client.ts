@@ -4,24 +4,24 @@ import type { Timer } from '@quorate/runtime'
 import type { AdminOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { checkedTimeout } from '../api/options.ts'
-import type { Span, Spans } from '../compound/span.ts'
+import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Links } from '../link/links.ts'
 import { ATTEMPTS_PER_DEADLINE, BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
 import type { NodeAnswer } from '../observe/status.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { type Refusal, errorOf, readAnswer } from './answer.ts'
+import { type Refusal, errorOf, parseAdminAnswer } from './answer.ts'
 
 export interface AdminContext {
   readonly runtime: Pick<ClientRuntime, 'random' | 'timers'>
   readonly links: Links
   readonly topology: Topology
-  readonly spans: Spans
+  readonly scopes: DeadlineScopes
   readonly timeoutMs: number
 }
 
 /** After these, another node or the same one later may do what is asked. What a node says weighs more than that another one is silent. */
-const weights: ReadonlyMap<ErrorCode, number> = new Map([
+const retryablePriorities: ReadonlyMap<ErrorCode, number> = new Map([
   ['TIMEOUT', 0],
   ['CANNOT_CONNECT', 1],
   ['BAD_FRAME', 1],
@@ -34,17 +34,17 @@ const weights: ReadonlyMap<ErrorCode, number> = new Map([
   ['NO_LEADER', 4],
 ])
 
-const heavier = (one: Refusal, other: Refusal): Refusal =>
-  (weights.get(other.code) ?? 0) > (weights.get(one.code) ?? 0) ? other : one
+const moreInformative = (one: Refusal, other: Refusal): Refusal =>
+  (retryablePriorities.get(other.code) ?? 0) > (retryablePriorities.get(one.code) ?? 0) ? other : one
 
 const timedOut: Refusal = { code: 'TIMEOUT', outcome: 'not-done', message: 'no node answered in time' }
 
 const neverSent = (): boolean => false
 
 /** What came of an attempt: the view, null after an operation that has none, or why there is no answer. */
-type Answered = { readonly view: ClusterView | null; readonly address: string } | Refusal
+type AttemptResult = { readonly view: ClusterView | null; readonly address: string } | Refusal
 
-export class Operator {
+export class AdminRpcClient {
   readonly #context: AdminContext
   /** Every node was asked, and none takes changes from here: the first one that answers tells as much as the others. */
   #isReadOnly = false
@@ -58,19 +58,19 @@ export class Operator {
    * only, as made twice it could undo what somebody else did in between. @throws QuorateError
    */
   async operate(operation: Operation, { timeout, signal }: AdminOptions): Promise<ClusterView | null> {
-    const json = textOf(operation)
-    const isHarmless = operation.do === 'view'
+    const json = encodeOperation(operation)
+    const isView = operation.do === 'view'
     const timeoutMs = checkedTimeout(timeout, this.#context.timeoutMs)
-    return this.#context.spans.run({ timeoutMs, signal }, async (span) => {
+    return this.#context.scopes.run({ timeoutMs, signal }, async (scope) => {
       let failure = timedOut
-      while (span.remainingMs > 0) {
+      while (scope.remainingMs > 0) {
         const { replaced } = this.#context.links
         if (replaced !== null) throw errorOf({ ...replaced, outcome: 'not-done' })
-        let end = await this.#fetchView(span, isHarmless ? json : textOf({ do: 'view' }))
-        if (!isHarmless && 'view' in end) end = await this.#request(span, end.address, json, false)
+        let end = await this.#fetchView(scope, isView ? json : encodeOperation({ do: 'view' }))
+        if (!isView && 'view' in end) end = await this.#request(scope, end.address, json, false)
         if ('view' in end) return end.view
-        failure = heavier(failure, end)
-        await span.pause(BACKOFF_MS_MIN, BACKOFF_MS_MAX).catch(unlessLate)
+        failure = moreInformative(failure, end)
+        await scope.pause(BACKOFF_MS_MIN, BACKOFF_MS_MAX).catch(ignoreTimeout)
       }
       throw errorOf(failure)
     })
@@ -80,38 +80,43 @@ export class Operator {
    * Asks for a view, one node after the other, connected ones first. A node that takes changes from here tells more than others. Returns
    * the failure that says most if none has a view.
    */
-  async #fetchView(span: Span, json: string): Promise<Answered> {
+  async #fetchView(scope: DeadlineScope, json: string): Promise<AttemptResult> {
     const { links, topology } = this.#context
     const failures: Refusal[] = []
-    let shown: Answered | null = null
-    for (const address of new Set([...links.connected, ...topology.everyAddress()])) {
-      if (span.remainingMs <= 0) break
+    let readOnlyAnswer: AttemptResult | null = null
+    for (const address of new Set([...links.connected, ...topology.allAddresses()])) {
+      if (scope.remainingMs <= 0) break
       // The others are asked only if this one has no view: the first node mostly has.
-      const answer = await this.#request(span, address, json, true)
+      const answer = await this.#request(scope, address, json, true)
       if (!('view' in answer)) failures.push(answer)
       else if (answer.view?.onlyLooks === undefined || this.#isReadOnly) return answer
-      else shown ??= answer
+      else readOnlyAnswer ??= answer
     }
-    if (shown !== null) {
+    if (readOnlyAnswer !== null) {
       this.#isReadOnly = true
-      return shown
+      return readOnlyAnswer
     }
-    const most = failures.reduce(heavier, timedOut)
-    if (most.code === 'NOT_ALLOWED') throw errorOf(most)
-    if (failures.length === 0 || failures.some(({ code }) => code !== 'UNKNOWN_COMMAND')) return most
+    const bestFailure = failures.reduce(moreInformative, timedOut)
+    if (bestFailure.code === 'NOT_ALLOWED') throw errorOf(bestFailure)
+    if (failures.length === 0 || failures.some(({ code }) => code !== 'UNKNOWN_COMMAND')) return bestFailure
     const message = 'all nodes run an older version that does not support admin requests'
     throw errorOf({ code: 'UNKNOWN_COMMAND', outcome: 'not-done', message })
   }
 
   /** Asks one node. Returns a failure after which it makes sense to go on, and throws any other. */
-  async #request(span: Span, address: string, json: string, isHarmless: boolean): Promise<Answered> {
-    span.check()
-    const answer = await this.#answerOf(span, address, json, isHarmless)
-    const read = 'failure' in answer ? answer.failure : readAnswer(answer.json)
+  async #request(
+    scope: DeadlineScope,
+    address: string,
+    json: string,
+    isView: boolean,
+  ): Promise<AttemptResult> {
+    scope.check()
+    const answer = await this.#answerOf(scope, address, json, isView)
+    const read = 'failure' in answer ? answer.failure : parseAdminAnswer(answer.json)
     if ('view' in read) return { ...read, address }
     const { code, message, cause } = read
-    const failure = { code, message, cause, outcome: isHarmless ? 'not-done' : read.outcome } as const
-    if (failure.outcome === 'unknown' || !weights.has(code)) throw errorOf(failure)
+    const failure = { code, message, cause, outcome: isView ? 'not-done' : read.outcome } as const
+    if (failure.outcome === 'unknown' || !retryablePriorities.has(code)) throw errorOf(failure)
     return failure
   }
 
@@ -119,43 +124,43 @@ export class Operator {
    * Resolves with a node's answer. If it does not connect soon, the question has not left, and another node may have it. A view is not waited
    * for long either; a change that has left waits for its answer until the deadline.
    */
-  async #answerOf(span: Span, address: string, json: string, isHarmless: boolean): Promise<NodeAnswer> {
+  async #answerOf(scope: DeadlineScope, address: string, json: string, isView: boolean): Promise<NodeAnswer> {
     const { runtime, links, timeoutMs } = this.#context
     const link = links.to(address)
     const timers: Timer[] = []
-    let withdraw = neverSent
+    let cancelRequest = neverSent
     const answer = new Promise<NodeAnswer>((resolve) => {
       const fail = (code: ErrorCode, message: string): void =>
         resolve({ failure: new QuorateError(code, 'not-done', `${address} ${message}`) })
-      withdraw = link.requestAdmin({ type: 'operate', json }, resolve)
+      cancelRequest = link.requestAdmin({ type: 'operate', json }, resolve)
       const connectTimer = runtime.timers.after(CONNECT_STAGGER_MS, () => {
         if (!link.isReady) fail('CANNOT_CONNECT', 'did not connect in time')
       })
       timers.push(connectTimer)
-      if (!isHarmless) return
+      if (!isView) return
       const attemptMs = timeoutMs / ATTEMPTS_PER_DEADLINE
       timers.push(runtime.timers.after(attemptMs, () => fail('TIMEOUT', 'did not answer in time')))
     })
     try {
-      return await span.race(answer)
+      return await scope.race(answer)
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error
       const { code, message, cause } = error
-      return { failure: new QuorateError(code, withdraw() ? 'unknown' : 'not-done', message, { cause }) }
+      return { failure: new QuorateError(code, cancelRequest() ? 'unknown' : 'not-done', message, { cause }) }
     } finally {
-      withdraw()
+      cancelRequest()
       for (const timer of timers) timer.cancel()
     }
   }
 }
 
-function textOf(operation: Operation): string {
+function encodeOperation(operation: Operation): string {
   const json = JSON.stringify(operation)
   if (Buffer.byteLength(json) <= limits.operationBytes) return json
   throw argumentInvalid(`the change is too large: the limit is ${limits.operationBytes} bytes as JSON`)
 }
 
 /** Lets a pause end at the deadline, so that the failure of the last round is told. */
-function unlessLate(error: unknown): void {
+function ignoreTimeout(error: unknown): void {
   if (!(error instanceof QuorateError) || error.code !== 'TIMEOUT') throw error
 }

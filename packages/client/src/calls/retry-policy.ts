@@ -1,6 +1,6 @@
 // Decides what follows a refusal: another attempt, where and when, or the end.
 import type { ErrorCode } from '@quorate/protocol'
-import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CROWDED_ROUNDS_MAX } from '../limits.ts'
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX } from '../limits.ts'
 import type { Call } from './call.ts'
 
 /**
@@ -8,9 +8,9 @@ import type { Call } from './call.ts'
  * first. `rename`: take another name, as this one is used up. `again`: try the same node at once, with the log time just learned.
  * `end`: give up, as another attempt would be refused too.
  */
-export type Reaction = 'elsewhere' | 'later' | 'remap' | 'rename' | 'again' | 'end'
+export type RetryAction = 'elsewhere' | 'later' | 'remap' | 'rename' | 'again' | 'end'
 
-export function reactionTo(code: ErrorCode): Reaction {
+export function retryActionFor(code: ErrorCode): RetryAction {
   switch (code) {
     case 'NOT_LEADER':
     case 'CANNOT_CONNECT':
@@ -58,19 +58,23 @@ export function reactionTo(code: ErrorCode): Reaction {
 }
 
 /** Whether the next attempt begins at once, as it asks another node or says something else. */
-export const isPromptly = (reaction: Reaction): boolean =>
+export const retriesImmediately = (reaction: RetryAction): boolean =>
   reaction === 'elsewhere' || reaction === 'rename' || reaction === 'again'
 
 /** Whether an operation without an open attempt ends with this refusal: more attempts would only delay the same answer. */
 export function isFinal(code: ErrorCode): boolean {
-  return reactionTo(code) === 'end' || code === 'DISK_FULL'
+  return retryActionFor(code) === 'end' || code === 'DISK_FULL'
 }
 
 /**
  * Returns how long a call waits before its next attempt. The time doubles with each of the `failedRounds` through all nodes, or with each
  * further refusal for lack of room. `random` is from 0 to below 1.
  */
-export function backoffMs({ crowded }: Pick<Call, 'crowded'>, failedRounds: number, random: number): number {
-  const rounds = Math.max(failedRounds, Math.min(crowded - 1, CROWDED_ROUNDS_MAX))
+export function backoffMs(
+  { overloadCount }: Pick<Call, 'overloadCount'>,
+  failedRounds: number,
+  random: number,
+): number {
+  const rounds = Math.max(failedRounds, Math.min(overloadCount - 1, OVERLOAD_ROUNDS_MAX))
   return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
 }

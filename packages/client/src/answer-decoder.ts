@@ -3,36 +3,40 @@ import { isPlaceholder, type Value } from '@quorate/protocol'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
-import type { Seen } from './compound/seen.ts'
-import type { KeptValue, Reading } from './values/kept-value.ts'
+import type { KeyState } from './compound/key-handle.ts'
+import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { withKey } from './api/unreadable.ts'
 import { decodeUserValue } from './values/value.ts'
 
-export class ShownAnswers {
-  readonly #reading: Reading
+export class AnswerDecoder {
+  readonly #policy: DecodePolicy
 
-  constructor(reading: Reading) {
-    this.#reading = reading
+  constructor(policy: DecodePolicy) {
+    this.#policy = policy
   }
 
   // Made once for all operations: an operation allocates only its call and its promise.
 
-  readonly value = ({ result }: AppliedAnswer, _age: Age, kept?: KeptValue): unknown =>
-    result.type === 'entry' ? this.#decoded(result.value, kept) : undefined
+  readonly value = ({ result }: AppliedAnswer, _age: Age, cached?: CachedValue): unknown =>
+    result.type === 'entry' ? this.#decoded(result.value, cached) : undefined
 
-  readonly entry = ({ result, position }: AppliedAnswer, age: Age, kept?: KeptValue): Entry | undefined => {
+  readonly entry = (
+    { result, position }: AppliedAnswer,
+    age: Age,
+    cached?: CachedValue,
+  ): Entry | undefined => {
     if (result.type !== 'entry') return undefined
     const { version, expiresAt } = result
-    const value = this.#decoded(result.value, kept)
+    const value = this.#decoded(result.value, cached)
     if (value === undefined) return undefined
     const entry = { value, version, ...expiryOf(expiresAt, position.t) }
     return typeof age === 'number' ? { ...entry, age } : entry
   }
 
-  readonly seen = ({ result, position: { t } }: AppliedAnswer, _age: Age, kept?: KeptValue): Seen => {
+  readonly seen = ({ result, position: { t } }: AppliedAnswer, _age: Age, cached?: CachedValue): KeyState => {
     if (result.type !== 'entry') return { version: 0, value: undefined, stored: null, expiresAt: 0, t }
     const { version, expiresAt, value } = result
-    return { version, value: this.#decoded(value, kept), stored: value, expiresAt, t }
+    return { version, value: this.#decoded(value, cached), stored: value, expiresAt, t }
   }
 
   readonly conditional = (answer: AppliedAnswer): ConditionalResult => {
@@ -56,10 +60,10 @@ export class ShownAnswers {
   }
 
   /** Returns the decoded value; undefined for the placeholder of a value that is still being loaded. */
-  #decoded(value: Value, kept?: KeptValue): unknown {
-    if (kept !== undefined) return kept.valueFor(this.#reading, value)
+  #decoded(value: Value, cached?: CachedValue): unknown {
+    if (cached !== undefined) return cached.valueFor(this.#policy, value)
     if (value.type === 'bytes' && isPlaceholder(value.bytes)) return undefined
-    return decodeUserValue(value, this.#reading.codec)
+    return decodeUserValue(value, this.#policy.codec)
   }
 }
 

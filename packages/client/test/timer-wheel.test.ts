@@ -3,12 +3,12 @@ import { VirtualTime } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { WHEEL_STEP_MS } from '../src/limits.ts'
-import { type Alarm, type AlarmStep, Wheel } from '../src/time/wheel.ts'
+import { type Alarm, type AlarmStep, TimerWheel } from '../src/time/timer-wheel.ts'
 
 class TestAlarm implements Alarm<TestAlarm> {
   step: AlarmStep<TestAlarm> | null = null
-  before: TestAlarm | null = null
-  behind: TestAlarm | null = null
+  previous: TestAlarm | null = null
+  next: TestAlarm | null = null
   readonly name: number
   constructor(name: number) {
     this.name = name
@@ -52,7 +52,7 @@ test('whatever is set, moved and cancelled, also while alarms ring, the wheel do
         }
         expect(names(wheel.alarms())).toBe(isSet())
       }
-      const wheel = new Wheel<TestAlarm>(time.clock, time.timers, (alarm) => {
+      const wheel = new TimerWheel<TestAlarm>(time.clock, time.timers, (alarm) => {
         const step = model.get(alarm)
         if (step === undefined) throw new Error(`alarm ${alarm.name} was not set`)
         expect(step * WHEEL_STEP_MS).toBeLessThanOrEqual(time.nowMs)
@@ -84,7 +84,7 @@ test('an alarm sees those that are due with it, and may cancel them', async () =
   const time = new VirtualTime()
   const [one, two, three] = [new TestAlarm(1), new TestAlarm(2), new TestAlarm(3)]
   const seen: string[] = []
-  const wheel = new Wheel<TestAlarm>(time.clock, time.timers, (alarm) => {
+  const wheel = new TimerWheel<TestAlarm>(time.clock, time.timers, (alarm) => {
     seen.push(`${alarm.name}: ${names(wheel.alarms())}`)
     if (alarm === one) wheel.cancel(two)
   })
@@ -97,7 +97,7 @@ test('an alarm that is set for the step that rings is not lost when the last one
   const time = new VirtualTime()
   const [one, two] = [new TestAlarm(1), new TestAlarm(2)]
   const rung: number[] = []
-  const wheel = new Wheel<TestAlarm>(time.clock, time.timers, (alarm) => {
+  const wheel = new TimerWheel<TestAlarm>(time.clock, time.timers, (alarm) => {
     rung.push(alarm.name)
     if (rung.length > 1) return
     wheel.set(alarm, time.nowMs)
@@ -116,7 +116,7 @@ test('whoever sets the next alarm in the turn in which the last one ended needs 
     armed += 1
     return time.timers.after(delayMs, callback)
   }
-  const wheel = new Wheel<TestAlarm>(time.clock, { ...time.timers, after }, () => {})
+  const wheel = new TimerWheel<TestAlarm>(time.clock, { ...time.timers, after }, () => {})
   for (let operation = 0; operation < 5; operation += 1) {
     const alarm = new TestAlarm(operation)
     wheel.set(alarm, time.nowMs + 1_000)

@@ -4,7 +4,7 @@ import type { Failure } from '../calls/outcome.ts'
 import { REPLACED_MS_MIN } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 
-export class Replacement {
+export class ReplacementDetector {
   /** Null unless the cluster counts as replaced. */
   failure: Failure | null = null
   readonly #topology: Pick<Topology, 'seeds' | 'map'>

@@ -3,10 +3,10 @@ import { type GroupId, keyOfDraft } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { codeForUser, isAbsence } from '../calls/failures.ts'
+import { codeForUser, isLeaderUnreachable } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
-import { isStaleRead } from '../calls/user-body.ts'
-import { OUTAGE_HURRY_MS, OUTAGE_MS_MIN } from '../limits.ts'
+import { isStaleRead } from '../calls/operation-body.ts'
+import { OUTAGE_PROBE_INTERVAL_MS, OUTAGE_MS_MIN } from '../limits.ts'
 import type { Links } from '../link/links.ts'
 import type { Topology } from '../route/topology.ts'
 
@@ -17,8 +17,8 @@ interface Outage {
   probe: ProbeCall
 }
 
-/** The part of `Calls` that runs probes. */
-export interface OutagesOwner {
+/** The part of `CallDispatcher` that runs probes. */
+export interface CircuitBreakerOwner {
   readonly links: Links
   readonly deadlines: Deadlines
   readonly drafts: Drafts
@@ -29,18 +29,18 @@ export interface OutagesOwner {
 
 /**
  * An outage begins when an operation has waited for its whole deadline and the shard has answered nobody meanwhile. So no election and no
- * node that dies begins one. It ends with the next answer of the shard. The probes also see to it that `Links.nobodySince` is no old news.
+ * node that dies begins one. It ends with the next answer of the shard. The probes also see to it that `Links.unreachableSince` is no old news.
  */
-export class Outages {
+export class CircuitBreaker {
   readonly #topology: Topology
-  readonly #calls: OutagesOwner
+  readonly #calls: CircuitBreakerOwner
   /** Deadline of each probe, ms. Another one follows. */
   readonly #timeoutMs: number
   readonly #outages = new Map<GroupId, Outage>()
   /** When a probe was last hurried, monotonic ms. */
-  #hurriedAt = Number.NEGATIVE_INFINITY
+  #expeditedAt = Number.NEGATIVE_INFINITY
 
-  constructor(topology: Topology, calls: OutagesOwner, timeoutMs: number) {
+  constructor(topology: Topology, calls: CircuitBreakerOwner, timeoutMs: number) {
     this.#topology = topology
     this.#calls = calls
     this.#timeoutMs = timeoutMs
@@ -49,7 +49,7 @@ export class Outages {
   /** Notes that the deadline of a call for the group has passed without an answer. */
   unanswered(call: Call, group: GroupId, failure: Failure, now: number): void {
     const since = call.deadlineAt - call.timeoutMs
-    if (isStaleRead(call.how) || !isAbsence(failure) || this.#outages.has(group)) return
+    if (isStaleRead(call.how) || !isLeaderUnreachable(failure) || this.#outages.has(group)) return
     if (this.#topology.answeredAt(group) > since) return
     const key = call.length === 0 ? ANY_KEY : keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
     this.#outages.set(group, { since, failure, probe: this.#probe(group, key, now) })
@@ -71,13 +71,13 @@ export class Outages {
    * Returns why a call for the group would wait in vain; null if it may be answered. An outage has to be as old as the call's own patience:
    * a program with a timeout of a minute wants to sit out the restart of a cluster.
    */
-  against(call: Call, group: GroupId, now: number): Failure | null {
+  failureFor(call: Call, group: GroupId, now: number): Failure | null {
     if (this.#outages.size === 0 || call.kind === 'open' || call instanceof ProbeCall) return null
     const own = isStaleRead(call.how) ? undefined : this.#outages.get(group)
-    const since = Math.min(own?.since ?? Infinity, this.#calls.links.nobodySince)
+    const since = Math.min(own?.since ?? Infinity, this.#calls.links.unreachableSince)
     if (now - since < Math.max(call.timeoutMs, OUTAGE_MS_MIN)) return null
     const [any] = this.#outages.values()
-    const { code, message } = own?.failure ?? any?.failure ?? silence
+    const { code, message } = own?.failure ?? any?.failure ?? noResponse
     const seconds = Math.floor((now - since) / 1_000)
     // Nothing was tried that could have taken too long.
     return {
@@ -87,12 +87,12 @@ export class Outages {
   }
 
   /** Is told that somebody wants the group, and fails in a moment unless it answers. A probe that backs off asks now. */
-  wanted(group: GroupId, now: number): void {
-    if (now - this.#hurriedAt < OUTAGE_HURRY_MS) return
+  expediteProbe(group: GroupId, now: number): void {
+    if (now - this.#expeditedAt < OUTAGE_PROBE_INTERVAL_MS) return
     const [any] = this.#outages.values()
     const probe = (this.#outages.get(group) ?? any)?.probe
     if (probe?.phase !== 'backoff') return
-    this.#hurriedAt = now
+    this.#expeditedAt = now
     this.#calls.deadlines.pause(probe, now)
   }
 
@@ -102,7 +102,7 @@ export class Outages {
     this.#calls.drafts.release(probe)
     const outage = this.#outages.get(group)
     if (outage?.probe !== probe) return
-    if (failure === null || !isAbsence(failure)) this.#outages.delete(group)
+    if (failure === null || !isLeaderUnreachable(failure)) this.#outages.delete(group)
     else if (failure.code !== 'CLOSED') outage.probe = this.#probe(group, key, this.#calls.now)
   }
 
@@ -118,9 +118,9 @@ export class Outages {
 class ProbeCall extends Call {
   readonly group: GroupId
   readonly key: Uint8Array
-  readonly #outages: Outages
+  readonly #outages: CircuitBreaker
 
-  constructor(group: GroupId, key: Uint8Array, now: number, timeoutMs: number, outages: Outages) {
+  constructor(group: GroupId, key: Uint8Array, now: number, timeoutMs: number, outages: CircuitBreaker) {
     super('get', now, timeoutMs)
     this.group = group
     this.key = key
@@ -142,4 +142,4 @@ class ProbeCall extends Call {
 
 /** Stands in for the key of a call that has none: any answer of the shard will do. */
 const ANY_KEY = Uint8Array.of(0)
-const silence: Failure = { code: 'CANNOT_CONNECT', message: 'no node is responding' }
+const noResponse: Failure = { code: 'CANNOT_CONNECT', message: 'no node is responding' }

@@ -1,7 +1,7 @@
 // Answers reads from the near cache, without a node.
 import { limits } from '@quorate/protocol'
 import type { AppliedAnswer } from '../calls/outcome.ts'
-import { copyOf, type Kept, type NearCache } from '../near/near-cache.ts'
+import { copyOf, type NearCacheEntry, type NearCache } from '../near/near-cache.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /**
@@ -11,14 +11,14 @@ import type { ClientRuntime } from '../runtime.ts'
 const TURN_MS = 2
 
 /** An answer from memory, as if a node had given it now. */
-export interface Recollection {
+export interface NearCacheHit {
   readonly answer: AppliedAnswer
-  readonly kept: Kept
+  readonly cached: NearCacheEntry
   /** Only for a stale read: the answer was current at most so many ms ago. */
   readonly age: number | undefined
 }
 
-export class MemoryReads {
+export class NearCacheReader {
   readonly cache: NearCache
   readonly #runtime: ClientRuntime
   /** When the first and the last read of this turn were answered, monotonic ms; the first is infinite before there is one. */
@@ -34,36 +34,36 @@ export class MemoryReads {
    * Returns the answer to a `lease` read; null if the node has to be asked. Its value is the cache's own, and its time has moved on with the
    * clock.
    */
-  lease(name: string): Recollection | null {
-    const kept = this.cache.find(name)
-    const holding = kept?.holding ?? null
-    if (kept === undefined || holding === null) return null
+  lease(name: string): NearCacheHit | null {
+    const cached = this.cache.find(name)
+    const nearLease = cached?.nearLease ?? null
+    if (cached === undefined || nearLease === null) return null
     const { clock } = this.#runtime
     const now = clock.monotonicMs()
-    const age = holding.ageAt(now, clock.wallMs())
+    const age = nearLease.ageAt(now, clock.wallMs())
     if (age >= limits.nearTrustMs) return null
-    const { position, result } = kept.answer
-    const t = Math.max(position.t, holding.leaderTime + Math.ceil(age))
+    const { position, result } = cached.answer
+    const t = Math.max(position.t, nearLease.leaderTime + Math.ceil(age))
     // Only the leader can say that an entry has expired.
     if (result.type === 'entry' && result.expiresAt !== 0 && result.expiresAt <= t) return null
-    kept.reads += 1
-    holding.reads += 1
-    this.#used(kept, now)
+    cached.reads += 1
+    nearLease.reads += 1
+    this.#used(cached, now)
     const { epoch, version } = position
-    return { answer: { type: 'applied', position: { epoch, version, t }, result }, kept, age: undefined }
+    return { answer: { type: 'applied', position: { epoch, version, t }, result }, cached, age: undefined }
   }
 
   /** Returns the answer to a `stale` read, with a value of its own; null if there is none that was current within `maxAge` ms. */
-  stale(name: string, maxAge: number): Recollection | null {
-    const kept = this.cache.find(name)
-    if (kept === undefined) return null
+  stale(name: string, maxAge: number): NearCacheHit | null {
+    const cached = this.cache.find(name)
+    if (cached === undefined) return null
     const { clock } = this.#runtime
     const now = clock.monotonicMs()
     // The monotonic clock stands still while a machine sleeps.
-    const age = Math.max(now - kept.currentAt, clock.wallMs() - kept.currentAtWall)
+    const age = Math.max(now - cached.currentAt, clock.wallMs() - cached.currentAtWall)
     if (age > maxAge) return null
-    this.#used(kept, now)
-    return { answer: copyOf(kept.answer), kept, age }
+    this.#used(cached, now)
+    return { answer: copyOf(cached.answer), cached, age }
   }
 
   /** Resolves with the result of the read that was just answered. */
@@ -72,8 +72,8 @@ export class MemoryReads {
     return new Promise((resolve) => this.#runtime.timers.endOfTurn(() => resolve(result)))
   }
 
-  #used(kept: Kept, now: number): void {
-    kept.isUsed = true
+  #used(cached: NearCacheEntry, now: number): void {
+    cached.isUsed = true
     this.#lastReadAt = now
     if (this.#firstReadAt !== Infinity) return
     this.#firstReadAt = now

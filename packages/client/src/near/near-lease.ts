@@ -3,13 +3,13 @@ import { type GroupId, limits } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 
 /** When a question left, by both clocks. */
-export interface Sent {
+export interface SendTime {
   /** Monotonic ms. */
   readonly sentAt: number
   readonly sentAtWall: number
 }
 
-export class Holding {
+export class NearLease {
   readonly id: number
   readonly group: GroupId
   /** Reads from memory since the last renewal was asked for. */
@@ -30,7 +30,7 @@ export class Holding {
    * Notes a grant or a renewal. It also revives a holding whose time has run out: the connection has brought every recall of the meantime
    * before it.
    */
-  renew({ sentAt, sentAtWall }: Sent, leaderTime: number): void {
+  renew({ sentAt, sentAtWall }: SendTime, leaderTime: number): void {
     if (this.#hasEnded || sentAt <= this.#sentAt) return
     this.#sentAt = sentAt
     this.#sentAtWall = sentAtWall
@@ -50,7 +50,7 @@ export class Holding {
     return Math.max(now - this.#sentAt, wallMs - this.#sentAtWall)
   }
 
-  isTrusted(clock: ClientRuntime['clock']): boolean {
+  isValid(clock: ClientRuntime['clock']): boolean {
     return this.ageAt(clock.monotonicMs(), clock.wallMs()) < limits.nearTrustMs
   }
 }

@@ -2,14 +2,14 @@
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { LATE_MS } from '../time/stall-tolerant-timers.ts'
+import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 
-export interface SpanOptions {
+export interface DeadlineScopeOptions {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
   /** No caller waits for it. */
-  readonly isBehind?: boolean
+  readonly isBackground?: boolean
 }
 
 /** The options of an operation inside the span. */
@@ -18,25 +18,25 @@ export interface ScopedCallOptions {
   readonly signal?: AbortSignal
 }
 
-export class Span {
-  readonly #runtime: SpanOptions['runtime']
+export class DeadlineScope {
+  readonly #runtime: DeadlineScopeOptions['runtime']
   readonly #signal: AbortSignal | undefined
-  readonly isBehind: boolean
+  readonly isBackground: boolean
   #deadlineAt: number
   readonly #ends = new Set<(error: QuorateError) => void>()
   /** Set when the span was ended: nothing more begins, for this reason. */
   #ended: QuorateError | null = null
 
-  constructor({ runtime, timeoutMs, signal, isBehind = false }: SpanOptions) {
+  constructor({ runtime, timeoutMs, signal, isBackground = false }: DeadlineScopeOptions) {
     this.#runtime = runtime
-    this.isBehind = isBehind
+    this.isBackground = isBackground
     this.#signal = signal
-    const beganAt = this.now
-    this.#deadlineAt = beganAt + timeoutMs
+    const startedAt = this.now
+    this.#deadlineAt = startedAt + timeoutMs
     // As for a single operation, a long turn does not count: nothing can leave before the turn ends.
     runtime.timers.endOfTurn(() => {
-      const delayMs = this.now - beganAt
-      if (delayMs >= LATE_MS) this.#deadlineAt += delayMs
+      const delayMs = this.now - startedAt
+      if (delayMs >= STALL_THRESHOLD_MS) this.#deadlineAt += delayMs
     })
   }
 
@@ -53,12 +53,12 @@ export class Span {
   }
 
   /**
-   * Returns the options for the next operation, with what is left of the deadline, and no more than `longestMs`.
+   * Returns the options for the next operation, with what is left of the deadline, and no more than `maxMs`.
    * @throws QuorateError `TIMEOUT`, `ABORTED` or `CLOSED`, `not-done`: that operation has not begun.
    */
-  callOptions(longestMs: number = Number.POSITIVE_INFINITY): ScopedCallOptions {
+  callOptions(maxMs: number = Number.POSITIVE_INFINITY): ScopedCallOptions {
     this.check()
-    const timeout = Math.min(this.remainingMs, longestMs)
+    const timeout = Math.min(this.remainingMs, maxMs)
     return this.#signal === undefined ? { timeout } : { timeout, signal: this.#signal }
   }
 
@@ -116,36 +116,39 @@ const CLOSED = 'the client was closed'
 const timedOut = (): QuorateError => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
 
 /** The spans under way in one client. */
-export class Spans {
-  readonly #runtime: SpanOptions['runtime']
-  readonly #spans = new Set<Span>()
+export class DeadlineScopes {
+  readonly #runtime: DeadlineScopeOptions['runtime']
+  readonly #scopes = new Set<DeadlineScope>()
   #isClosed = false
   /** Is called when the last span that somebody waits for has ended. */
   onIdle: (() => void) | null = null
 
-  constructor(runtime: SpanOptions['runtime']) {
+  constructor(runtime: DeadlineScopeOptions['runtime']) {
     this.#runtime = runtime
   }
 
   get isIdle(): boolean {
-    return [...this.#spans].every(({ isBehind }) => isBehind)
+    return [...this.#scopes].every(({ isBackground }) => isBackground)
   }
 
-  async run<T>(options: Omit<SpanOptions, 'runtime'>, work: (span: Span) => Promise<T>): Promise<T> {
-    const span = new Span({ ...options, runtime: this.#runtime })
-    if (this.#isClosed) span.end('CLOSED', CLOSED)
-    this.#spans.add(span)
+  async run<T>(
+    options: Omit<DeadlineScopeOptions, 'runtime'>,
+    work: (scope: DeadlineScope) => Promise<T>,
+  ): Promise<T> {
+    const scope = new DeadlineScope({ ...options, runtime: this.#runtime })
+    if (this.#isClosed) scope.end('CLOSED', CLOSED)
+    this.#scopes.add(scope)
     try {
-      return await work(span)
+      return await work(scope)
     } finally {
-      this.#spans.delete(span)
+      this.#scopes.delete(scope)
       if (this.onIdle !== null && this.isIdle) this.onIdle()
     }
   }
 
-  /** Ends what waits for users' functions and pauses. Operations are ended by `Calls`. */
+  /** Ends what waits for users' functions and pauses. Operations are ended by `CallDispatcher`. */
   close(): void {
     this.#isClosed = true
-    for (const span of this.#spans) span.end('CLOSED', CLOSED)
+    for (const scope of this.#scopes) scope.end('CLOSED', CLOSED)
   }
 }

@@ -15,7 +15,7 @@ interface Loading {
 const storage = new AsyncLocalStorage<Loading>()
 let running = 0
 
-/** Runs the loader of a key, so that `checkNotOwn` knows all that it calls. */
+/** Runs the loader of a key, so that `checkNotRecursive` knows all that it calls. */
 export async function whileLoading<T>(client: object, key: Uint8Array, load: () => Promise<T>): Promise<T> {
   const loading = { client, name: keyName(key), outer: storage.getStore(), isOver: false }
   running += 1
@@ -31,7 +31,7 @@ export async function whileLoading<T>(client: object, key: Uint8Array, load: () 
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if this is called by the loader of the same key, or by one that this waits for. */
-export function checkNotOwn(client: object, key: Uint8Array): void {
+export function checkNotRecursive(client: object, key: Uint8Array): void {
   if (running === 0) return
   const name = keyName(key)
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)

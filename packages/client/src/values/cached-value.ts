@@ -9,33 +9,33 @@ import { decodeUserValue } from './value.ts'
 const DEPTH_MAX = 100
 
 /** How the readers of one cache or keyspace get their values. */
-export interface Reading {
+export interface DecodePolicy {
   readonly codec: Codec
   /** What they get of a value that consists of arrays, plain objects and primitives: the same frozen one, a clone, or one decoded anew. */
   readonly data: 'share' | 'clone' | 'decode'
 }
 
-export abstract class KeptValue {
-  /** The reading that `#decoded` and `#way` belong to. */
-  #reading: Reading | null = null
+export abstract class CachedValue {
+  /** The reading that `#decoded` and `#strategy` belong to. */
+  #policy: DecodePolicy | null = null
   #decoded: unknown
-  #way: Reading['data'] = 'decode'
+  #strategy: DecodePolicy['data'] = 'decode'
 
   /** Accounts for the decoded value in place of the last one; undefined stands for none. Returns false if there is no room to keep it. */
   protected abstract reserve(decoded: unknown): boolean
 
   /** Returns the value for one reader. `stored` is the same in every call. */
-  valueFor(reading: Reading, stored: Value): unknown {
-    if (this.#reading !== reading) {
-      const decoded = decodeCopy(stored, reading.codec)
-      this.#reading = reading
-      const way = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? reading.data : 'decode') : 'share'
-      this.#way = this.reserve(way === 'decode' ? undefined : decoded) ? way : 'decode'
-      this.#decoded = this.#way === 'decode' ? undefined : decoded
-      if (this.#way === 'decode') return decoded
+  valueFor(policy: DecodePolicy, stored: Value): unknown {
+    if (this.#policy !== policy) {
+      const decoded = decodeCopy(stored, policy.codec)
+      this.#policy = policy
+      const strategy = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? policy.data : 'decode') : 'share'
+      this.#strategy = this.reserve(strategy === 'decode' ? undefined : decoded) ? strategy : 'decode'
+      this.#decoded = this.#strategy === 'decode' ? undefined : decoded
+      if (this.#strategy === 'decode') return decoded
     }
-    if (this.#way === 'share') return this.#decoded
-    return this.#way === 'clone' ? cloneOf(this.#decoded) : decodeCopy(stored, reading.codec)
+    if (this.#strategy === 'share') return this.#decoded
+    return this.#strategy === 'clone' ? cloneOf(this.#decoded) : decodeCopy(stored, policy.codec)
   }
 }
 

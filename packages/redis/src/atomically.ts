@@ -1,11 +1,11 @@
 // Runs commands as one transaction of the cluster, and runs them again if others have written their keys meanwhile (decision 32).
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
 import { setTimeout as pause } from 'node:timers/promises'
-import { CommandError } from './commands/read-argument.ts'
+import { CommandError } from './commands/arguments.ts'
 import type { Context } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { readSnapshot, type KeyReads } from './key-read.ts'
-import { Outgoing } from './outgoing.ts'
+import { PendingPublishes } from './pending-publishes.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { writePinned } from './pinned-writes.ts'
 import type { Store, Watched } from './store.ts'
@@ -13,8 +13,8 @@ import { TransactionMemory } from './transaction-memory.ts'
 
 const PAUSE_MS_MAX = 32
 
-const nobody: Watched = new Map()
-const nothing: KeyReads = new Map()
+const noWatchedKeys: Watched = new Map()
+const noReads: KeyReads = new Map()
 
 export interface TransactionOptions {
   readonly watched?: Watched
@@ -31,11 +31,11 @@ export interface TransactionOptions {
 export async function atomically<Result>(
   context: Context,
   run: (context: Context) => Promise<Result>,
-  { watched = nobody, slot }: TransactionOptions = {},
+  { watched = noWatchedKeys, slot }: TransactionOptions = {},
 ): Promise<Result | null> {
   const { cache, now } = context
   if (cache instanceof PendingTransaction) return finish(await attempt(context, cache, run))
-  let reads = nothing
+  let reads = noReads
   const memory = new TransactionMemory(context.client.heldBytes)
   return retryOnConflict(now, async (conflicts) => {
     memory.release()
@@ -47,7 +47,7 @@ export async function atomically<Result>(
     // A refusal is a result like any other: reads from different moments may have caused it. Reads alone are checked without the log, so
     // that a token needs no right to write for them.
     if (changes.every(({ op }) => op === 'check')) {
-      if (pending.sawOneMoment(read)) return finish(end)
+      if (pending.sawConsistentSnapshot(read)) return finish(end)
     } else {
       if (await commit(cache, changes)) return finish(end)
       await pause(Math.random() * Math.min(2 ** conflicts, PAUSE_MS_MAX))
@@ -58,18 +58,18 @@ export async function atomically<Result>(
   }).finally(() => memory.release())
 }
 
-type Attempt<Result> = { readonly result: Result; readonly outgoing: Outgoing } | CommandError
+type Attempt<Result> = { readonly result: Result; readonly publishes: PendingPublishes } | CommandError
 
 async function attempt<Result>(
   context: Context,
   pending: PendingTransaction,
   run: (context: Context) => Promise<Result>,
 ): Promise<Attempt<Result>> {
-  const outgoing = new Outgoing(context.outgoing)
+  const publishes = new PendingPublishes(context.publishes)
   try {
     return {
-      result: await pending.withRollback(() => run({ ...context, cache: pending, outgoing })),
-      outgoing,
+      result: await pending.withRollback(() => run({ ...context, cache: pending, publishes })),
+      publishes,
     }
   } catch (error) {
     if (error instanceof CommandError) return error
@@ -79,7 +79,7 @@ async function attempt<Result>(
 
 async function finish<Result>(end: Attempt<Result>): Promise<Result> {
   if (end instanceof CommandError) throw end
-  await end.outgoing.release()
+  await end.publishes.release()
   return end.result
 }
 

@@ -1,22 +1,22 @@
 // One connection: reads commands, and sends the answers in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
 import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
-import { requestOf } from './carry-out.ts'
+import { requestOf } from './execute-command.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, newClient } from './context.ts'
 import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from './dispatcher.ts'
-import { FIRST_COMMAND_MS } from './front.ts'
+import { FIRST_COMMAND_MS } from './listener.ts'
 import type { ListedClient } from './server-info.ts'
 import { Job, Pipeline, type PipelineOwner } from './pipeline.ts'
 import {
   CommandReader,
-  limitsOfAll,
+  defaultLimits,
   RedisProtocolError,
   unauthenticatedLimits,
   WebRequestError,
 } from './protocol/command-reader.ts'
-import { encodeReply, Failure, OK, type Reply } from './protocol/reply.ts'
-import { WEB_ANSWER } from './protocol/web-request.ts'
+import { encodeReply, ErrorReply, OK, type Reply } from './protocol/reply.ts'
+import { HTTP_RESPONSE } from './protocol/http-request.ts'
 import { ReplyWriter } from './reply-writer.ts'
 import { Subscriber, type SubscriberDeps } from './subscriber.ts'
 
@@ -91,8 +91,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
     this.#dispatcher = new Dispatcher(deps, this)
     socket.setNoDelay(true)
-    const silence = setTimeout(() => {
-      if (!this.#dispatcher.hasEntered) socket.destroy()
+    const firstCommandTimer = setTimeout(() => {
+      if (!this.#dispatcher.hasAcquired) socket.destroy()
     }, FIRST_COMMAND_MS).unref()
     socket
       .on('data', (chunk: Buffer) => {
@@ -106,11 +106,11 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       })
       .on('error', () => undefined)
       .on('close', () => {
-        clearTimeout(silence)
+        clearTimeout(firstCommandTimer)
         this.subscriber.unsubscribeAll()
         this.subscriber.pushes.end()
         this.#flow?.close()
-        this.#dispatcher.leave()
+        this.#dispatcher.release()
       })
   }
 
@@ -125,13 +125,13 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   get report(): ConnectionReport {
     const { address, since } = this.client
-    const { underWay, answered: done } = this.#pipeline
-    return { address, since, token: this.token, underWay, done, heldMs: this.#flow?.heldMs ?? 0 }
+    const { inFlight, answered: done } = this.#pipeline
+    return { address, since, token: this.token, underWay: inFlight, done, heldMs: this.#flow?.heldMs ?? 0 }
   }
 
   /** Does all that can be done without waiting. Every event of the connection leads here. */
   proceed(): void {
-    if (this.client.hasOpenWrite) this.#outwaitOpenWrite()
+    if (this.client.hasIndeterminateWrite) this.#pauseForIndeterminateWrite()
     do this.#pipeline.advance()
     while (this.#addJobs())
     if (this.#isClosing) return
@@ -181,14 +181,14 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   #parse(isUnauthenticated: boolean): Job | null {
     try {
-      const words = this.#reader.next(isUnauthenticated ? unauthenticatedLimits : limitsOfAll)
-      this.#needsInput = words === null
-      return words === null ? null : this.#jobOf(words)
+      const argv = this.#reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
+      this.#needsInput = argv === null
+      return argv === null ? null : this.#jobOf(argv)
     } catch (error) {
       if (!(error instanceof RedisProtocolError)) throw error
       this.#closeAfterAnswers(() => {
-        if (error instanceof WebRequestError) this.#replies.add(Buffer.from(WEB_ANSWER))
-        else this.send(new Failure(`ERR ${error.message}`))
+        if (error instanceof WebRequestError) this.#replies.add(Buffer.from(HTTP_RESPONSE))
+        else this.send(new ErrorReply(`ERR ${error.message}`))
         this.#end()
         this.#discard()
       })
@@ -196,15 +196,15 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     }
   }
 
-  #jobOf(words: readonly Buffer[]): Job {
-    const request = requestOf(words)
+  #jobOf(argv: readonly Buffer[]): Job {
+    const request = requestOf(argv)
     // Between MULTI and EXEC the order is that of the client.
     if (this.client.queue !== null) return new Job(request, null, null)
     const { keys, definition } = request
     const name = definition?.pubsub
     if (name === undefined)
       return new Job(request, keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null, null)
-    const bytes = mayTakeSteps(words) ? Infinity : request.bytes + words.length * ARGUMENT_COST_BYTES
+    const bytes = mayTakeSteps(argv) ? Infinity : request.bytes + argv.length * ARGUMENT_COST_BYTES
     return new Job(request, null, { name, bytes })
   }
 
@@ -219,7 +219,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       this.#isSuspended = true
       return false
     }
-    job.cost = redisCommandCost(job.request.words.length, job.request.bytes + this.#replyBytes)
+    job.cost = redisCommandCost(job.request.argv.length, job.request.bytes + this.#replyBytes)
     job.period = this.#flow.begin(job.cost)
     return true
   }
@@ -250,8 +250,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   /** A write that has failed with an unknown outcome may still be applied for a moment. A command that began now could overtake it. */
-  #outwaitOpenWrite(): void {
-    this.client.hasOpenWrite = false
+  #pauseForIndeterminateWrite(): void {
+    this.client.hasIndeterminateWrite = false
     this.#pauses += 1
     this.#pipeline.isPaused = true
     this.#deps.after(limits.clockSkewMs, () => {

@@ -1,30 +1,30 @@
 // The things that a command needs besides its arguments.
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster-client.ts'
-import type { Layout } from './layout.ts'
+import type { Topology } from './topology.ts'
 import type { ServerInfo, KnownClient } from './server-info.ts'
-import type { Outgoing } from './outgoing.ts'
-import type { Reply, Version } from './protocol/reply.ts'
+import type { PendingPublishes } from './pending-publishes.ts'
+import type { Reply, RespVersion } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'
 import type { Subscriber } from './subscriber.ts'
 import { TimeSlice } from './time-slice.ts'
 import type { HeldBytes } from './transaction-memory.ts'
-import type { Turns } from './turns.ts'
+import type { KeyMutex } from './key-mutex.ts'
 
 /** One client: it changes with some of its commands. */
 export interface ClientState extends KnownClient {
-  version: Version
+  version: RespVersion
   name: string
   library: string
   prefix: Buffer
   /** `off`: the client wants no answers. `skip`: it wants none to its next command. */
   replies: 'on' | 'off' | 'skip'
   /** Null but between MULTI and EXEC. */
-  queue: Queue | null
+  queue: MultiQueue | null
   /** Keys that the next transaction depends on. */
   watched: Watched
   /** A write has just failed, and may still be applied. The connection clears this when it has noticed. */
-  hasOpenWrite: boolean
+  hasIndeterminateWrite: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
 }
@@ -46,17 +46,17 @@ export const newClient = (
   prefix: prefixOf(0),
   queue: null,
   watched: new Map(),
-  hasOpenWrite: false,
+  hasIndeterminateWrite: false,
   slice: new TimeSlice(),
   heldBytes: { total: 0 },
 })
 
-export interface Queue {
+export interface MultiQueue {
   readonly commands: (readonly Buffer[])[]
   /** All arguments together have so many. */
   bytes: number
   /** One of the commands cannot be carried out: nothing of it will be. */
-  isSpoiled: boolean
+  isDirty: boolean
 }
 
 export interface Context {
@@ -68,18 +68,18 @@ export interface Context {
   readonly client: ClientState
   readonly subscriber: Subscriber
   /** Keeps the messages of a transaction or a script until it has committed. */
-  readonly outgoing?: Outgoing
+  readonly publishes?: PendingPublishes
   /** For a command about all keys in MULTI: the keys whose transactions have passed the command already. Null: the key was missing there. */
   readonly overlay?: ReadonlyMap<string, Buffer | null>
   /** Only on the port for clients in cluster mode. */
   readonly clusterClient?: ClusterClient
   /** Lets the changes of one key that begin here wait for each other. */
-  readonly turns: Turns
+  readonly keyMutex: KeyMutex
   readonly cursors: Cursors
   /** Returns the addresses of the slots for clients in cluster mode, as far as this node knows. */
-  readonly layout: () => Layout
+  readonly topology: () => Topology
   /** Returns the addresses of this node and its peers for all other clients. */
-  readonly plainLayout: () => Layout
+  readonly plainTopology: () => Topology
   readonly server: ServerInfo
   /** Wall clock, ms. */
   readonly now: () => number
@@ -94,7 +94,7 @@ export interface Cursors {
 }
 
 /** The arguments behind the command's name. */
-export type Run = (given: readonly Buffer[], context: Context) => Promise<Reply> | Reply
+export type CommandHandler = (args: readonly Buffer[], context: Context) => Promise<Reply> | Reply
 
 /** `arguments`: how many there have to be behind the name, at least and at most. */
 export interface Command {
@@ -109,17 +109,21 @@ export interface Command {
    * For a command about all keys of a database. If it stands between two commands on one slot in MULTI, this function does its work for the
    * keys that the slot's commands name, within their transaction. It resolves with the keys that exist afterwards.
    */
-  readonly wide?: (keys: readonly Buffer[], given: readonly Buffer[], context: Context) => Promise<Buffer[]>
+  readonly databaseWide?: (
+    keys: readonly Buffer[],
+    args: readonly Buffer[],
+    context: Context,
+  ) => Promise<Buffer[]>
   /** Called before any command of a MULTI runs, because the commands of different slots run in any order. Must not throw. */
-  readonly prepare?: (given: readonly Buffer[]) => void
+  readonly prepare?: (args: readonly Buffer[]) => void
   /** Its part in pub/sub. Such a command takes effect in the order of its call, and then only waits for other nodes. */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
   /**
    * Returns the one operation that does what `run` does, or null if these arguments need more. Outside of transactions and scripts, the
    * port then sends that operation itself. May throw `Refused`, which counts as null.
    */
-  readonly direct?: (given: readonly Buffer[], now: () => number) => Direct | null
-  readonly run: Run
+  readonly direct?: (args: readonly Buffer[], now: () => number) => Direct | null
+  readonly run: CommandHandler
 }
 
 /** `read` answers with the key's text. */
@@ -131,13 +135,13 @@ export const ALWAYS = { type: 'always' } as const
 /** A command as a client has sent it, looked up once. */
 export interface Request {
   /** The name and the arguments. */
-  readonly words: readonly Buffer[]
+  readonly argv: readonly Buffer[]
   /** In lower case. */
   readonly name: string
   /** Undefined for a command that is not there. */
   readonly definition: Command | undefined
   /** The arguments behind the name. */
-  readonly given: readonly Buffer[]
+  readonly args: readonly Buffer[]
   /** The names of its keys; none for a command about all keys. */
   readonly keys: readonly Buffer[]
   /** The length of all words. */
@@ -147,7 +151,7 @@ export interface Request {
 export type Commands = Readonly<Record<string, Command>>
 
 /** The functions that transactions and scripts need to run the commands in them. */
-export interface Carrier {
+export interface CommandExecutor {
   /** Runs a command, and answers with what went wrong. */
   readonly run: (command: readonly Buffer[], context: Context) => Promise<Reply>
   readonly keysOf: (command: readonly Buffer[]) => readonly Buffer[]

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
-import { faultOf, redirection } from './carry-out.ts'
+import { validateRequest, redirection } from './execute-command.ts'
 import { overflow } from './commands/counters.ts'
-import { CommandError } from './commands/read-argument.ts'
+import { CommandError } from './commands/arguments.ts'
 import { type Context, type Direct, keyOf } from './context.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
@@ -21,14 +21,14 @@ export interface DirectOwner {
   /** Carries a job out with the `run` of its command. */
   run(job: Job, context: Context): void
   /** Returns the reply for an error that no command should throw. */
-  fault(error: unknown): Reply
+  errorReply(error: unknown): Reply
   /** Called after jobs have finished in a later turn than they started. */
   proceed(): void
 }
 
 /** Starts a job with one key, and the jobs behind it that may leave with it. Returns false if the job needs the `run` of its command. */
 export function startDirect(job: Job, context: Context, cache: RawClient, owner: DirectOwner): boolean {
-  if (context.client.replies !== 'on' || context.subscriber.onlyListens) return false
+  if (context.client.replies !== 'on' || context.subscriber.isInSubscriberMode) return false
   const direct = directOf(job, context)
   const [name] = job.request.keys
   if (direct === null || name === undefined) return false
@@ -48,9 +48,9 @@ export function startDirect(job: Job, context: Context, cache: RawClient, owner:
 
 function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | null {
   const direct = request.definition?.direct
-  if (direct === undefined || !mayBeDirect || faultOf(request) !== null) return null
+  if (direct === undefined || !mayBeDirect || validateRequest(request) !== null) return null
   try {
-    return direct(request.given, now)
+    return direct(request.args, now)
   } catch (error) {
     if (error instanceof CommandError) return null
     throw error
@@ -140,13 +140,13 @@ function replyOf(result: Result | undefined): Reply {
 
 function failed(jobs: readonly Job[], error: unknown, { client }: Context, owner: DirectOwner): void {
   if (error instanceof QuorateError) {
-    if (error.outcome === 'unknown') client.hasOpenWrite = true
+    if (error.outcome === 'unknown') client.hasIndeterminateWrite = true
     const failure = failureOf(error)
     // DEL words its error alike for one key and for several.
     for (const job of jobs)
       owner.finish(job, job.request.definition?.split === undefined ? failure : failureOfSome([failure], 1))
   } else {
-    const reply = owner.fault(error)
+    const reply = owner.errorReply(error)
     for (const job of jobs) owner.finish(job, reply)
   }
   owner.proceed()

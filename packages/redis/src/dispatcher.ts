@@ -1,26 +1,26 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
 import type { RawClient } from '@quorate/protocol'
-import type { Caches } from './caches.ts'
-import { carryOut } from './carry-out.ts'
+import type { ClientPool } from './client-pool.ts'
+import { executeCommand } from './execute-command.ts'
 import { ClusterClient } from './cluster-client.ts'
 import type { ClientState, Context, Request } from './context.ts'
 import { type DirectOwner, startDirect } from './direct.ts'
 import { failureOf } from './failure-of.ts'
-import type { Layout, Run } from './layout.ts'
+import type { Topology, SlotRange } from './topology.ts'
 import type { ServerInfo } from './server-info.ts'
 import type { Job } from './pipeline.ts'
-import { Failure, Missing, type Reply } from './protocol/reply.ts'
+import { ErrorReply, UnsupportedReply, type Reply } from './protocol/reply.ts'
 import type { Subscriber } from './subscriber.ts'
 
-export interface DispatcherDeps extends Pick<Context, 'turns' | 'cursors' | 'now'> {
-  readonly caches: Caches
-  readonly layoutOf: (cache: Cache) => Layout
-  readonly plainLayoutOf: (cache: Cache) => Layout
+export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now'> {
+  readonly clientPool: ClientPool
+  readonly topologyOf: (cache: Cache) => Topology
+  readonly plainTopologyOf: (cache: Cache) => Topology
   /** Returns what a client with this token may know of the port and its node. */
   readonly serverInfoFor: (token: string | null) => ServerInfo
   /** Returns false while clients need a token. */
-  readonly admitsAnybody: () => boolean
+  readonly allowsAnonymous: () => boolean
   /** Called with the name of a command, or of a part of one, that is not there. */
   readonly missing: (command: string) => void
   /** Called with errors that no command should throw. */
@@ -35,17 +35,17 @@ export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed'>
   earlierAnswered(job: Job): Promise<void>
 }
 
-interface Entered {
+interface AcquiredClient {
   /** Every client that `connect` returns is a `RawClient`. Its type does not say so, because users must not depend on it. */
   readonly cache: Cache & RawClient
   readonly context: Context
 }
 
-const NO_TOKEN = new Failure('NOAUTH Authentication required.')
+const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
 /** The first arguments of a HELLO, among which AUTH and the token are. */
 const HELLO_ARGUMENTS = 7
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** Bytes that are shown of the name of a command that is not there. */
 const SHOWN_BYTES = 64
 /** Other arguments than the name of a part may be secrets. */
@@ -53,12 +53,12 @@ const HAS_SUBCOMMANDS =
   /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
 
 /** Returns the name in a form that is fit for a log, whatever was sent. */
-function missingName([name = NOTHING, part = NOTHING]: readonly Buffer[]): string {
-  const command = shown(name)
-  return HAS_SUBCOMMANDS.test(command) ? `${command} ${shown(part)}` : command
+function unsupportedCommandName([name = EMPTY_BUFFER, subcommand = EMPTY_BUFFER]: readonly Buffer[]): string {
+  const command = sanitize(name)
+  return HAS_SUBCOMMANDS.test(command) ? `${command} ${sanitize(subcommand)}` : command
 }
 
-const shown = (word: Buffer): string =>
+const sanitize = (word: Buffer): string =>
   word
     .toString('latin1', 0, SHOWN_BYTES)
     .toLowerCase()
@@ -68,13 +68,13 @@ export class Dispatcher implements DirectOwner {
   readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
   #token: string | null = null
-  #hasEntered = false
+  #hasAcquired = false
   /** Commands share it, as most connections use one cache from their beginning to their end. */
-  #entered: Entered | null = null
-  /** True if `#entered` belongs to the token. */
+  #acquired: AcquiredClient | null = null
+  /** True if `#acquired` belongs to the token. */
   #isCurrent = false
   /** Jobs that wait for the cache. While there are any, later jobs wait too, or they would overtake them. */
-  #entering = 0
+  #acquiring = 0
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner) {
     this.#deps = deps
@@ -86,30 +86,31 @@ export class Dispatcher implements DirectOwner {
     return this.#token
   }
 
-  get hasEntered(): boolean {
-    return this.#hasEntered
+  get hasAcquired(): boolean {
+    return this.#hasAcquired
   }
 
   get isUnauthenticated(): boolean {
-    return this.#token === null && !this.#deps.admitsAnybody()
+    return this.#token === null && !this.#deps.allowsAnonymous()
   }
 
   start(job: Job): void {
     const before = this.#token
-    const token = job.key !== null || this.#owner.subscriber.onlyListens ? undefined : tokenIn(job.request)
-    if (token !== undefined) this.leave(token)
+    const token =
+      job.key !== null || this.#owner.subscriber.isInSubscriberMode ? undefined : tokenIn(job.request)
+    if (token !== undefined) this.release(token)
     // Clients send some commands of their own first, and would wait a second for each if the node were asked whether it knows them now.
     if (this.isUnauthenticated) return this.finish(job, NO_TOKEN)
-    const entered = this.#isCurrent && this.#entering === 0 ? this.#entered : null
-    if (entered === null) void this.#enter(job, token, before)
-    else this.#dispatch(job, entered)
+    const acquired = this.#isCurrent && this.#acquiring === 0 ? this.#acquired : null
+    if (acquired === null) void this.#acquire(job, token, before)
+    else this.#dispatch(job, acquired)
   }
 
-  #dispatch(job: Job, { cache, context }: Entered): void {
+  #dispatch(job: Job, { cache, context }: AcquiredClient): void {
     try {
       if (job.key === null || !startDirect(job, context, cache, this)) this.run(job, context)
     } catch (error) {
-      this.finish(job, this.fault(error))
+      this.finish(job, this.errorReply(error))
     }
   }
 
@@ -118,13 +119,13 @@ export class Dispatcher implements DirectOwner {
     const isPipelinedScript = job.key !== null && request.definition?.keys === 'counted'
     const earlierAnswered = (): Promise<void> => this.#owner.earlierAnswered(job)
     const end = (reply: Reply): void => {
-      if (reply instanceof Missing) this.#deps.missing(missingName(request.words))
+      if (reply instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(request.argv))
       this.finish(job, reply)
       this.proceed()
     }
-    carryOut(request, isPipelinedScript ? { ...context, earlierAnswered } : context).then(
+    executeCommand(request, isPipelinedScript ? { ...context, earlierAnswered } : context).then(
       end,
-      (error: unknown) => end(this.fault(error)),
+      (error: unknown) => end(this.errorReply(error)),
     )
   }
 
@@ -136,63 +137,65 @@ export class Dispatcher implements DirectOwner {
     this.#owner.proceed()
   }
 
-  fault(error: unknown): Reply {
+  errorReply(error: unknown): Reply {
     if (error instanceof QuorateError) return failureOf(error)
     this.#deps.failed(error)
-    return new Failure('ERR internal error; see the node log for details')
+    return new ErrorReply('ERR internal error; see the node log for details')
   }
 
   /** Gives the cache back. The next command enters with this token. */
-  leave(next: string | null = this.#token): void {
-    if (this.#hasEntered) this.#deps.caches.leave(this.#token)
-    this.#hasEntered = false
+  release(next: string | null = this.#token): void {
+    if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
+    this.#hasAcquired = false
     this.#isCurrent = false
     this.#token = next
     this.#owner.tokenChanged(next)
   }
 
   /** `token` is the one that the job brings, and `before` the one that the connection had until then. */
-  async #enter(job: Job, token: string | undefined, before: string | null): Promise<void> {
-    this.#entering += 1
+  async #acquire(job: Job, token: string | undefined, before: string | null): Promise<void> {
+    this.#acquiring += 1
     try {
-      const connecting = this.#deps.caches.enter(this.#token)
+      const connecting = this.#deps.clientPool.acquire(this.#token)
       // Entered once for the whole connection.
-      if (this.#hasEntered) this.#deps.caches.leave(this.#token)
-      this.#hasEntered = true
-      const cache = (await connecting) as Entered['cache']
+      if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
+      this.#hasAcquired = true
+      const cache = (await connecting) as AcquiredClient['cache']
       if (token !== undefined) this.#owner.subscriber.changeToken(token)
-      if (this.#entered?.cache !== cache) this.#entered = { cache, context: this.#newContext(cache) }
-      this.#isCurrent = this.#hasEntered
-      this.#dispatch(job, this.#entered)
+      if (this.#acquired?.cache !== cache) this.#acquired = { cache, context: this.#newContext(cache) }
+      this.#isCurrent = this.#hasAcquired
+      this.#dispatch(job, this.#acquired)
     } catch (error) {
       this.finish(job, this.#refusal(error, before))
     }
-    this.#entering -= 1
+    this.#acquiring -= 1
     this.proceed()
   }
 
   #refusal(error: unknown, before: string | null): Reply {
-    if (!(error instanceof QuorateError)) return this.fault(error)
-    const isNobody = this.#token === null
+    if (!(error instanceof QuorateError)) return this.errorReply(error)
+    const isAnonymous = this.#token === null
     // A wrong token does not take the place of a right one.
-    this.leave(before)
+    this.release(before)
     if (error.code !== 'NOT_ALLOWED') return failureOf(error)
-    return isNobody ? NO_TOKEN : new Failure('WRONGPASS invalid username-password pair or user is disabled.')
+    return isAnonymous
+      ? NO_TOKEN
+      : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')
   }
 
   #newContext(cache: Cache): Context {
-    const { turns, cursors, now, layoutOf, plainLayoutOf, serverInfoFor } = this.#deps
+    const { keyMutex, cursors, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber } = this.#owner
     const server = serverInfoFor(this.#token)
-    const layout = (): Layout => layoutOf(cache)
-    if (server.isCluster) subscriber.ownRuns = (): readonly Run[] => layout().own?.runs ?? []
+    const topology = (): Topology => topologyOf(cache)
+    if (server.isCluster) subscriber.ownRanges = (): readonly SlotRange[] => topology().own?.ranges ?? []
     return {
-      turns,
+      keyMutex,
       cursors,
       now,
       server,
-      layout,
-      plainLayout: () => plainLayoutOf(cache),
+      topology,
+      plainTopology: () => plainTopologyOf(cache),
       client,
       subscriber,
       cache,
@@ -202,13 +205,13 @@ export class Dispatcher implements DirectOwner {
 }
 
 /** Returns the token that a command brings: the password of AUTH, or of HELLO with AUTH. The name of the user does not matter. */
-function tokenIn({ name, given: all }: Request): string | undefined {
+function tokenIn({ name, args: all }: Request): string | undefined {
   if (name !== 'auth' && name !== 'hello') return undefined
-  const given = all.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
-  if (name === 'auth') return given.length > 2 ? undefined : given.at(-1)
-  for (let at = 1; at < given.length; at += 2) {
-    const option = given[at]?.toLowerCase()
-    if (option === 'auth') return given[at + 2]
+  const args = all.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
+  if (name === 'auth') return args.length > 2 ? undefined : args.at(-1)
+  for (let at = 1; at < args.length; at += 2) {
+    const option = args[at]?.toLowerCase()
+    if (option === 'auth') return args[at + 2]
     if (option !== 'setname') return undefined
   }
   return undefined

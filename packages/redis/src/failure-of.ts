@@ -1,6 +1,6 @@
 // Tells Redis clients of operations that failed.
 import type { QuorateError } from '@quorate/client'
-import { Failure, type Reply } from './protocol/reply.ts'
+import { ErrorReply, type Reply } from './protocol/reply.ts'
 
 const suffixes = {
   'not-done': 'nothing was done',
@@ -9,7 +9,7 @@ const suffixes = {
 } as const
 
 /** Says what is known of the outcome: a client that asks again after `unknown` may do twice what it wanted once. */
-class OperationFailure extends Failure {
+class OperationFailure extends ErrorReply {
   readonly reason: string
   readonly outcome: keyof typeof suffixes
 
@@ -20,14 +20,15 @@ class OperationFailure extends Failure {
   }
 }
 
-export const failureOf = (error: QuorateError): Failure => new OperationFailure(wordsOf(error), error.outcome)
+export const failureOf = (error: QuorateError): ErrorReply =>
+  new OperationFailure(errorTextOf(error), error.outcome)
 
 /** Returns true for the failure of a write that may yet be applied. */
-export const mayStillHappen = (reply: Reply): boolean =>
+export const isIndeterminate = (reply: Reply): boolean =>
   reply instanceof OperationFailure && reply.outcome !== 'not-done'
 
 /** Returns the failure of a command that has other parts, which may have taken effect. */
-export const partialFailure = (failure: Failure): Failure =>
+export const partialFailure = (failure: ErrorReply): ErrorReply =>
   new OperationFailure(
     failure instanceof OperationFailure
       ? failure.reason
@@ -36,7 +37,7 @@ export const partialFailure = (failure: Failure): Failure =>
   )
 
 /** Returns the failure of a command that writes in `all` parts, of which some have `failed`; null if none has. */
-export function failureOfSome(failed: readonly Failure[], all: number): Failure | null {
+export function failureOfSome(failed: readonly ErrorReply[], all: number): ErrorReply | null {
   const [first] = failed
   if (first === undefined) return null
   const isNothingDone =
@@ -45,7 +46,7 @@ export function failureOfSome(failed: readonly Failure[], all: number): Failure 
   return isNothingDone ? first : partialFailure(first)
 }
 
-function wordsOf({ code, message, hint }: QuorateError): string {
+function errorTextOf({ code, message, hint }: QuorateError): string {
   if (code === 'NOT_ALLOWED') return `NOPERM ${message}`
   if (code === 'OVERLOADED' && hint !== undefined) return `ERR ${code}: ${message}; ${hint}`
   const isDown = code === 'NO_LEADER' || code === 'CANNOT_CONNECT'

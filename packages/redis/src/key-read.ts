@@ -2,8 +2,8 @@
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { CommandError } from './commands/read-argument.ts'
-import { Failure, REPLY_BYTES_MAX } from './protocol/reply.ts'
+import { CommandError } from './commands/arguments.ts'
+import { ErrorReply, REPLY_BYTES_MAX } from './protocol/reply.ts'
 import type { Store } from './store.ts'
 
 export interface KeyRead {
@@ -38,24 +38,26 @@ export interface KeyReadOptions {
   readonly earlier?: KeyReads | undefined
   /** False leaves the values out of the entries, so that their size does not matter. Default true. */
   readonly withValues?: boolean
-  /** Returns true if the looks need not be repeated. Default: `haveOneMoment`. */
-  readonly suffice?: (reads: readonly KeyRead[]) => boolean
+  /** Returns true if the looks need not be repeated. Default: `isConsistentSnapshot`. */
+  readonly isSufficient?: (reads: readonly KeyRead[]) => boolean
 }
 
 /** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
 const CONCURRENT_READS_MAX = 10_000
 
-export const valuesTooLarge: Failure = new Failure(`ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`)
+export const valuesTooLarge: ErrorReply = new ErrorReply(
+  `ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`,
+)
 
 /**
- * Looks at distinct keys of one slot, and tries to show one moment; `haveOneMoment` tells whether that has succeeded. A shard answers one
+ * Looks at distinct keys of one slot, and tries to show one moment; `isConsistentSnapshot` tells whether that has succeeded. A shard answers one
  * request at one moment, but a request has room for only 1,000 keys and 4 MiB of values.
  * @throws Refused
  */
 export async function readSnapshot(
   store: Pick<Store, 'getEntry'>,
   keys: readonly Buffer[],
-  { earlier: before, withValues = true, suffice = haveOneMoment }: KeyReadOptions = {},
+  { earlier: before, withValues = true, isSufficient = isConsistentSnapshot }: KeyReadOptions = {},
 ): Promise<KeyReads> {
   const reads = new Map<string, KeyRead>()
   let bytes = 0
@@ -70,7 +72,7 @@ export async function readSnapshot(
       await Promise.all(some.slice(at, at + CONCURRENT_READS_MAX).map(readOne))
   }
   await readAll(keys)
-  if (suffice([...reads.values()])) return reads
+  if (isSufficient([...reads.values()])) return reads
   // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
   for (const key of keys) {
@@ -93,11 +95,11 @@ export const nameOf = (key: Buffer): string => key.toString('latin1')
  * version, up to the look. Of a missing key only the moment of the look is known: others may have written and deleted it before and since.
  * Looks at several missing keys show one moment only if their shard has changed nothing between them.
  */
-export function haveOneMoment(reads: readonly KeyRead[]): boolean {
+export function isConsistentSnapshot(reads: readonly KeyRead[]): boolean {
   if (reads.length === 0) return true
   const missing = reads.filter(({ version }) => version === 0)
   const at = (missing.length > 0 ? missing.reduce(later) : reads.reduce(earlier)).seenAt
-  return at !== null && reads.every((one) => wasSoAt(one, at))
+  return at !== null && reads.every((one) => wasValidAt(one, at))
 }
 
 const later = (one: KeyRead, other: KeyRead): KeyRead =>
@@ -105,7 +107,7 @@ const later = (one: KeyRead, other: KeyRead): KeyRead =>
 const earlier = (one: KeyRead, other: KeyRead): KeyRead =>
   (other.seenAt?.version ?? 0) < (one.seenAt?.version ?? 0) ? other : one
 
-function wasSoAt({ version, expiresAt, seenAt }: KeyRead, at: Position): boolean {
+function wasValidAt({ version, expiresAt, seenAt }: KeyRead, at: Position): boolean {
   if (seenAt?.epoch !== at.epoch) return false
   if (version === 0) return seenAt.version === at.version && seenAt.t <= at.t
   return version <= at.version && at.version <= seenAt.version && (expiresAt === 0 || at.t < expiresAt)

@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import { forEachGroup } from './batches.ts'
 import type { Context } from './context.ts'
 import {
-  haveOneMoment,
+  isConsistentSnapshot,
   type KeyRead,
   readSnapshot,
   type KeyReadOptions,
@@ -66,7 +66,7 @@ function readConsistently(
 ): Promise<KeyReads> {
   let earlier: KeyReads | undefined
   return retryOnConflict(now, async () => {
-    earlier = await readSnapshot(cache, keys, { earlier, withValues, suffice: areConsistent })
+    earlier = await readSnapshot(cache, keys, { earlier, withValues, isSufficient: areConsistent })
     return areConsistent([...earlier.values()]) ? earlier : CONFLICT
   })
 }
@@ -74,22 +74,22 @@ function readConsistently(
 /** On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read. */
 function areConsistent(reads: readonly KeyRead[]): boolean {
   const present = reads.filter(({ version }) => version > 0)
-  return haveOneMoment(reads.length - present.length > limits.sectionCommands ? present : reads)
+  return isConsistentSnapshot(reads.length - present.length > limits.sectionCommands ? present : reads)
 }
 
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
-export async function deleteMany({ cache }: Context, given: readonly Buffer[]): Promise<unknown[]> {
-  const keys = distinct(given)
+export async function deleteMany({ cache }: Context, args: readonly Buffer[]): Promise<unknown[]> {
+  const keys = distinct(args)
   if (keys.length === 1 || cache instanceof PendingTransaction) return deleteEach(cache, keys)
-  const ends: unknown[][] = []
+  const results: unknown[][] = []
   await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
     // A transaction has no room for more keys. To refuse them would break programs that clear a hash tag with one DEL.
     for (let at = 0; at < group.length; at += limits.sectionCommands) {
       const some = group.slice(at, at + limits.sectionCommands)
-      ends.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
+      results.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
     }
   })
-  return ends.flat()
+  return results.flat()
 }
 
 const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknown[]> => [

@@ -10,8 +10,15 @@ import {
   type Transacted,
 } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/read-argument.ts'
-import { haveOneMoment, type KeyRead, readKey, readSnapshot, type KeyReads, nameOf } from './key-read.ts'
+import { CommandError } from './commands/arguments.ts'
+import {
+  isConsistentSnapshot,
+  type KeyRead,
+  readKey,
+  readSnapshot,
+  type KeyReads,
+  nameOf,
+} from './key-read.ts'
 import { crossSlot } from './slots.ts'
 import type { Store, StoreOptions, Watched } from './store.ts'
 import type { TransactionMemory } from './transaction-memory.ts'
@@ -22,10 +29,10 @@ interface Expiry {
   readonly since: number
 }
 
-interface Held {
+interface PendingValue {
   readonly value: unknown
   /** The value is that which was read. */
-  readonly isKept: boolean
+  readonly isUnchanged: boolean
   /** The transaction's own value is to stay when memory runs short. */
   readonly evict?: false | undefined
   readonly expiry: Expiry
@@ -38,8 +45,8 @@ interface KeyState {
   /** Version of what was read, 0 for nothing; null if nobody has looked. */
   readonly seen: number | null
   /** The entry that was read. Its value and its life stay as they are in the cluster until others stand here. */
-  readonly read: Held | null
-  readonly held: Held | null
+  readonly read: PendingValue | null
+  readonly held: PendingValue | null
   /** The version of `seen`, or one of the transaction's own. */
   readonly version: number
   /** Somebody wants it gone, also if nothing but a load was seen there, which then ends for nothing. */
@@ -113,9 +120,9 @@ export class PendingTransaction implements Store {
   }
 
   /** Returns true if all these keys were seen, and had what was seen there at the same moment. */
-  sawOneMoment(keys: readonly Buffer[]): boolean {
+  sawConsistentSnapshot(keys: readonly Buffer[]): boolean {
     const reads = keys.flatMap((key) => this.#reads.get(nameOf(key)) ?? [])
-    return reads.length === keys.length && haveOneMoment(reads)
+    return reads.length === keys.length && isConsistentSnapshot(reads)
   }
 
   async get(key: Buffer): Promise<unknown> {
@@ -153,8 +160,8 @@ export class PendingTransaction implements Store {
     const { ttl, evict, signal: _, ...condition } = options
     const isBlind = Object.keys(condition).length === 0
     const state = isBlind ? this.#stateOf(key) : await this.#load(key)
-    if (!holds(condition, state)) return lost(state)
-    return this.#change(state, { value, isKept: false, evict, expiry: this.#expiryOf(ttl) })
+    if (!holds(condition, state)) return notApplied(state)
+    return this.#change(state, { value, isUnchanged: false, evict, expiry: this.#expiryOf(ttl) })
   }
 
   del(key: Buffer): Promise<boolean>
@@ -163,16 +170,16 @@ export class PendingTransaction implements Store {
     const state = { ...(await this.#load(key)), isDeleted: true }
     const isThere = state.held !== null
     this.#put(state)
-    if (condition !== undefined && !holds(condition, state)) return lost(state)
-    const done = isThere ? this.#change(state, null) : lost(state)
+    if (condition !== undefined && !holds(condition, state)) return notApplied(state)
+    const done = isThere ? this.#change(state, null) : notApplied(state)
     return condition === undefined ? isThere : done
   }
 
   async delMany(keys: readonly Buffer[]): Promise<Map<Buffer, boolean>> {
     await this.#prefetch(keys)
-    const ends = new Map<Buffer, boolean>()
-    for (const key of keys) ends.set(key, await this.del(key))
-    return ends
+    const results = new Map<Buffer, boolean>()
+    for (const key of keys) results.set(key, await this.del(key))
+    return results
   }
 
   async touch(key: Buffer, ttl: number): Promise<boolean> {
@@ -189,7 +196,7 @@ export class PendingTransaction implements Store {
       throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer')
     const sum = value + by
     if (!Number.isSafeInteger(sum)) throw new QuorateError('OVERFLOW', 'not-done', 'the sum is too large')
-    this.#change(state, { value: sum, isKept: false, expiry })
+    this.#change(state, { value: sum, isUnchanged: false, expiry })
     return sum
   }
 
@@ -207,12 +214,13 @@ export class PendingTransaction implements Store {
         const { value, ttl, evict } = change
         this.#change(state, {
           value,
-          isKept: false,
+          isUnchanged: false,
           evict: evict === false ? evict : undefined,
           expiry: this.#expiryOf(ttl),
         })
       } else if (held === null) continue
-      else if (change.op === 'replace') this.#change(state, { ...held, value: change.value, isKept: false })
+      else if (change.op === 'replace')
+        this.#change(state, { ...held, value: change.value, isUnchanged: false })
       else if (change.op === 'touch') this.#change(state, { ...held, expiry: this.#expiryOf(change.ttl) })
       else if (change.op === 'persist') this.#change(state, { ...held, expiry: this.#expiryOf() })
     }
@@ -258,13 +266,15 @@ export class PendingTransaction implements Store {
     this.#remember(name, seen)
     const { entry, version } = seen
     const read =
-      entry === undefined ? null : { value: entry.value, isKept: true, expiry: this.#expiryOf(entry.ttl) }
+      entry === undefined
+        ? null
+        : { value: entry.value, isUnchanged: true, expiry: this.#expiryOf(entry.ttl) }
     const state = newKeyState(key, version, read)
     this.#states.set(name, state)
     return state
   }
 
-  #change(state: KeyState, held: Held | null): ConditionalResult {
+  #change(state: KeyState, held: PendingValue | null): ConditionalResult {
     const bytes = sizeOf(held)
     this.#memory.hold(nameOf(state.key), bytes)
     this.#handledBytes += bytes
@@ -284,12 +294,12 @@ export class PendingTransaction implements Store {
   }
 }
 
-function sizeOf(held: Held | null): number {
+function sizeOf(held: PendingValue | null): number {
   const value = held?.value
   return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0
 }
 
-const newKeyState = (key: Buffer, seen: number | null, read: Held | null): KeyState => ({
+const newKeyState = (key: Buffer, seen: number | null, read: PendingValue | null): KeyState => ({
   key,
   seen,
   read,
@@ -304,12 +314,12 @@ const newKeyState = (key: Buffer, seen: number | null, read: Held | null): KeySt
  */
 function changeOf({ key, seen, read, held, isDeleted }: KeyState): Change {
   if (held === null) return isDeleted && seen !== 0 ? { op: 'del', key } : { op: 'check', key }
-  const { value, isKept, evict, expiry } = held
+  const { value, isUnchanged, evict, expiry } = held
   const isSameExpiry = expiry === read?.expiry
-  if (isKept && isSameExpiry) return { op: 'check', key }
+  if (isUnchanged && isSameExpiry) return { op: 'check', key }
   if (isSameExpiry) return { op: 'replace', key, value }
   const { ttl } = expiry
-  if (!isKept)
+  if (!isUnchanged)
     return { op: 'set', key, value, ...(ttl !== undefined && { ttl }), ...(evict === false && { evict }) }
   return ttl === undefined ? { op: 'persist', key } : { op: 'touch', key, ttl }
 }
@@ -322,7 +332,7 @@ const holds = ({ ifAbsent, ifPresent, ifVersion }: StoreOptions, { held, version
   (ifPresent !== true || held !== null) &&
   (ifVersion === undefined || (held !== null && version === ifVersion))
 
-const lost = ({ held, version }: KeyState): ConditionalResult => ({
+const notApplied = ({ held, version }: KeyState): ConditionalResult => ({
   applied: false,
   version: held === null ? 0 : version,
   value: held?.value,

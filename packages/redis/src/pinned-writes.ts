@@ -1,20 +1,20 @@
 // Locks are never evicted, and so may fill only a part of a cluster. The cluster would try a write beyond this part until its deadline, and
 // then only say that it is busy.
 import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/read-argument.ts'
+import { CommandError } from './commands/arguments.ts'
 import type { Store } from './store.ts'
 
 /** Longer texts belong to caches: Django's `cache.add` is a SET with NX, too. */
 const LOCK_BYTES_MAX = 128
 /** Part of `maxBytes` that entries with `evict: false` may take. */
-const PART = 0.1
+const PINNED_FRACTION = 0.1
 /** Bytes that an entry may take besides its key and value. */
 const ENTRY_BYTES = 1_024
 /** Most writes have their answer by then. Those that wait longer look again after as long. */
 const POLL_MS = 500
 
 /** Returns what lets a text stay that was written on a condition. */
-export const stay = (text: Buffer): { readonly evict?: false } =>
+export const pinIfSmall = (text: Buffer): { readonly evict?: false } =>
   text.length <= LOCK_BYTES_MAX ? { evict: false } : {}
 
 /** Carries out a write of an entry that is to stay. @throws Refused if there is no room for it. */
@@ -68,6 +68,9 @@ async function isFull(store: Store, key: Uint8Array): Promise<boolean> {
   }
   return (await shards).some(
     ({ group, role, pinnedBytes, bytesMax }) =>
-      group === shard && role === 'leader' && bytesMax > 0 && pinnedBytes + ENTRY_BYTES > PART * bytesMax,
+      group === shard &&
+      role === 'leader' &&
+      bytesMax > 0 &&
+      pinnedBytes + ENTRY_BYTES > PINNED_FRACTION * bytesMax,
   )
 }

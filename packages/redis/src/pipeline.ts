@@ -6,8 +6,8 @@ import type { Request } from './context.ts'
 import type { Reply } from './protocol/reply.ts'
 
 /** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
-const UNDER_WAY = 16
-const UNDER_WAY_MAX = 256
+const IN_FLIGHT_INITIAL = 16
+const IN_FLIGHT_MAX = 256
 /** Bytes that the answers to these commands may take together, judged by the last one. */
 const ANSWERS_BYTES = 16 * 1_048_576
 
@@ -68,7 +68,7 @@ export class Pipeline {
   #last: Job | null = null
   #added = 0
   #answered = 0
-  #underWayMax = UNDER_WAY
+  #inFlightMax = IN_FLIGHT_INITIAL
   /** The next command has to wait until all are answered. */
   #isClosed = false
   /** The lane of the newest commands, with their bytes since it was last empty; null after any other command. */
@@ -80,7 +80,7 @@ export class Pipeline {
   }
 
   /** Commands that wait for their answer. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.#added - this.#answered
   }
 
@@ -90,7 +90,7 @@ export class Pipeline {
 
   /** False while the next command must not even be parsed: the command in front of it may change who the client is. */
   get hasCapacity(): boolean {
-    return !this.#isClosed && this.underWay < this.#underWayMax
+    return !this.#isClosed && this.inFlight < this.#inFlightMax
   }
 
   /** A command of pub/sub waits for earlier commands outside its lane, because a subscriber may read what the publisher has written. */
@@ -117,7 +117,7 @@ export class Pipeline {
   #fillsLane({ name, bytes }: Lane): boolean {
     if (this.#lane?.name !== name) this.#lane = { name, bytes: 0 }
     this.#lane.bytes += bytes
-    if (this.underWay < this.#underWayMax && this.#lane.bytes < LANE_BYTES) return false
+    if (this.inFlight < this.#inFlightMax && this.#lane.bytes < LANE_BYTES) return false
     this.#lane = null
     return true
   }
@@ -155,7 +155,7 @@ export class Pipeline {
     }
     this.#answered += 1
     const fitting = Math.max(1, Math.floor(ANSWERS_BYTES / this.#owner.send(reply)))
-    this.#underWayMax = Math.min(this.#underWayMax + 1, fitting, UNDER_WAY_MAX)
+    this.#inFlightMax = Math.min(this.#inFlightMax + 1, fitting, IN_FLIGHT_MAX)
     if (this.#waiters.size === 0) return
     for (const resolve of this.#waiters.get(job.number) ?? []) resolve()
     this.#waiters.delete(job.number)

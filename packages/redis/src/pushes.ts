@@ -1,7 +1,7 @@
 // Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
 import type { Socket } from 'node:net'
 import type { ChannelMessage } from '@quorate/protocol'
-import { bufferOf, encodeReply, Pushes, type Version } from './protocol/reply.ts'
+import { bufferOf, encodeReply, PushReply, type RespVersion } from './protocol/reply.ts'
 
 /** A subscriber may leave 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. Beyond that, its connection is closed. */
 const UNREAD_BYTES_MAX = 33_554_432
@@ -17,7 +17,7 @@ const SLICE_MS = 4
 interface Push {
   readonly bytes: Uint8Array
   /** The queues whose sockets have not yet handed the message to the kernel. */
-  holders: number
+  refCount: number
 }
 
 /** Shared by the connections of a port: encodes each message once, counts its memory, and spreads the writes over several turns. */
@@ -32,7 +32,7 @@ export class PushWriter {
   #last: {
     readonly message: ChannelMessage
     readonly pattern: Uint8Array | null
-    readonly pushes: Partial<Record<Version, Push>>
+    readonly pushes: Partial<Record<RespVersion, Push>>
   } | null = null
 
   constructor(bytesMax: number = PORT_BYTES_MAX) {
@@ -45,20 +45,20 @@ export class PushWriter {
   }
 
   /** Returns the encoded message, and counts it until `release`. */
-  hold(message: ChannelMessage, pattern: Uint8Array | null, version: Version): Push {
+  hold(message: ChannelMessage, pattern: Uint8Array | null, version: RespVersion): Push {
     if (this.#last?.message !== message || this.#last.pattern !== pattern)
       this.#last = { message, pattern, pushes: {} }
     const push = (this.#last.pushes[version] ??= {
       bytes: unpooled(encodeReply(pushOf(message, pattern), version)),
-      holders: 0,
+      refCount: 0,
     })
     this.#bytes += costOf(push)
-    push.holders += 1
+    push.refCount += 1
     return push
   }
 
   release(push: Push): void {
-    push.holders -= 1
+    push.refCount -= 1
     this.#bytes -= costOf(push)
   }
 
@@ -80,7 +80,7 @@ export class PushWriter {
   #disconnectSlowest(): void {
     for (const queue of [...this.#queues].toSorted((one, other) => other.bytes - one.bytes)) {
       if (this.#bytes <= this.#bytesMax - this.#bytesMax / 8) return
-      queue.giveUp()
+      queue.disconnect()
     }
   }
 
@@ -97,8 +97,8 @@ export class PushWriter {
 }
 
 /** Returns the memory that one more holder adds. The first holder pays for the message itself. */
-const costOf = ({ bytes, holders }: Push): number =>
-  HOLDER_BYTES + (holders === 0 ? PUSH_BYTES + bytes.length : 0)
+const costOf = ({ bytes, refCount }: Push): number =>
+  HOLDER_BYTES + (refCount === 0 ? PUSH_BYTES + bytes.length : 0)
 
 /** Node cuts short buffers from a pool. One unread message of 50 bytes would keep the pool's whole block in memory. */
 function unpooled(bytes: Buffer): Buffer {
@@ -108,10 +108,10 @@ function unpooled(bytes: Buffer): Buffer {
   return own
 }
 
-function pushOf({ kind, channel, payload }: ChannelMessage, pattern: Uint8Array | null): Pushes {
+function pushOf({ kind, channel, payload }: ChannelMessage, pattern: Uint8Array | null): PushReply {
   const head =
     pattern === null ? [kind === 'sharded' ? 'smessage' : 'message'] : ['pmessage', bufferOf(pattern)]
-  return new Pushes([[...head, bufferOf(channel), bufferOf(payload)]])
+  return new PushReply([[...head, bufferOf(channel), bufferOf(payload)]])
 }
 
 /** A message with the number of the reply that has to precede it. */
@@ -154,12 +154,12 @@ export class PushQueue {
   }
 
   /** Returns false if the queue has ended, which this message may have caused. */
-  add(message: ChannelMessage, pattern: Uint8Array | null, version: Version): boolean {
+  add(message: ChannelMessage, pattern: Uint8Array | null, version: RespVersion): boolean {
     if (this.#hasEnded) return false
     const push = this.#writer.hold(message, pattern, version)
     this.#waiting.push({ push, after: this.#after })
     this.#bytes += push.bytes.length
-    if (this.#bytes > UNREAD_BYTES_MAX) this.giveUp()
+    if (this.#bytes > UNREAD_BYTES_MAX) this.disconnect()
     else this.#writer.added(this)
     return !this.#hasEnded
   }
@@ -190,7 +190,7 @@ export class PushQueue {
   }
 
   /** Ends the queue and its connection. Dropping only some messages would leave a gap that the subscriber cannot see. */
-  giveUp(): void {
+  disconnect(): void {
     this.end()
     this.#fellBehind()
   }

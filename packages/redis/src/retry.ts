@@ -1,13 +1,13 @@
 // Repeats an attempt that other clients have disturbed by writing its keys.
-import { CommandError } from './commands/read-argument.ts'
-import { Failure } from './protocol/reply.ts'
+import { CommandError } from './commands/arguments.ts'
+import { ErrorReply } from './protocol/reply.ts'
 
 const TIMEOUT_MS = 5_000
 
 /** The result of an attempt that has changed nothing, and has to be repeated. */
 export const CONFLICT: unique symbol = Symbol('conflict')
 
-export const tryAgain: Failure = new Failure('TRYAGAIN too many conflicting writes to the keys')
+export const tryAgain: ErrorReply = new ErrorReply('TRYAGAIN too many conflicting writes to the keys')
 
 /**
  * Resolves with the first result that is no conflict. The time counts from the first conflict, because the first attempt may read many keys

@@ -1,7 +1,7 @@
 // The scripts that clients may call by their SHA1. As in Valkey, scripts from EVAL make room only for each other: a client that has sent
 // SCRIPT LOAD uses EVALSHA also inside MULTI, where it cannot repeat the command after NOSCRIPT.
 import { createHash } from 'node:crypto'
-import { type Script, scriptOf } from './lua/syntax.ts'
+import { type Script, parseScript } from './lua/parser.ts'
 
 const EVALUATED_MAX = 1_000
 /** 32 MiB for the scripts from SCRIPT LOAD, where each counts 256 bytes extra. Beyond that the least recently used ones are forgotten. */
@@ -12,9 +12,9 @@ const SCRIPT_BYTES = 256
 
 export class ScriptCache {
   /** The texts from EVAL and from SCRIPT LOAD, a character for each byte. */
-  readonly #evaluated = new RecentlyUsed<string>(EVALUATED_MAX)
-  readonly #loaded = new RecentlyUsed<string>(LOADED_BYTES_MAX)
-  readonly #parsed = new RecentlyUsed<Script>(PARSED_BYTES_MAX)
+  readonly #evaluated = new ScriptLru<string>(EVALUATED_MAX)
+  readonly #loaded = new ScriptLru<string>(LOADED_BYTES_MAX)
+  readonly #parsed = new ScriptLru<Script>(PARSED_BYTES_MAX)
 
   has(hash: string): boolean {
     return this.#evaluated.has(hash) || this.#loaded.has(hash)
@@ -53,14 +53,14 @@ export class ScriptCache {
   }
 
   #parse(hash: string, text: Buffer): Script {
-    const script = scriptOf(text)
+    const script = parseScript(text)
     this.#parsed.add(hash, script, text.length + SCRIPT_BYTES)
     return script
   }
 }
 
 /** Forgets the least recently used values while their sizes add up to more than `sizeMax`. */
-class RecentlyUsed<Value> {
+class ScriptLru<Value> {
   readonly #sizeMax: number
   /** In the order of use, the most recent last. */
   readonly #entries = new Map<string, { readonly value: Value; readonly size: number }>()

@@ -1,9 +1,9 @@
 // Facts of a port for Redis clients and of its node, for the commands with which tools ask for them.
 import type { TopicKind } from '@quorate/protocol'
-import type { Version } from './protocol/reply.ts'
+import type { RespVersion } from './protocol/reply.ts'
 
 /** Numbers of the whole cluster, as far as this node knows it. */
-export interface NodeNumbers {
+export interface KeyspaceStats {
   readonly keys: number
   /** Bytes of all entries. */
   readonly bytes: number
@@ -14,7 +14,7 @@ export interface NodeNumbers {
   readonly expiries: number
 }
 
-export const noNumbers: NodeNumbers = {
+export const emptyStats: KeyspaceStats = {
   keys: 0,
   bytes: 0,
   hits: 0,
@@ -30,7 +30,7 @@ export interface KnownClient {
   readonly address: string
   /** Wall clock, ms, of its connection. */
   readonly since: number
-  readonly version: Version
+  readonly version: RespVersion
   readonly name: string
   /** The name of its library, if that tells it. */
   readonly library: string
@@ -49,7 +49,7 @@ export interface ServerInfo {
   /** True for a port whose clients ask each node for its own slots. */
   readonly isCluster: boolean
   readonly port: number
-  readonly numbers: () => NodeNumbers
+  readonly numbers: () => KeyspaceStats
   /** The connected clients that gave the same token as the one that asks. */
   readonly clients: () => readonly ListedClient[]
   /** All connected clients. */

@@ -1,15 +1,15 @@
 // Listens for Redis clients.
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
-import { Caches, type Connect } from './caches.ts'
+import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { OpenScans } from './cursors.ts'
-import { createFront, type FrontTls } from './front.ts'
-import { type TopologyDeps, Layouts } from './layout.ts'
-import { type NodeNumbers, noNumbers } from './server-info.ts'
+import { createListener, type ListenerTls } from './listener.ts'
+import { type TopologyDeps, TopologyCache } from './topology.ts'
+import { type KeyspaceStats, emptyStats } from './server-info.ts'
 import { PushWriter } from './pushes.ts'
 import type { SubscriberDeps } from './subscriber.ts'
-import { Turns } from './turns.ts'
+import { KeyMutex } from './key-mutex.ts'
 
 export interface RedisServer {
   /** The address as bound: with the real port after port 0. */
@@ -30,16 +30,16 @@ export interface RedisServerOptions
   readonly openShare: ConnectionDeps['openShare']
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. Missing: they need none. */
-  readonly admitsAnybody?: () => boolean
+  readonly allowsAnonymous?: () => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
   readonly plainEndpointOf?: TopologyDeps['endpointOf']
   /** For clients in cluster mode, who ask each node for its own slots. Default false: each node answers for all. */
   readonly isCluster?: boolean
-  readonly numbers?: () => NodeNumbers
+  readonly numbers?: () => KeyspaceStats
   /** Names under which clients may ask for a server, as they ask Redis Sentinel. Default: none. */
   readonly masters?: readonly string[]
   /** For a door that speaks TLS. */
-  readonly tls?: FrontTls
+  readonly tls?: ListenerTls
   /** Called with the server before it listens, to bound its connections. */
   readonly bound?: (server: Server) => void
   /** Called each time when a client wants a command that is not there, with its name. */
@@ -51,17 +51,22 @@ export interface RedisServerOptions
 /** Rejects with the error of the network. */
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
   const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
-  const { admitsAnybody = () => true, isAway = () => false } = options
-  const { plainEndpointOf = endpointOf, isCluster = false, numbers = () => noNumbers, masters = [] } = options
+  const { allowsAnonymous = () => true, isAway = () => false } = options
+  const {
+    plainEndpointOf = endpointOf,
+    isCluster = false,
+    numbers = () => emptyStats,
+    masters = [],
+  } = options
   const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
-  const layouts = new Layouts({ ownAddress, endpointOf, isAway })
-  const plainLayouts = new Layouts({ ownAddress, endpointOf: plainEndpointOf, isAway })
+  const topologies = new TopologyCache({ ownAddress, endpointOf, isAway })
+  const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
   const connections = new Set<Connection>()
   const deps = {
-    caches: new Caches(connect),
-    admitsAnybody,
-    layoutOf: (cache: Cache) => layouts.of(cache.shardMap()),
-    plainLayoutOf: (cache: Cache) => plainLayouts.of(cache.shardMap()),
+    clientPool: new ClientPool(connect),
+    allowsAnonymous,
+    topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
+    plainTopologyOf: (cache: Cache) => plainTopologies.of(cache.shardMap()),
     serverInfoFor: (token: string | null) => ({
       isCluster,
       masters,
@@ -70,7 +75,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       connections: () => connections.size,
       clients: () => [...connections].filter((one) => one.token === token).map(({ listed }) => listed),
     }),
-    turns: new Turns(),
+    keyMutex: new KeyMutex(),
     cursors: new OpenScans(),
     now: () => Date.now(),
     after: (ms: number, run: () => void) => void setTimeout(run, ms).unref(),
@@ -82,7 +87,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     failed,
   }
   let lastId = 0
-  const { server, close } = createFront(tls, (socket) => {
+  const { server, close } = createListener(tls, (socket) => {
     lastId += 1
     const connection = new Connection(socket, lastId, deps)
     connections.add(connection)
@@ -103,7 +108,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       close()
       await Promise.all([...connections].map((connection) => connection.stop()))
       await closed
-      await deps.caches.close()
+      await deps.clientPool.close()
     },
   }
 }

@@ -1,9 +1,9 @@
 // Sorts keys by their slots. Only the keys of one slot can be read or changed at one moment.
 import { slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/read-argument.ts'
-import { Failure } from './protocol/reply.ts'
+import { CommandError } from './commands/arguments.ts'
+import { ErrorReply } from './protocol/reply.ts'
 
-export const crossSlot: Failure = new Failure("CROSSSLOT Keys in request don't hash to the same slot")
+export const crossSlot: ErrorReply = new ErrorReply("CROSSSLOT Keys in request don't hash to the same slot")
 
 /** Refuses keys that no single shard decides about. */
 export function checkSlots(keys: readonly Uint8Array[]): void {

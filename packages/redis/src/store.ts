@@ -30,7 +30,7 @@ export interface WatchedKey {
   readonly key: Buffer
   readonly version: number
   /** The key was missing, and was given this version for the watch alone. */
-  readonly isMarked: boolean
+  readonly hasPlaceholder: boolean
 }
 
 export type Watched = ReadonlyMap<string, WatchedKey>

@@ -8,8 +8,8 @@ import {
   type TopicKind,
   topicKinds,
 } from '@quorate/protocol'
-import { hasSlot, type Run } from './layout.ts'
-import type { Version } from './protocol/reply.ts'
+import { hasSlot, type SlotRange } from './topology.ts'
+import type { RespVersion } from './protocol/reply.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 
 export interface SubscriberDeps {
@@ -22,16 +22,16 @@ export interface SubscriberDeps {
 export class Subscriber implements MessageListener {
   readonly pushes: PushQueue
   /** On the port for cluster mode, returns this node's slots. Programs subscribe at every node there, and expect each notification once. */
-  ownRuns: (() => readonly Run[]) | null = null
+  ownRanges: (() => readonly SlotRange[]) | null = null
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
-  readonly #state: { readonly version: Version; readonly address: string }
+  readonly #state: { readonly version: RespVersion; readonly address: string }
   #client: MessageClient | null = null
   #token: string | undefined
 
   constructor(
     socket: Socket,
-    state: { readonly version: Version; readonly address: string },
+    state: { readonly version: RespVersion; readonly address: string },
     deps: SubscriberDeps,
     flushReplies: () => void,
   ) {
@@ -46,7 +46,7 @@ export class Subscriber implements MessageListener {
   }
 
   /** True while a client of RESP2 has subscriptions. Such a client cannot tell a reply from a message, so most commands are refused. */
-  get onlyListens(): boolean {
+  get isInSubscriberMode(): boolean {
     return (
       this.#client !== null && this.#state.version === 2 && topicKinds.some((kind) => this.count(kind) > 0)
     )
@@ -73,7 +73,7 @@ export class Subscriber implements MessageListener {
 
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean {
     const { key } = message
-    if (key !== null && this.ownRuns !== null && !hasSlot(this.ownRuns(), slotOf(key))) return true
+    if (key !== null && this.ownRanges !== null && !hasSlot(this.ownRanges(), slotOf(key))) return true
     return this.pushes.add(message, pattern, this.#state.version)
   }
 

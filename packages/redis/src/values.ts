@@ -2,10 +2,10 @@
 import { isUtf8 } from 'node:buffer'
 import { limits, type Value } from '@quorate/protocol'
 import { redisCodec } from './codec.ts'
-import { encodeBulk, Encoded, type Reply } from './protocol/reply.ts'
+import { encodeBulk, EncodedReply, type Reply } from './protocol/reply.ts'
 
 /** Bytes of the longest text: the cluster keeps it in a frame of up to 5 bytes. */
-export const TEXT_BYTES_MAX: number = limits.valueBytes - 5
+export const STRING_BYTES_MAX: number = limits.valueBytes - 5
 
 /** Types of MessagePack. The two types after `STR_8` and `BIN_8` have lengths of 16 and 32 bits. */
 const [FIXSTR, STR_8, BIN_8] = [0xa0, 0xd9, 0xc4]
@@ -13,20 +13,20 @@ const [FIXSTR, STR_8, BIN_8] = [0xa0, 0xd9, 0xc4]
 const INTEGER = /^(?:0|-?[1-9]\d{0,15})$/
 
 /** Returns the integer that this text is, written as Redis writes it; null for any other text. */
-export function integerIn(text: Buffer): number | null {
+export function parseInteger(text: Buffer): number | null {
   if (text.length > 17) return null
   const digits = text.toString('latin1')
   const integer = INTEGER.test(digits) ? Number(digits) : Number.NaN
   return Number.isSafeInteger(integer) ? integer : null
 }
 
-/** Returns the value that the cluster keeps for a text: `textOf` returns the same bytes of it again. */
+/** Returns the value that the cluster keeps for a text: `toRedisString` returns the same bytes of it again. */
 export const valueOf = (text: Buffer): unknown =>
-  integerIn(text) ?? (isUtf8(text) ? text.toString() : new Uint8Array(text))
+  parseInteger(text) ?? (isUtf8(text) ? text.toString() : new Uint8Array(text))
 
 /** Returns the same value as the cluster stores it, in MessagePack, without making a string of the text first. */
 export function storedValueOf(text: Buffer): Value {
-  const integer = integerIn(text)
+  const integer = parseInteger(text)
   if (integer !== null) return { type: 'integer', integer }
   const { length } = text
   const isString = isUtf8(text)
@@ -43,16 +43,16 @@ export function storedValueOf(text: Buffer): Value {
 
 /** Returns the reply that shows a stored value. A string or bytes are copied straight into it: decoding would take longer than the read. */
 export function replyOfStored(value: Value): Reply {
-  if (value.type === 'integer') return textOf(value.integer)
+  if (value.type === 'integer') return toRedisString(value.integer)
   const { bytes } = value
   const start = headerBytesOf(bytes)
   if (start > 0) {
     const reply = encodeBulk(bytes, start)
     // The decoder replaces invalid UTF-8 in a string, and GET must show the same as all other commands.
-    if (bytes[0] === BIN_8 || bytes[0] === BIN_8 + 1 || isUtf8(reply)) return new Encoded(reply)
+    if (bytes[0] === BIN_8 || bytes[0] === BIN_8 + 1 || isUtf8(reply)) return new EncodedReply(reply)
   }
   const decoded = redisCodec.decode(bytes)
-  return decoded === undefined ? null : textOf(decoded)
+  return decoded === undefined ? null : toRedisString(decoded)
 }
 
 /** Returns the length of the header if the bytes are exactly one string or binary of less than 64 KiB, and otherwise 0. */
@@ -65,7 +65,7 @@ function headerBytesOf(bytes: Uint8Array): number {
   return 256 * (bytes[1] ?? 0) + (bytes[2] ?? 0) === length - 3 ? 3 : 0
 }
 
-export function textOf(value: unknown): Buffer {
+export function toRedisString(value: unknown): Buffer {
   if (typeof value === 'string') return Buffer.from(value)
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   if (typeof value === 'number' || typeof value === 'bigint') return Buffer.from(String(value))

@@ -1,15 +1,15 @@
 // Which clients of the port for cluster mode get a MOVED, and which slots they are told of. harness/test has the real libraries.
 import { expect, it } from 'vitest'
 import { ClusterClient } from '../src/cluster-client.ts'
-import { type Layout, assignSlots, slotsIn } from '../src/layout.ts'
+import { type Topology, assignSlots, slotsIn } from '../src/topology.ts'
 
-function layoutOf(...present: readonly boolean[]): Layout {
-  const endpoints = assignSlots(present).map((runs, at) => ({
+function layoutOf(...present: readonly boolean[]): Topology {
+  const endpoints = assignSlots(present).map((ranges, at) => ({
     id: '',
     host: `n${at + 1}`,
     port: 7460,
     isAway: !present[at],
-    runs,
+    ranges,
   }))
   return { own: endpoints[0], endpoints, bytesMax: 0 }
 }
@@ -18,7 +18,7 @@ const [whole, reduced] = [layoutOf(true, true, true), layoutOf(true, true, false
 /** A slot of n3 that n1 has while n3 is away. */
 const BORROWED = 11_000
 
-function useOwnSlots(client: ClusterClient, layout: Layout, count = 20): ClusterClient {
+function useOwnSlots(client: ClusterClient, layout: Topology, count = 20): ClusterClient {
   for (let slot = 0; slot < count; slot += 1) client.redirect(slot, layout, 0)
   return client
 }
@@ -56,9 +56,9 @@ it.each([
   ['keeps to the slots of this node', (client: ClusterClient) => useOwnSlots(client, whole)],
 ])('a client is told of the keys of a node that is back, until it %s', (_, learn) => {
   const client = useOwnSlots(new ClusterClient(), reduced)
-  expect(slotsIn(client.listedRuns(whole))).toBe(8_192)
+  expect(slotsIn(client.listedRanges(whole))).toBe(8_192)
   learn(client)
-  expect(slotsIn(client.listedRuns(whole))).toBe(5_461)
+  expect(slotsIn(client.listedRanges(whole))).toBe(5_461)
 })
 
 it('a client that turns to this node is not sent back to one that may just have died', () => {

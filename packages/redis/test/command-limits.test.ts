@@ -103,9 +103,9 @@ it('BITOP combines its sources as if the shorter ones ended with zeros', async (
     xor: (one: number, other: number) => one ^ other,
   }
   const names = fc.constantFrom('and', 'or', 'xor')
-  const texts = fc.array(fc.uint8Array({ minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
+  const strings = fc.array(fc.uint8Array({ minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
   await fc.assert(
-    fc.asyncProperty(names, texts, async (name, sources) => {
+    fc.asyncProperty(names, strings, async (name, sources) => {
       const { send } = open()
       for (const [at, text] of sources.entries())
         await send('set', `{a}${at}`, Buffer.from(text).toString('latin1'))

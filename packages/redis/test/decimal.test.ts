@@ -1,9 +1,9 @@
 // The numbers of INCRBYFLOAT.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { decimalIn, decimalText } from '../src/commands/decimal.ts'
+import { parseDecimal, formatDecimal } from '../src/commands/decimal.ts'
 
-const read = (text: string): bigint => decimalIn(Buffer.from(text))
+const read = (text: string): bigint => parseDecimal(Buffer.from(text))
 
 it('a number is rounded to 17 places, half away from zero', () => {
   const digits = fc.stringMatching(/^\d{1,25}$/)
@@ -18,7 +18,7 @@ it('a number is rounded to 17 places, half away from zero', () => {
 
 it('a million digits are read, or refused', () => {
   const digits = '6'.repeat(1_000_000)
-  expect(decimalText(read(`0.${digits}`))).toBe('0.66666666666666667')
+  expect(formatDecimal(read(`0.${digits}`))).toBe('0.66666666666666667')
   expect(() => read(digits)).toThrow('NaN or Infinity')
   expect(() => read(`${digits}x`)).toThrow('not a valid float')
 })

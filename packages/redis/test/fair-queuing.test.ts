@@ -22,7 +22,7 @@ test('a command waits for the share, which knows the token and ends with the con
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
     openShare: (_address, resume) => (resumes.push(resume), flow),
-    admitsAnybody: () => false,
+    allowsAnonymous: () => false,
     ownAddress: '',
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,

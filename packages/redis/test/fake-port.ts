@@ -4,11 +4,11 @@ import { Duplex } from 'node:stream'
 import { connect } from '@quorate/client'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../client/test/support/fake-cluster.ts'
-import { Caches } from '../src/caches.ts'
+import { ClientPool } from '../src/client-pool.ts'
 import { redisCodec } from '../src/codec.ts'
 import { Connection, type ConnectionDeps } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
-import { Turns } from '../src/turns.ts'
+import { KeyMutex } from '../src/key-mutex.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const TIMEOUT_MS = 900
@@ -31,10 +31,10 @@ export async function connectFake(cluster: FakeCluster, deps: Partial<Connection
     Object.assign(socket, { setNoDelay: () => socket }) as unknown as Socket,
     1,
     {
-      caches: new Caches(async () => cache),
-      admitsAnybody: () => true,
+      clientPool: new ClientPool(async () => cache),
+      allowsAnonymous: () => true,
       serverInfoFor: () => ({ isCluster: false }),
-      turns: new Turns(),
+      keyMutex: new KeyMutex(),
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(),

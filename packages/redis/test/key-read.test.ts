@@ -1,7 +1,7 @@
 // Looks that count as one moment were one.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { haveOneMoment, type KeyRead } from '../src/key-read.ts'
+import { isConsistentSnapshot, type KeyRead } from '../src/key-read.ts'
 
 const KEYS = ['a', 'b', 'c']
 
@@ -74,7 +74,7 @@ it('looks that count as one moment were one, also of keys that came, went or exp
           }
         })
         const indexes = reads.map(({ index }) => index)
-        const isSame = haveOneMoment(reads.map((one) => one.keyRead))
+        const isSame = isConsistentSnapshot(reads.map((one) => one.keyRead))
         const moments = new Set(reads.map(({ keyRead: { seenAt } }) => `${seenAt.version} ${seenAt.t}`))
         expect(isSame || moments.size > 1).toBe(true)
         if (!isSame) return
@@ -103,7 +103,7 @@ it('a missing key that others made and deleted between two looks proves nothing'
     expiresAt: 0,
     seenAt: { epoch: 1, version: at, t: 0 },
   })
-  expect(haveOneMoment([seen(0, 5), seen(7, 7), seen(0, 8)])).toBe(false)
-  expect(haveOneMoment([seen(0, 7), seen(7, 9)])).toBe(true)
-  expect(haveOneMoment([{ ...seen(0, 7), seenAt: null }])).toBe(false)
+  expect(isConsistentSnapshot([seen(0, 5), seen(7, 7), seen(0, 8)])).toBe(false)
+  expect(isConsistentSnapshot([seen(0, 7), seen(7, 9)])).toBe(true)
+  expect(isConsistentSnapshot([{ ...seen(0, 7), seenAt: null }])).toBe(false)
 })

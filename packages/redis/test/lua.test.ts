@@ -1,7 +1,7 @@
 // Scripts do what Redis would do, or are refused as a whole.
 import { expect, it } from 'vitest'
-import { runScript } from '../src/lua/run.ts'
-import { scriptOf } from '../src/lua/syntax.ts'
+import { runScript } from '../src/lua/interpreter.ts'
+import { parseScript } from '../src/lua/parser.ts'
 import type { Reply } from '../src/protocol/reply.ts'
 import { TimeSlice } from '../src/time-slice.ts'
 
@@ -23,10 +23,10 @@ async function run(
   const [keys, given] = [
     ['k1', 'k2'],
     ['me', '900'],
-  ].map((texts) => texts.map((text) => Buffer.from(text)))
-  const answer = await runScript(scriptOf(Buffer.from(script, 'latin1')), {
+  ].map((strings) => strings.map((text) => Buffer.from(text)))
+  const answer = await runScript(parseScript(Buffer.from(script, 'latin1')), {
     keys: keys ?? [],
-    given: given ?? [],
+    args: given ?? [],
     call,
     slice: new TimeSlice(),
   })

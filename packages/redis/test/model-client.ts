@@ -1,16 +1,16 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
-import { carryOut, requestOf } from '../src/carry-out.ts'
+import { executeCommand, requestOf } from '../src/execute-command.ts'
 import { type Context, newClient } from '../src/context.ts'
-import { Failure, NO_LIST, type Reply, Status } from '../src/protocol/reply.ts'
-import { Turns } from '../src/turns.ts'
+import { ErrorReply, NULL_ARRAY, type Reply, StatusReply } from '../src/protocol/reply.ts'
+import { KeyMutex } from '../src/key-mutex.ts'
 import type { ModelStore } from './model-store.ts'
 
 /** An error is a string that begins with a minus sign and its code. */
 function shown(reply: Reply): unknown {
   if (Array.isArray(reply)) return reply.map(shown)
-  if (reply instanceof Failure) return `-${reply.text}`
-  if (reply instanceof Status) return reply.text
-  return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply === NO_LIST ? null : reply
+  if (reply instanceof ErrorReply) return `-${reply.text}`
+  if (reply instanceof StatusReply) return reply.text
+  return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply === NULL_ARRAY ? null : reply
 }
 
 export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
@@ -22,15 +22,15 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const context = {
     cache: store,
     client: newClient(1, 'test', 0),
-    subscriber: { onlyListens: false, client: { prepare } },
-    turns: new Turns(),
+    subscriber: { isInSubscriberMode: false, client: { prepare } },
+    keyMutex: new KeyMutex(),
     server: { isCluster: false },
     now: () => 0,
     ...deps,
   } as unknown as Context
   /** A command with too many words for a call comes as an array. */
   const send = async (...words: readonly (string | readonly string[])[]) =>
-    shown(await carryOut(requestOf(words.flat().map((word) => Buffer.from(word, 'latin1'))), context))
+    shown(await executeCommand(requestOf(words.flat().map((word) => Buffer.from(word, 'latin1'))), context))
   const multi = async (...commands: readonly (readonly string[])[]) => {
     for (const command of [['multi'], ...commands]) await send(...command)
     return send('exec')

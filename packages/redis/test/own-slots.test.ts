@@ -1,7 +1,7 @@
 // Programs in cluster mode ask each node, and add up what they hear.
 import { expect, it } from 'vitest'
 import { ClusterClient } from '../src/cluster-client.ts'
-import { type Layout, assignSlots } from '../src/layout.ts'
+import { type Topology, assignSlots } from '../src/topology.ts'
 import { modelClient } from './model-client.ts'
 import { ModelStore } from './model-store.ts'
 
@@ -12,10 +12,10 @@ function nodesOf(present: readonly boolean[]) {
   store.write(keys.map((key) => [key, 1]))
   return {
     store,
-    nodes: assignSlots(present).map((runs) =>
+    nodes: assignSlots(present).map((ranges) =>
       modelClient(store, {
         clusterClient: new ClusterClient(),
-        layout: () => ({ own: { runs }, endpoints: [] }) as unknown as Layout,
+        topology: () => ({ own: { ranges }, endpoints: [] }) as unknown as Topology,
       }),
     ),
   }

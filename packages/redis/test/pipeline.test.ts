@@ -1,7 +1,7 @@
 // Commands that a client sends without waiting happen in its order for each key, and are answered in its order.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { requestOf } from '../src/carry-out.ts'
+import { requestOf } from '../src/execute-command.ts'
 import { Job, Pipeline } from '../src/pipeline.ts'
 import type { Reply } from '../src/protocol/reply.ts'
 
@@ -26,7 +26,7 @@ async function through(
     for (; !pipeline.hasCapacity || !pipeline.admits(job); await turn()) pipeline.advance()
     pipeline.add(job)
   }
-  for (; pipeline.underWay > 0; await turn()) pipeline.advance()
+  for (; pipeline.inFlight > 0; await turn()) pipeline.advance()
   return replies
 }
 

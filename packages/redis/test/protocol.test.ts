@@ -10,7 +10,15 @@ import {
   CommandReader,
   unauthenticatedLimits,
 } from '../src/protocol/command-reader.ts'
-import { Decimal, encodeReply, Failure, OK, Pairs, type Reply, type Version } from '../src/protocol/reply.ts'
+import {
+  DoubleReply,
+  encodeReply,
+  ErrorReply,
+  OK,
+  MapReply,
+  type Reply,
+  type RespVersion,
+} from '../src/protocol/reply.ts'
 
 /** Pushes the bytes in pieces, and returns the commands and, behind them, the words with which the connection ends. */
 function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimits): (Buffer[] | string)[] {
@@ -33,7 +41,7 @@ function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimit
   return found
 }
 
-const textsOf = (bytes: Buffer, at: readonly number[] = []): (string[] | string)[] =>
+const stringsOf = (bytes: Buffer, at: readonly number[] = []): (string[] | string)[] =>
   read(bytes, at).map((one) =>
     typeof one === 'string' ? one : one.map((argument) => argument.toString('latin1')),
   )
@@ -51,7 +59,7 @@ describe('commands', () => {
       fc.property(commands, cuts, (given, at) => {
         const written = given.map((one) => Buffer.from(new Command('set', one).toWritable({}) as Buffer))
         const expected = given.map((one) => ['set', ...one.map((each) => each.toString('latin1'))])
-        expect(textsOf(Buffer.concat(written), at)).toEqual(expected)
+        expect(stringsOf(Buffer.concat(written), at)).toEqual(expected)
       }),
     )
   })
@@ -77,7 +85,7 @@ describe('commands', () => {
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), cuts, (pieces, at) => {
         const bytes = Buffer.from(pieces.join(''), 'latin1')
-        expect(textsOf(bytes, at)).toEqual(textsOf(bytes))
+        expect(stringsOf(bytes, at)).toEqual(stringsOf(bytes))
       }),
       { numRuns: 1_000 },
     )
@@ -104,7 +112,7 @@ describe('commands', () => {
     ['x'.repeat(70_000), ['Protocol error: too big inline request']],
     [`*${'1'.repeat(70_000)}`, ['Protocol error: too big mbulk count string']],
   ])('typed or broken: %j', (bytes, expected) => {
-    expect(textsOf(Buffer.from(bytes, 'latin1'))).toEqual(expected)
+    expect(stringsOf(Buffer.from(bytes, 'latin1'))).toEqual(expected)
   })
 
   it.each([
@@ -137,19 +145,23 @@ describe('replies', () => {
       fc.array(fc.oneof(plain, fc.array(plain, { maxLength: 3 })), { maxLength: 4 }),
     )
     fc.assert(
-      fc.property(fc.array(reply, { maxLength: 4 }), fc.constantFrom<Version>(2, 3), (replies, version) => {
-        expect(decoded(Buffer.concat(replies.map((one) => encodeReply(one, version))))).toEqual(replies)
-      }),
+      fc.property(
+        fc.array(reply, { maxLength: 4 }),
+        fc.constantFrom<RespVersion>(2, 3),
+        (replies, version) => {
+          expect(decoded(Buffer.concat(replies.map((one) => encodeReply(one, version))))).toEqual(replies)
+        },
+      ),
     )
   })
 
   it.each<[string, Reply, unknown, unknown]>([
     ['a word', OK, 'OK', 'OK'],
-    ['an error of one line', new Failure('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
+    ['an error of one line', new ErrorReply('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
     ['yes or no', [true, false], [1, 0], [true, false]],
-    ['a fraction', new Decimal(0.5), Buffer.from('0.5'), 0.5],
-    ['no end', new Decimal(-Infinity), Buffer.from('-inf'), -Infinity],
-    ['pairs', new Pairs([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
+    ['a fraction', new DoubleReply(0.5), Buffer.from('0.5'), 0.5],
+    ['no end', new DoubleReply(-Infinity), Buffer.from('-inf'), -Infinity],
+    ['pairs', new MapReply([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
   ])('%s', (_, reply, two, three) => {
     expect(decoded(encodeReply(reply, 2))).toEqual([two])
     expect(decoded(encodeReply(reply, 3))).toEqual([three])
@@ -159,7 +171,7 @@ describe('replies', () => {
 it('a command may have very many arguments', () => {
   const names = Array.from({ length: 70_000 }, (_, at) => `page:${at}`)
   const sent = ['DEL', ...names].map((text) => `$${text.length}\r\n${text}\r\n`)
-  const [command] = textsOf(Buffer.from(`*${sent.length}\r\n${sent.join('')}`))
+  const [command] = stringsOf(Buffer.from(`*${sent.length}\r\n${sent.join('')}`))
   expect(command).toEqual(['DEL', ...names])
 })
 

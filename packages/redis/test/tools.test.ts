@@ -1,10 +1,10 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
 import type { MessageClient, ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { carryOut, requestOf } from '../src/carry-out.ts'
+import { executeCommand, requestOf } from '../src/execute-command.ts'
 import { type Context, newClient } from '../src/context.ts'
-import { Layouts } from '../src/layout.ts'
-import { noNumbers } from '../src/server-info.ts'
+import { TopologyCache } from '../src/topology.ts'
+import { emptyStats } from '../src/server-info.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const names = ['n1', 'n2']
@@ -14,7 +14,7 @@ const map = {
   leaving: [],
   bytesMax: 0,
 } as unknown as ShardMap
-const layout = new Layouts({
+const layout = new TopologyCache({
   ownAddress: 'n1:7400',
   endpointOf: ({ name }) => ({ host: name, port: 7450 }),
   isAway: () => false,
@@ -30,19 +30,22 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
   const facts: Context['server'] = {
     isCluster: false,
     port: 7450,
-    numbers: () => ({ ...noNumbers, keys: 100 }),
+    numbers: () => ({ ...emptyStats, keys: 100 }),
     connections: () => 3,
     clients: () => [{ ...client, count: () => 0 }],
     masters: [],
     ...server,
   }
-  const layouts = { layout: () => layout, plainLayout: () => layout }
+  const layouts = { topology: () => layout, plainTopology: () => layout }
   const subscriber = { count: () => 0, client: messages }
   return { client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
 }
 
 async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {
-  return encodeReply(await carryOut(requestOf(words.map((word) => Buffer.from(word))), context), 2).toString()
+  return encodeReply(
+    await executeCommand(requestOf(words.map((word) => Buffer.from(word))), context),
+    2,
+  ).toString()
 }
 
 describe('INFO', () => {
@@ -63,7 +66,7 @@ describe('INFO', () => {
 
 it('COMMAND tells where the keys of each command are', async () => {
   const context = contextOf()
-  const all = await carryOut(requestOf([Buffer.from('COMMAND')]), context)
+  const all = await executeCommand(requestOf([Buffer.from('COMMAND')]), context)
   const places = new Map(
     (all as unknown[][]).map(([name, arity, , ...rest]) => [name, [arity, ...rest.slice(0, 3)]]),
   )

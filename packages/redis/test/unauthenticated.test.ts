@@ -27,19 +27,19 @@ function socketWith(bytes: string): { readonly socket: Socket; readonly answered
 test('is refused without a question to the node, as its library waits for an answer to each of its first commands', async () => {
   const { socket, answered } = socketWith('*1\r\n$4\r\nPING\r\n')
   let requests = 0
-  const caches = {
-    enter: () => {
+  const clientPool = {
+    acquire: () => {
       requests += 1
       throw new Error('a node that does not answer')
     },
-    leave: () => {},
+    release: () => {},
   }
   const pushWriter = new PushWriter()
   const deps = {
-    caches,
+    clientPool,
     pushWriter,
     openShare: unthrottledFlow,
-    admitsAnybody: () => false,
+    allowsAnonymous: () => false,
     now: () => 0,
     failed: () => {},
   }

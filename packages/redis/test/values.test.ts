@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { redisCodec } from '../src/codec.ts'
 import { matcherOf } from '../src/glob.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
-import { replyOfStored, storedValueOf, textOf, valueOf } from '../src/values.ts'
+import { replyOfStored, storedValueOf, toRedisString, valueOf } from '../src/values.ts'
 
 it('any text comes back with the same bytes', () => {
   const text = fc.oneof(
@@ -12,7 +12,7 @@ it('any text comes back with the same bytes', () => {
     fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
     fc.stringMatching(/^[-+0]?[0-9]{0,18}(\.0)?$/).map((one) => Buffer.from(one)),
   )
-  fc.assert(fc.property(text, (one) => textOf(valueOf(one)).equals(one)))
+  fc.assert(fc.property(text, (one) => toRedisString(valueOf(one)).equals(one)))
 })
 
 it('a direct write stores the bytes that the codec makes of the same text', () => {
@@ -49,7 +49,7 @@ it('a direct read shows any stored bytes as the codec does', () => {
   const property = fc.property(text, fc.constantFrom(0, 0, 1, -1), (body, wrongBy) => {
     for (const header of headers(body.length + wrongBy)) {
       const bytes = new Uint8Array(Buffer.concat([Buffer.from(header), body]))
-      const shown = textOf(redisCodec.decode(bytes)).toString('latin1')
+      const shown = toRedisString(redisCodec.decode(bytes)).toString('latin1')
       const reply = encodeReply(replyOfStored({ type: 'bytes', bytes }), 2)
       expect(reply.toString('latin1')).toBe(`$${shown.length}\r\n${shown}\r\n`)
     }
@@ -71,7 +71,7 @@ it.each([
 
 it('bytes that are no text stay bytes, and other values are JSON', () => {
   expect(valueOf(Buffer.from([0xff]))).toEqual(new Uint8Array([0xff]))
-  expect([0.5, true, null, { a: [1] }].map((value) => textOf(value).toString())).toEqual([
+  expect([0.5, true, null, { a: [1] }].map((value) => toRedisString(value).toString())).toEqual([
     '0.5',
     'true',
     'null',

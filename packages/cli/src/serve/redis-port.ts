@@ -2,7 +2,7 @@
 import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
-  type NodeNumbers,
+  type KeyspaceStats,
   openRedisServer,
   redisCodec,
   type RedisServer,
@@ -78,7 +78,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
             connectionsMax: Math.min(CONNECTIONS_MAX, openSockets.max),
           }),
       }),
-    admitsAnybody: () => node.admits(undefined),
+    allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (from, resume) => node.openShare(from, resume),
@@ -89,7 +89,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
 }
 
 /** Estimates the numbers of the cluster from the shards of this node, as all shards are of about the same size. */
-function estimateClusterStats(measures: NodeMeasures | null): NodeNumbers {
+function estimateClusterStats(measures: NodeMeasures | null): KeyspaceStats {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
   const sum = (name: 'keys' | 'bytes' | 'slots' | 'hits' | 'misses' | 'evictions' | 'expiries'): number =>
     shards.reduce((all, shard) => all + shard[name], 0)

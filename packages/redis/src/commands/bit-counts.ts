@@ -3,31 +3,31 @@ import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { checkSlots } from '../slots.ts'
 import { atomically } from '../atomically.ts'
-import { textOf, valueOf } from '../values.ts'
+import { toRedisString, valueOf } from '../values.ts'
 import { bitAt } from './bits.ts'
-import { integerOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** 256 MiB for the sources of one BITOP, which may name one key many times. */
 const SOURCE_BYTES_MAX = 268_435_456
 /** How many bits of each byte are 1. */
-const ONES = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
+const POPCOUNT = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
 
 /** Bits in a row, both ends included; the last one is in front of the first if there are none. */
-interface Bits {
+interface BitRange {
   readonly first: number
   readonly last: number
 }
 
-async function textAt(context: Context, name: Buffer): Promise<Buffer | null> {
+async function getString(context: Context, name: Buffer): Promise<Buffer | null> {
   const value = await context.cache.get(keyOf(context, name))
-  return value === undefined ? null : textOf(value)
+  return value === undefined ? null : toRedisString(value)
 }
 
 /** Reads a first and a last place, which count from the end if they are negative, and whether they are bytes or bits. */
-function bitsIn(text: Buffer, [start, end, unit]: readonly Buffer[]): Bits {
+function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): BitRange {
   const [first, last] = [start, end].map((given) => (given === undefined ? null : integerOf(given)))
-  const word = unit === undefined ? 'BYTE' : wordOf(unit)
+  const word = unit === undefined ? 'BYTE' : keywordOf(unit)
   if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
   const width = word === 'BIT' ? 1 : 8
   const length = (8 * text.length) / width
@@ -36,11 +36,11 @@ function bitsIn(text: Buffer, [start, end, unit]: readonly Buffer[]): Bits {
   return { first: resolveIndex(first ?? 0) * width, last: (to + 1) * width - 1 }
 }
 
-function countOf(text: Buffer, { first, last }: Bits): number {
+function countOf(text: Buffer, { first, last }: BitRange): number {
   let count = 0
   for (let at = first; at <= last;) {
     if ((at & 7) === 0 && at + 7 <= last) {
-      count += ONES[text[at >> 3] ?? 0] ?? 0
+      count += POPCOUNT[text[at >> 3] ?? 0] ?? 0
       at += 8
     } else {
       count += bitAt(text, at)
@@ -51,7 +51,7 @@ function countOf(text: Buffer, { first, last }: Bits): number {
 }
 
 /** Returns the place of the first such bit; -1 if there is none. */
-function findBit(text: Buffer, wanted: number, { first, last }: Bits): number {
+function findBit(text: Buffer, wanted: number, { first, last }: BitRange): number {
   const other = wanted === 1 ? 0 : 0xff
   for (let at = first; at <= last;) {
     if ((at & 7) === 0 && at + 7 <= last && text[at >> 3] === other) at += 8
@@ -61,23 +61,26 @@ function findBit(text: Buffer, wanted: number, { first, last }: Bits): number {
   return -1
 }
 
-async function bitcount([key = NOTHING, ...range]: readonly Buffer[], context: Context): Promise<Reply> {
-  const text = await textAt(context, key)
+async function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], context: Context): Promise<Reply> {
+  const text = await getString(context, key)
   if (text === null) return 0
   if (range.length === 1) return syntaxError()
-  const bits = bitsIn(text, range)
+  const bits = parseBitRange(text, range)
   // Redis finds nothing between two places that are counted from the end in the wrong order, also if both are in front of the text.
   const [start = 0, end = 0] = range.slice(0, 2).map(integerOf)
   return start < 0 && end < 0 && start > end ? 0 : countOf(text, bits)
 }
 
-async function bitpos([key = NOTHING, bit, ...range]: readonly Buffer[], context: Context): Promise<Reply> {
+async function bitpos(
+  [key = EMPTY_BUFFER, bit, ...range]: readonly Buffer[],
+  context: Context,
+): Promise<Reply> {
   const wanted = integerOf(bit)
   if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
-  const text = await textAt(context, key)
+  const text = await getString(context, key)
   // A missing key is zeros without an end, and so is what follows a text.
   if (text === null) return wanted === 0 ? 0 : -1
-  const bits = bitsIn(text, range)
+  const bits = parseBitRange(text, range)
   const found = findBit(text, wanted, bits)
   const isOpen = wanted === 0 && range.length < 2 && bits.first <= bits.last
   return found === -1 && isOpen ? 8 * text.length : found
@@ -91,42 +94,42 @@ const operations: Readonly<Record<string, (one: number, other: number) => number
 }
 
 function bitop(
-  [name = NOTHING, target = NOTHING, ...sources]: readonly Buffer[],
+  [name = EMPTY_BUFFER, target = EMPTY_BUFFER, ...sources]: readonly Buffer[],
   context: Context,
 ): Promise<Reply> {
-  const word = wordOf(name)
+  const word = keywordOf(name)
   if (!Object.hasOwn(operations, word)) return syntaxError()
   if (word === 'NOT' && sources.length !== 1)
     throw new CommandError('ERR BITOP NOT must be called with a single source key.')
   checkSlots([target, ...sources].map((key) => keyOf(context, key)))
   return atomically<Reply>(context, async (own) => {
-    const texts = await sourcesOf(own, sources)
-    const length = texts.reduce((longest, text) => Math.max(longest, text.length), 0)
+    const strings = await sourcesOf(own, sources)
+    const length = strings.reduce((longest, text) => Math.max(longest, text.length), 0)
     const key = keyOf(own, target)
     if (length === 0) await own.cache.del(key)
-    else await own.cache.set(key, valueOf(await combined(own, texts, length, word)))
+    else await own.cache.set(key, valueOf(await combined(own, strings, length, word)))
     return length
   })
 }
 
 async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Buffer[]> {
-  const texts: Buffer[] = []
+  const strings: Buffer[] = []
   let bytes = 0
   for (const name of names) {
     await context.client.slice.yieldIfOver()
-    const text = (await textAt(context, name)) ?? NOTHING
+    const text = (await getString(context, name)) ?? EMPTY_BUFFER
     bytes += text.length
     if (bytes > SOURCE_BYTES_MAX)
       throw new CommandError(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
-    texts.push(text)
+    strings.push(text)
   }
-  return texts
+  return strings
 }
 
 /** Shorter texts end with zeros. Each text costs only its own length, so that many short ones beside a long one are quick. */
 async function combined(
   { client }: Context,
-  texts: readonly Buffer[],
+  strings: readonly Buffer[],
   length: number,
   word: string,
 ): Promise<Buffer> {
@@ -136,9 +139,9 @@ async function combined(
     result.fill(
       0xff,
       0,
-      texts.reduce((shortest, text) => Math.min(shortest, text.length), length),
+      strings.reduce((shortest, text) => Math.min(shortest, text.length), length),
     )
-  for (const text of texts) {
+  for (const text of strings) {
     await client.slice.yieldIfOver()
     for (let at = 0; at < text.length; at += 1) result[at] = operation(result[at] ?? 0, text[at] ?? 0)
   }

@@ -1,12 +1,12 @@
 // BITFIELD: numbers of some bits each, packed into one text.
-import { change } from '../change.ts'
+import { readModifyWrite } from '../read-modify-write.ts'
 import type { Commands, Context } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { integerIn } from '../values.ts'
+import { parseInteger } from '../values.ts'
 import { BITS_MAX } from './bits.ts'
-import { notInteger, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import { notInteger, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** The node does nothing else during one command, and the widest field takes some microseconds. */
 const OPERATIONS_MAX = 50_000
 
@@ -25,7 +25,7 @@ interface Operation {
   readonly overflow: Overflow
 }
 
-function fieldIn(type: Buffer | undefined, offset: Buffer | undefined): Field {
+function parseField(type: Buffer | undefined, offset: Buffer | undefined): Field {
   const [, kind, width = ''] = /^([iu])([1-9]\d?)$/.exec((type ?? '').toString('latin1')) ?? []
   const bits = Number(width)
   const isSigned = kind === 'i'
@@ -33,31 +33,31 @@ function fieldIn(type: Buffer | undefined, offset: Buffer | undefined): Field {
     throw new CommandError(
       'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.',
     )
-  const text = offset ?? NOTHING
+  const text = offset ?? EMPTY_BUFFER
   const isCounted = text[0] === 0x23
-  const index = integerIn(isCounted ? text.subarray(1) : text)
+  const index = parseInteger(isCounted ? text.subarray(1) : text)
   const at = index === null ? -1 : index * (isCounted ? bits : 1)
   if (at < 0 || at + bits > BITS_MAX)
     throw new CommandError('ERR bit offset is not an integer or out of range')
   return { isSigned, bits, at }
 }
 
-function operationsIn(given: readonly Buffer[]): Operation[] {
+function parseOperations(args: readonly Buffer[]): Operation[] {
   const operations: Operation[] = []
   let overflow: Overflow = 'WRAP'
-  for (let at = 0; at < given.length;) {
-    const name = wordOf(given[at])
+  for (let at = 0; at < args.length;) {
+    const name = keywordOf(args[at])
     const isWrite = name === 'SET' || name === 'INCRBY'
     const count = name === 'OVERFLOW' ? 2 : isWrite ? 4 : 3
-    if (at + count > given.length) return syntaxError()
+    if (at + count > args.length) return syntaxError()
     if (name === 'OVERFLOW') {
-      const word = wordOf(given[at + 1])
+      const word = keywordOf(args[at + 1])
       if (word !== 'WRAP' && word !== 'SAT' && word !== 'FAIL')
         throw new CommandError('ERR Invalid OVERFLOW type specified')
       overflow = word
     } else if (name === 'GET' || isWrite) {
-      const field = fieldIn(given[at + 1], given[at + 2])
-      operations.push({ name, field, by: isWrite ? wholeIn(given[at + 3]) : 0n, overflow })
+      const field = parseField(args[at + 1], args[at + 2])
+      operations.push({ name, field, by: isWrite ? parseInt64(args[at + 3]) : 0n, overflow })
     } else return syntaxError()
     if (operations.length > OPERATIONS_MAX)
       throw new CommandError(`ERR BITFIELD takes at most ${OPERATIONS_MAX} operations`)
@@ -67,10 +67,10 @@ function operationsIn(given: readonly Buffer[]): Operation[] {
 }
 
 /** Numbers of 64 bits are longer than those that the cluster counts with. */
-function wholeIn(given: Buffer | undefined): bigint {
+function parseInt64(given: Buffer | undefined): bigint {
   const text = (given ?? '').toString('latin1')
-  const isWhole = /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
-  return isWhole ? BigInt(text) : notInteger()
+  const isInt64 = /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
+  return isInt64 ? BigInt(text) : notInteger()
 }
 
 /** Returns the whole bytes that hold a field as one number, and how many bits of them follow the field. */
@@ -99,7 +99,7 @@ function write(text: Buffer, field: Field, value: bigint): void {
 }
 
 /** Returns the value as its field can hold it; null if it does not fit and is to fail then. */
-function fitted(value: bigint, { isSigned, bits }: Field, overflow: Overflow): bigint | null {
+function applyOverflow(value: bigint, { isSigned, bits }: Field, overflow: Overflow): bigint | null {
   const width = BigInt(bits)
   const [min, max] = isSigned ? [-(1n << (width - 1n)), (1n << (width - 1n)) - 1n] : [0n, (1n << width) - 1n]
   if (value >= min && value <= max) return value
@@ -109,26 +109,26 @@ function fitted(value: bigint, { isSigned, bits }: Field, overflow: Overflow): b
 }
 
 /** Changes the text. Returns the answer of one operation. */
-function carriedOut(text: Buffer, { name, field, by, overflow }: Operation): bigint | null {
+function applyOperation(text: Buffer, { name, field, by, overflow }: Operation): bigint | null {
   const before = read(text, field)
   if (name === 'GET') return before
   // Redis takes a negative number for a large one where the field has no sign.
   const wanted = name === 'INCRBY' ? before + by : field.isSigned ? by : BigInt.asUintN(64, by)
-  const next = fitted(wanted, field, overflow)
+  const next = applyOverflow(wanted, field, overflow)
   if (next === null) return null
   write(text, field, next)
   return name === 'SET' ? before : next
 }
 
-function bitfield([key = NOTHING, ...given]: readonly Buffer[], context: Context): Promise<Reply> {
-  const operations = operationsIn(given)
+function bitfield([key = EMPTY_BUFFER, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
+  const operations = parseOperations(args)
   const written = operations.filter(({ name }) => name !== 'GET').map(({ field }) => field.at + field.bits)
   const length = Math.ceil(written.reduce((last, end) => Math.max(last, end), 0) / 8)
-  return change<Reply>(context, key, (held) => {
-    const before = held?.text ?? NOTHING
+  return readModifyWrite<Reply>(context, key, (current) => {
+    const before = current?.text ?? EMPTY_BUFFER
     const text = Buffer.alloc(Math.max(before.length, length))
     before.copy(text)
-    const result = operations.map((operation) => carriedOut(text, operation))
+    const result = operations.map((operation) => applyOperation(text, operation))
     return written.length === 0 ? { result } : { next: { text }, result }
   })
 }
@@ -138,10 +138,10 @@ export const bitFieldCommands: Commands = {
   bitfield_ro: {
     keyAt: 0,
     arguments: [1, Infinity],
-    run: (given, context) => {
-      if (operationsIn(given.slice(1)).some(({ name }) => name !== 'GET'))
+    run: (args, context) => {
+      if (parseOperations(args.slice(1)).some(({ name }) => name !== 'GET'))
         throw new CommandError('ERR BITFIELD_RO only supports the GET subcommand')
-      return bitfield(given, context)
+      return bitfield(args, context)
     },
   },
 }

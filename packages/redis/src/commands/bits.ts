@@ -1,11 +1,11 @@
 // Commands about the bits of a text. Bit 0 is the highest of the first byte.
-import { change } from '../change.ts'
+import { readModifyWrite } from '../read-modify-write.ts'
 import { type Commands, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { integerIn, textOf } from '../values.ts'
-import { CommandError } from './read-argument.ts'
+import { parseInteger, toRedisString } from '../values.ts'
+import { CommandError } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** Bits of the longest value here, and of the longest one in Redis. */
 export const BITS_MAX: number = 8 * 1_048_576
 const REDIS_BITS_MAX = 2 ** 32
@@ -21,7 +21,7 @@ function writeBit(text: Buffer, at: number, isSet: boolean): void {
 }
 
 function parseBitOffset(given: Buffer | undefined, bitsMax = BITS_MAX): number {
-  const bit = given === undefined ? null : integerIn(given)
+  const bit = given === undefined ? null : parseInteger(given)
   if (bit === null || bit < 0 || bit >= bitsMax)
     throw new CommandError('ERR bit offset is not an integer or out of range')
   return bit
@@ -31,22 +31,22 @@ export const bitCommands: Commands = {
   getbit: {
     keyAt: 0,
     arguments: [2, 2],
-    run: async ([key = NOTHING, offset], context) => {
+    run: async ([key = EMPTY_BUFFER, offset], context) => {
       const bitOffset = parseBitOffset(offset, REDIS_BITS_MAX)
       const value = await context.cache.get(keyOf(context, key))
-      return value === undefined ? 0 : bitAt(textOf(value), bitOffset)
+      return value === undefined ? 0 : bitAt(toRedisString(value), bitOffset)
     },
   },
   setbit: {
     keyAt: 0,
     arguments: [3, 3],
-    run: ([key = NOTHING, offset, bit], context) => {
+    run: ([key = EMPTY_BUFFER, offset, bit], context) => {
       const bitOffset = parseBitOffset(offset)
       const wanted = bit?.toString('latin1')
       if (wanted !== '0' && wanted !== '1')
         throw new CommandError('ERR bit is not an integer or out of range')
-      return change<Reply>(context, key, (held) => {
-        const before = held?.text ?? NOTHING
+      return readModifyWrite<Reply>(context, key, (current) => {
+        const before = current?.text ?? EMPTY_BUFFER
         const text = Buffer.alloc(Math.max(before.length, (bitOffset >>> 3) + 1))
         before.copy(text)
         writeBit(text, bitOffset, wanted === '1')

@@ -1,20 +1,20 @@
 // Tells clients in cluster mode which node to ask for which slots.
 import { limits, slotOf } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
-import { type Layout, slotsIn } from '../layout.ts'
-import { OK, Pairs, type Reply } from '../protocol/reply.ts'
-import { missing, CommandError, wordOf } from './read-argument.ts'
+import { type Topology, slotsIn } from '../topology.ts'
+import { OK, MapReply, type Reply } from '../protocol/reply.ts'
+import { unsupported, CommandError, keywordOf } from './arguments.ts'
 
-const slots = ({ endpoints }: Layout): Reply =>
+const slots = ({ endpoints }: Topology): Reply =>
   endpoints
-    .flatMap(({ runs, host, port, id }) =>
-      runs.map(({ first, last }) => [first, last, [host, port, id, []]] as const),
+    .flatMap(({ ranges, host, port, id }) =>
+      ranges.map(({ first, last }) => [first, last, [host, port, id, []]] as const),
     )
     .toSorted(([one], [other]) => one - other)
 
 /** One shard for each node: clients see no others. */
-const shards = ({ endpoints }: Layout): Reply =>
-  endpoints.map(({ id, host, port, isAway, runs }) => {
+const shards = ({ endpoints }: Topology): Reply =>
+  endpoints.map(({ id, host, port, isAway, ranges }) => {
     const node: readonly (readonly [Reply, Reply])[] = [
       ['id', id],
       ['port', port],
@@ -24,31 +24,31 @@ const shards = ({ endpoints }: Layout): Reply =>
       ['replication-offset', 0],
       ['health', isAway ? 'fail' : 'online'],
     ]
-    return new Pairs([
-      ['slots', runs.flatMap(({ first, last }) => [first, last])],
-      ['nodes', [new Pairs(node)]],
+    return new MapReply([
+      ['slots', ranges.flatMap(({ first, last }) => [first, last])],
+      ['nodes', [new MapReply(node)]],
     ])
   })
 
-const nodes = ({ endpoints, own }: Layout): Reply =>
+const nodes = ({ endpoints, own }: Topology): Reply =>
   endpoints
     .map((endpoint) => {
-      const { id, host, port, isAway, runs } = endpoint
+      const { id, host, port, isAway, ranges } = endpoint
       const flags = `${endpoint === own ? 'myself,' : ''}master${isAway ? ',fail' : ''}`
       const link = isAway ? 'disconnected' : 'connected'
-      const served = runs.map(({ first, last }) => (first === last ? first : `${first}-${last}`))
+      const served = ranges.map(({ first, last }) => (first === last ? first : `${first}-${last}`))
       return `${[id, `${host}:${port}@${port}`, flags, '-', 0, 0, 0, link, ...served].join(' ')}\n`
     })
     .join('')
 
-const info = ({ endpoints }: Layout): string => {
-  const served = slotsIn(endpoints.flatMap(({ runs }) => runs))
+const info = ({ endpoints }: Topology): string => {
+  const served = slotsIn(endpoints.flatMap(({ ranges }) => ranges))
   return [
     `cluster_state:${served === limits.slots ? 'ok' : 'fail'}`,
     `cluster_slots_assigned:${served}`,
     `cluster_slots_ok:${served}`,
     `cluster_known_nodes:${endpoints.length}`,
-    `cluster_size:${endpoints.filter(({ runs }) => runs.length > 0).length}`,
+    `cluster_size:${endpoints.filter(({ ranges }) => ranges.length > 0).length}`,
     '',
   ].join('\r\n')
 }
@@ -57,32 +57,32 @@ const info = ({ endpoints }: Layout): string => {
  * StackExchange.Redis asks every server, and takes any answer for a cluster, in which it refuses databases and MGET. It names itself in the
  * name of its library; older versions do so in the name of the client.
  */
-const TAKES_ANY_ANSWER = /\bSE\.Redis/i
+const STACKEXCHANGE_REDIS = /\bSE\.Redis/i
 
 function cluster(
-  [part, ...given]: readonly Buffer[],
-  { layout, client, server, clusterClient }: Context,
+  [subcommand, ...args]: readonly Buffer[],
+  { topology, client, server, clusterClient }: Context,
 ): Reply {
-  if (!server.isCluster && TAKES_ANY_ANSWER.test(`${client.library} ${client.name}`))
+  if (!server.isCluster && STACKEXCHANGE_REDIS.test(`${client.library} ${client.name}`))
     throw new CommandError('ERR This instance has cluster support disabled')
-  const wanted = wordOf(part)
-  const [key] = given
+  const wanted = keywordOf(subcommand)
+  const [key] = args
   if (wanted === 'KEYSLOT' && key !== undefined) return slotOf(key)
-  if (['SLOTS', 'SHARDS', 'NODES'].includes(wanted)) clusterClient?.learned(layout())
+  if (['SLOTS', 'SHARDS', 'NODES'].includes(wanted)) clusterClient?.learned(topology())
   switch (wanted) {
     case 'SLOTS':
-      return slots(layout())
+      return slots(topology())
     case 'SHARDS':
-      return shards(layout())
+      return shards(topology())
     case 'NODES':
-      return nodes(layout())
+      return nodes(topology())
     case 'INFO':
-      return info(layout())
+      return info(topology())
     case 'MYID':
-      return layout().own?.id ?? null
+      return topology().own?.id ?? null
     default:
-      return missing(
-        `ERR Unknown subcommand or wrong number of arguments for '${String(part)}'. Try CLUSTER HELP.`,
+      return unsupported(
+        `ERR Unknown subcommand or wrong number of arguments for '${String(subcommand)}'. Try CLUSTER HELP.`,
       )
   }
 }

@@ -2,25 +2,28 @@
 import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../glob.ts'
-import { OK, Pairs, type Reply } from '../protocol/reply.ts'
-import { CommandError, wordOf } from './read-argument.ts'
+import { OK, MapReply, type Reply } from '../protocol/reply.ts'
+import { CommandError, keywordOf } from './arguments.ts'
 
 const EVENTS = 'notify-keyspace-events'
 
-const lowerOf = (word: Buffer | undefined): string => wordOf(word).toLowerCase()
+const lowerOf = (word: Buffer | undefined): string => keywordOf(word).toLowerCase()
 
-async function config([part, ...given]: readonly Buffer[], { subscriber, client }: Context): Promise<Reply> {
-  const wanted = wordOf(part)
+async function config(
+  [subcommand, ...args]: readonly Buffer[],
+  { subscriber, client }: Context,
+): Promise<Reply> {
+  const wanted = keywordOf(subcommand)
   if (wanted === 'GET') {
     let isRequested = false
-    for (const pattern of given) {
+    for (const pattern of args) {
       await client.slice.yieldIfOver()
       isRequested ||= matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS))
     }
-    return new Pairs(isRequested ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
+    return new MapReply(isRequested ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
   }
-  const [name, value] = given
-  if (wanted !== 'SET' || lowerOf(name) !== EVENTS || given.length > 2)
+  const [name, value] = args
+  if (wanted !== 'SET' || lowerOf(name) !== EVENTS || args.length > 2)
     throw new CommandError(
       'ERR CONFIG can only set notify-keyspace-events; other settings are startup options of the node',
     )

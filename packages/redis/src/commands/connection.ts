@@ -2,12 +2,19 @@
 import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
 import type { ListedClient } from '../server-info.ts'
-import { OK, Pairs, type Reply, Status } from '../protocol/reply.ts'
+import { OK, MapReply, type Reply, StatusReply } from '../protocol/reply.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
-import { databaseIn, missing, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import {
+  parseDatabase,
+  unsupported,
+  parseOptions,
+  CommandError,
+  syntaxError,
+  keywordOf,
+} from './arguments.ts'
 
 /** Other programs read names in lists, where they end with a space. */
-function nameIn(given: Buffer | undefined): string {
+function parseClientName(given: Buffer | undefined): string {
   const name = (given ?? syntaxError()).toString()
   if (/[^!-~\u0080-\uFFFF]/.test(name))
     throw new CommandError('ERR Client names cannot contain spaces, newlines or special characters.')
@@ -19,15 +26,15 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
     const wanted = version.toString('latin1')
     if (wanted !== '2' && wanted !== '3') throw new CommandError('NOPROTO unsupported protocol version')
     for (let at = 0; at < rest.length; at += 1) {
-      const option = wordOf(rest[at])
+      const option = keywordOf(rest[at])
       // The door has read the token in front of this.
       if (option === 'AUTH' && at + 2 < rest.length) at += 2
-      else if (option === 'SETNAME' && at + 1 < rest.length) client.name = nameIn(rest[(at += 1)])
+      else if (option === 'SETNAME' && at + 1 < rest.length) client.name = parseClientName(rest[(at += 1)])
       else syntaxError()
     }
     client.version = wanted === '3' ? 3 : 2
   }
-  return new Pairs([
+  return new MapReply([
     ['server', 'redis'],
     ['version', REDIS_VERSION],
     ['proto', client.version],
@@ -39,7 +46,7 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
 }
 
 /** Libraries want every field. Those that mean nothing here are 0. */
-const NOTHING =
+const CONSTANT_CLIENT_FIELDS =
   'multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client user=default redir=-1'
 
 const typeOf = ({ count }: ListedClient): string =>
@@ -51,21 +58,21 @@ function lineOf(client: ListedClient, now: number): string {
   const subscriptions = `sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')}`
   const database = /\d+/.exec(prefix.toString('latin1'))?.[0] ?? '0'
   const age = Math.floor((now - since) / 1_000)
-  return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${NOTHING} resp=${version} lib-name=${library}\n`
+  return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${CONSTANT_CLIENT_FIELDS} resp=${version} lib-name=${library}\n`
 }
 
 /** The old form names an address and ends any client; the new one has conditions, and spares the client that asks. */
-function kill(given: readonly Buffer[], { client, server }: Context): Reply {
-  const [address] = given
-  if (address !== undefined && given.length === 1) {
+function kill(args: readonly Buffer[], { client, server }: Context): Reply {
+  const [address] = args
+  if (address !== undefined && args.length === 1) {
     const found = server.clients().find((one) => one.address === address.toString())
     if (found === undefined) throw new CommandError('ERR No such client')
     found.end()
     return OK
   }
-  const options = optionsOf(given, { ID: 'value', ADDR: 'value', SKIPME: 'value', TYPE: 'value' } as const)
+  const options = parseOptions(args, { ID: 'value', ADDR: 'value', SKIPME: 'value', TYPE: 'value' } as const)
   if (options.size === 0) return syntaxError()
-  const [id, from, spared, type] = ['ID', 'ADDR', 'SKIPME', 'TYPE'].map((name) =>
+  const [id, from, skipMe, type] = ['ID', 'ADDR', 'SKIPME', 'TYPE'].map((name) =>
     options.get(name)?.toString(),
   )
   const ended = server
@@ -73,31 +80,31 @@ function kill(given: readonly Buffer[], { client, server }: Context): Reply {
     .filter((one) => id === undefined || String(one.id) === id)
     .filter((one) => from === undefined || one.address === from)
     .filter((one) => type === undefined || typeOf(one) === type.toLowerCase())
-    .filter((one) => one.id !== client.id || spared?.toLowerCase() === 'no')
+    .filter((one) => one.id !== client.id || skipMe?.toLowerCase() === 'no')
   for (const one of ended) one.end()
   return ended.length
 }
 
 function reply(given: Buffer | undefined, client: Context['client']): Reply {
-  const wanted = wordOf(given).toLowerCase()
+  const wanted = keywordOf(given).toLowerCase()
   if (wanted !== 'on' && wanted !== 'off' && wanted !== 'skip') return syntaxError()
   // A client that has turned answers off gets none to a SKIP either, and none after it.
   if (wanted !== 'skip' || client.replies === 'on') client.replies = wanted
   return OK
 }
 
-function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
+function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Context): Reply {
   const { client, server, now } = context
-  switch (wordOf(part)) {
+  switch (keywordOf(subcommand)) {
     case 'SETNAME':
-      client.name = nameIn(rest[0])
+      client.name = parseClientName(rest[0])
       return OK
     case 'GETNAME':
       return client.name === '' ? null : client.name
     case 'ID':
       return client.id
     case 'SETINFO':
-      if (wordOf(rest[0]) === 'LIB-NAME') client.library = nameIn(rest[1])
+      if (keywordOf(rest[0]) === 'LIB-NAME') client.library = parseClientName(rest[1])
       return OK
     case 'NO-EVICT':
     case 'NO-TOUCH':
@@ -111,18 +118,18 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
     case 'LIST':
       return server
         .clients()
-        .filter((one) => wordOf(rest[0]) !== 'TYPE' || typeOf(one) === wordOf(rest[1]).toLowerCase())
+        .filter((one) => keywordOf(rest[0]) !== 'TYPE' || typeOf(one) === keywordOf(rest[1]).toLowerCase())
         .map((one) => lineOf(one, now()))
         .join('')
     case 'TRACKING':
     case 'TRACKINGINFO':
     case 'CACHING':
     case 'GETREDIR':
-      return missing(
-        `ERR unknown subcommand '${String(part)}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
+      return unsupported(
+        `ERR unknown subcommand '${String(subcommand)}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
       )
     default:
-      return missing(`ERR unknown subcommand '${String(part)}'. Try CLIENT HELP.`)
+      return unsupported(`ERR unknown subcommand '${String(subcommand)}'. Try CLIENT HELP.`)
   }
 }
 
@@ -130,7 +137,7 @@ export const connectionCommands: Commands = {
   ping: {
     arguments: [0, 1],
     run: ([text], { subscriber }) =>
-      subscriber.onlyListens ? ['pong', text ?? ''] : (text ?? new Status('PONG')),
+      subscriber.isInSubscriberMode ? ['pong', text ?? ''] : (text ?? new StatusReply('PONG')),
   },
   echo: { arguments: [1, 1], run: ([text = null]) => text },
   hello: { arguments: [0, Infinity], run: hello },
@@ -138,8 +145,8 @@ export const connectionCommands: Commands = {
   auth: { arguments: [1, 2], run: () => OK },
   select: {
     arguments: [1, 1],
-    run: ([given], { client }) => {
-      client.prefix = prefixOf(databaseIn(given))
+    run: ([args], { client }) => {
+      client.prefix = prefixOf(parseDatabase(args))
       return OK
     },
   },
@@ -148,10 +155,10 @@ export const connectionCommands: Commands = {
     run: (_, { client, subscriber }) => {
       subscriber.unsubscribeAll()
       Object.assign(client, newClient(client.id, client.address, client.since, client.end))
-      return new Status('RESET')
+      return new StatusReply('RESET')
     },
   },
-  client: { arguments: [1, Infinity], run: about },
+  client: { arguments: [1, Infinity], run: clientCommand },
   info: { arguments: [0, Infinity], run: info },
   role: { arguments: [0, 0], run: () => ['master', 0, []] },
   time: {

@@ -1,15 +1,15 @@
 // Commands that count. What Quorate keeps as a number is counted in one step.
 import { QuorateError } from '@quorate/client'
-import { change } from '../change.ts'
+import { readModifyWrite } from '../read-modify-write.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
-import { Failure, type Reply } from '../protocol/reply.ts'
-import { integerIn } from '../values.ts'
-import { decimalIn, decimalText } from './decimal.ts'
-import { integerOf, notInteger, CommandError } from './read-argument.ts'
+import { ErrorReply, type Reply } from '../protocol/reply.ts'
+import { parseInteger } from '../values.ts'
+import { parseDecimal, formatDecimal } from './decimal.ts'
+import { integerOf, notInteger, CommandError } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
-export const overflow: Failure = new Failure('ERR increment or decrement would overflow')
+export const overflow: ErrorReply = new ErrorReply('ERR increment or decrement would overflow')
 
 async function add(context: Context, name: Buffer, by: number): Promise<Reply> {
   try {
@@ -20,33 +20,33 @@ async function add(context: Context, name: Buffer, by: number): Promise<Reply> {
     if (error.code !== 'NOT_A_NUMBER') throw error
   }
   // A client of Quorate may have written the digits as a string.
-  return change<Reply>(context, name, (held) => {
-    const sum = (held === null ? 0 : (integerIn(held.text) ?? notInteger())) + by
+  return readModifyWrite<Reply>(context, name, (current) => {
+    const sum = (current === null ? 0 : (parseInteger(current.text) ?? notInteger())) + by
     if (!Number.isSafeInteger(sum)) throw new CommandError(overflow)
     return { next: { text: Buffer.from(String(sum)) }, result: sum }
   })
 }
 
-const counting = (count: 1 | 2, stepOf: (given: readonly Buffer[]) => number): Command => ({
+const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => number): Command => ({
   keyAt: 0,
   arguments: [count, count],
   // `+ 0` turns -0 into 0: integers on the wire have no -0.
-  direct: (given) => ({ op: 'incr', by: stepOf(given) + 0 }),
-  run: (given, context) => add(context, given[0] ?? NOTHING, stepOf(given)),
+  direct: (args) => ({ op: 'incr', by: stepOf(args) + 0 }),
+  run: (args, context) => add(context, args[0] ?? EMPTY_BUFFER, stepOf(args)),
 })
 
 export const counterCommands: Commands = {
-  incr: counting(1, () => 1),
-  decr: counting(1, () => -1),
-  incrby: counting(2, ([, by]) => integerOf(by)),
-  decrby: counting(2, ([, by]) => -integerOf(by)),
+  incr: counterCommand(1, () => 1),
+  decr: counterCommand(1, () => -1),
+  incrby: counterCommand(2, ([, by]) => integerOf(by)),
+  decrby: counterCommand(2, ([, by]) => -integerOf(by)),
   incrbyfloat: {
     keyAt: 0,
     arguments: [2, 2],
-    run: ([key = NOTHING, by = NOTHING], context) => {
-      const more = decimalIn(by)
-      return change<Reply>(context, key, (held) => {
-        const text = Buffer.from(decimalText((held === null ? 0n : decimalIn(held.text)) + more))
+    run: ([key = EMPTY_BUFFER, by = EMPTY_BUFFER], context) => {
+      const more = parseDecimal(by)
+      return readModifyWrite<Reply>(context, key, (current) => {
+        const text = Buffer.from(formatDecimal((current === null ? 0n : parseDecimal(current.text)) + more))
         return { next: { text }, result: text }
       })
     },

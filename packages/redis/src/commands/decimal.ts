@@ -1,5 +1,5 @@
 // Numbers with a point, added as people write them: 0.1 and 0.2 are 0.3. Redis keeps 17 digits behind the point, too.
-import { CommandError } from './read-argument.ts'
+import { CommandError } from './arguments.ts'
 
 const PLACES = 17
 /** Digits in front of the point that Redis's largest number has not. */
@@ -12,7 +12,7 @@ const tooLarge = (): never => {
 }
 
 /** Returns the number in units of its last place. @throws Refused */
-export function decimalIn(text: Buffer): bigint {
+export function parseDecimal(text: Buffer): bigint {
   const digits = text.toString('latin1')
   const [, sign, whole = '', part = '', exponent = '0'] = NUMBER.exec(digits) ?? []
   if (whole + part === '') {
@@ -31,7 +31,7 @@ function rounded(digits: string, count: number): bigint {
 }
 
 /** Writes all digits, without zeros at the end. */
-export function decimalText(units: bigint): string {
+export function formatDecimal(units: bigint): string {
   const digits = String(units < 0n ? -units : units).padStart(PLACES + 1, '0')
   const part = digits.slice(-PLACES).replace(/0+$/, '')
   return `${units < 0n ? '-' : ''}${digits.slice(0, -PLACES)}${part === '' ? '' : `.${part}`}`

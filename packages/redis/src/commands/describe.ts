@@ -1,7 +1,7 @@
 // COMMAND: libraries in cluster mode ask for it to find the keys of a command, and so the node for it.
 import type { Command, Commands } from '../context.ts'
-import { Pairs, type Reply, Status } from '../protocol/reply.ts'
-import { missing, CommandError } from './read-argument.ts'
+import { MapReply, type Reply, StatusReply } from '../protocol/reply.ts'
+import { unsupported, CommandError } from './arguments.ts'
 
 /** A description has a dozen values, and a name may be repeated. */
 const NAMES_MAX = 1_000
@@ -22,7 +22,7 @@ function keyPositionsOf({ keyAt, keys }: Command): readonly [first: number, last
   return keyAt === undefined ? [0, 0, 0] : [keyAt + 1, keyAt + 1, 1]
 }
 
-function described(name: string, command: Command): Reply {
+function describeCommand(name: string, command: Command): Reply {
   const [min, max] = command.arguments
   const keyPositions = keyPositionsOf(command)
   // The keys of scripts stand behind their number.
@@ -31,34 +31,34 @@ function described(name: string, command: Command): Reply {
     ...(/^(?:eval|fcall)/.test(name) ? ['movablekeys'] : []),
   ]
   const arity = min === max ? min + 1 : -(min + 1)
-  return [name, arity, flags.map((flag) => new Status(flag)), ...keyPositions, [], [], [], []]
+  return [name, arity, flags.map((flag) => new StatusReply(flag)), ...keyPositions, [], [], [], []]
 }
 
-export const describing = (known: () => Commands): Commands => ({
+export const introspectionCommands = (known: () => Commands): Commands => ({
   command: {
     arguments: [0, Infinity],
-    run: ([part, ...names]: readonly Buffer[]): Reply => {
+    run: ([subcommand, ...names]: readonly Buffer[]): Reply => {
       const commands = known()
-      const wanted = (part ?? '').toString('latin1').toLowerCase()
+      const wanted = (subcommand ?? '').toString('latin1').toLowerCase()
       switch (wanted) {
         case '':
-          return Object.entries(commands).map(([name, command]) => described(name, command))
+          return Object.entries(commands).map(([name, command]) => describeCommand(name, command))
         case 'count':
           return Object.keys(commands).length
         case 'list':
           return Object.keys(commands)
         case 'docs':
-          return new Pairs([])
+          return new MapReply([])
         case 'info':
           if (names.length > NAMES_MAX)
             throw new CommandError(`ERR COMMAND INFO takes at most ${NAMES_MAX} names`)
           return names.map((given) => {
             const name = given.toString('latin1').toLowerCase()
             const command = Object.hasOwn(commands, name) ? commands[name] : undefined
-            return command === undefined ? null : described(name, command)
+            return command === undefined ? null : describeCommand(name, command)
           })
         default:
-          return missing(`ERR unknown subcommand '${String(part)}'. Try COMMAND HELP.`)
+          return unsupported(`ERR unknown subcommand '${String(subcommand)}'. Try COMMAND HELP.`)
       }
     },
   },

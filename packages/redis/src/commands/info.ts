@@ -4,7 +4,7 @@ import process from 'node:process'
 import type { Context } from '../context.ts'
 import type { ServerInfo } from '../server-info.ts'
 import { ownSlotFraction } from '../own-slots.ts'
-import { CommandError } from './read-argument.ts'
+import { CommandError } from './arguments.ts'
 
 /** The version of Redis whose commands these are: clients look at it to know what they may ask for. */
 export const REDIS_VERSION = '7.0.15'
@@ -23,8 +23,8 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     uptime_in_seconds: Math.floor(process.uptime()),
   }),
   Clients: ({ server }) => ({ connected_clients: server.connections(), blocked_clients: 0 }),
-  Memory: ({ server, layout }) => {
-    const { bytesMax } = layout()
+  Memory: ({ server, topology }) => {
+    const { bytesMax } = topology()
     return {
       used_memory: server.numbers().bytes,
       used_memory_rss: process.memoryUsage.rss(),
@@ -52,9 +52,9 @@ const NAMES_MAX = 1_000
 const ALL = new Set(['all', 'default', 'everything'])
 
 /** Returns the sections with these names, in any letter case; all of them without a name. */
-export function info(given: readonly Buffer[], context: Context): string {
-  if (given.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
-  const wanted = new Set(given.map((name) => name.toString('latin1').toLowerCase()))
+export function info(args: readonly Buffer[], context: Context): string {
+  if (args.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
+  const wanted = new Set(args.map((name) => name.toString('latin1').toLowerCase()))
   const isWanted = (name: string): boolean =>
     wanted.size === 0 || wanted.has(name.toLowerCase()) || [...wanted].some((one) => ALL.has(one))
   return Object.entries(sections)

@@ -1,31 +1,31 @@
 // Commands that tell how a key is kept, and how well. Tools and libraries ask, and mostly only look whether there is an answer.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { integerIn, textOf } from '../values.ts'
-import { integerOf, missing, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import { parseInteger, toRedisString } from '../values.ts'
+import { integerOf, unsupported, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** Bytes that an entry takes in a node besides its key and its value. */
 const ENTRY_BYTES = 100
 /** Longer texts are kept apart from their object in Redis. */
 const EMBEDDED_BYTES_MAX = 44
 
 /** Returns a command that has parts, each about one key: the first argument behind the name. */
-const aboutKey =
+const keySubcommands =
   (
     command: string,
     subcommands: Readonly<Record<string, (text: Buffer, key: Buffer) => Reply>>,
   ): Commands[string]['run'] =>
-  async ([part, key, ...rest], context: Context) => {
-    const name = wordOf(part)
+  async ([subcommand, key, ...rest], context: Context) => {
+    const name = keywordOf(subcommand)
     const handler = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
     if (handler === undefined || key === undefined)
-      return missing(
-        `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try ${command} HELP.`,
+      return unsupported(
+        `ERR unknown subcommand or wrong number of arguments for '${String(subcommand)}'. Try ${command} HELP.`,
       )
-    if (rest.length > 0 && (wordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
+    if (rest.length > 0 && (keywordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
     const value = await context.cache.get(keyOf(context, key))
-    return value === undefined ? null : handler(textOf(value), key)
+    return value === undefined ? null : handler(toRedisString(value), key)
   }
 
 /** Returns how many other nodes have each write on disk when it is answered: every write waits for a majority. */
@@ -38,9 +38,9 @@ export const inspectingCommands: Commands = {
   object: {
     keyAt: 1,
     arguments: [1, 2],
-    run: aboutKey('OBJECT', {
+    run: keySubcommands('OBJECT', {
       ENCODING: (text) =>
-        integerIn(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int',
+        parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int',
       REFCOUNT: () => 1,
       // Nobody notes when a key was read: it counts as just used, so that no tool deletes it for that.
       IDLETIME: () => 0,
@@ -49,11 +49,11 @@ export const inspectingCommands: Commands = {
   memory: {
     keyAt: 1,
     arguments: [1, 4],
-    run: aboutKey('MEMORY', { USAGE: (text, key) => key.length + text.length + ENTRY_BYTES }),
+    run: keySubcommands('MEMORY', { USAGE: (text, key) => key.length + text.length + ENTRY_BYTES }),
   },
   wait: {
     arguments: [2, 2],
-    run: ([count = NOTHING, timeout], context) => {
+    run: ([count = EMPTY_BUFFER, timeout], context) => {
       integerOf(count)
       if (integerOf(timeout) < 0) throw new CommandError('ERR timeout is negative')
       return copiesOf(context)

@@ -1,14 +1,14 @@
 // Commands about keys and their times to live.
 import { QuorateError } from '@quorate/client'
-import { change } from '../change.ts'
+import { readModifyWrite } from '../read-modify-write.ts'
 import { ALWAYS, type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { deleteMany, readMany } from '../many-keys.ts'
-import { type Reply, Status } from '../protocol/reply.ts'
+import { type Reply, StatusReply } from '../protocol/reply.ts'
 import { ttlOf, type Unit } from './ttl.ts'
-import { optionsOf, CommandError } from './read-argument.ts'
+import { parseOptions, CommandError } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 /** A key that is named twice counts twice. */
 async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
@@ -22,13 +22,13 @@ async function countOf(names: readonly Buffer[], context: Context): Promise<numb
   return count
 }
 
-async function deleted(names: readonly Buffer[], context: Context): Promise<Reply> {
-  const ends = await deleteMany(
+async function deleteKeys(names: readonly Buffer[], context: Context): Promise<Reply> {
+  const results = await deleteMany(
     context,
     names.map((name) => keyOf(context, name)),
   )
-  const failed = ends.filter((end) => end instanceof QuorateError).map(failureOf)
-  return failureOfSome(failed, ends.length) ?? ends.filter((end) => end === true).length
+  const failed = results.filter((end) => end instanceof QuorateError).map(failureOf)
+  return failureOfSome(failed, results.length) ?? results.filter((end) => end === true).length
 }
 
 const DELETE = { op: 'del', condition: ALWAYS } as const
@@ -38,7 +38,7 @@ const del: Command = {
   arguments: [1, Infinity],
   split: { writes: true, reply: 'count' },
   direct: () => DELETE,
-  run: deleted,
+  run: deleteKeys,
 }
 const exists: Command = {
   keys: 'all',
@@ -49,10 +49,14 @@ const exists: Command = {
 
 const expire =
   (unit: Unit, command: string) =>
-  async ([key = NOTHING, time, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
-    const options = optionsOf(rest, { NX: 'flag', XX: 'flag', GT: 'flag', LT: 'flag' } as const, (option) => {
-      throw new CommandError(`ERR Unsupported option ${option}`)
-    })
+  async ([key = EMPTY_BUFFER, time, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
+    const options = parseOptions(
+      rest,
+      { NX: 'flag', XX: 'flag', GT: 'flag', LT: 'flag' } as const,
+      (option) => {
+        throw new CommandError(`ERR Unsupported option ${option}`)
+      },
+    )
     if (options.has('NX') && options.size > 1)
       throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
     if (options.has('GT') && options.has('LT'))
@@ -61,24 +65,24 @@ const expire =
     const name = keyOf(context, key)
     if (options.size === 0)
       return Number(await (ttl > 0 ? context.cache.touch(name, ttl) : context.cache.del(name)))
-    return change<Reply>(context, key, (held) => {
-      if (held === null) return { result: 0 }
-      const before = held.ttl ?? Infinity
+    return readModifyWrite<Reply>(context, key, (current) => {
+      if (current === null) return { result: 0 }
+      const before = current.ttl ?? Infinity
       const isWanted =
-        !(options.has('NX') && held.ttl !== undefined) &&
-        !(options.has('XX') && held.ttl === undefined) &&
+        !(options.has('NX') && current.ttl !== undefined) &&
+        !(options.has('XX') && current.ttl === undefined) &&
         !(options.has('GT') && ttl <= before) &&
         !(options.has('LT') && ttl >= before)
       return isWanted ? { next: ttl > 0 ? { ttl } : null, result: 1 } : { result: 0 }
     })
   }
 
-const expiring = (unit: Unit, command: string): Command => ({
+const expireCommand = (unit: Unit, command: string): Command => ({
   keyAt: 0,
   arguments: [2, Infinity],
-  direct: (given, now) => {
-    if (given.length > 2) return null
-    const ttl = ttlOf(unit, given[1], now(), command)
+  direct: (args, now) => {
+    if (args.length > 2) return null
+    const ttl = ttlOf(unit, args[1], now(), command)
     return ttl > 0 ? { op: 'touch', condition: ALWAYS, ttl } : DELETE
   },
   run: expire(unit, command),
@@ -87,7 +91,7 @@ const expiring = (unit: Unit, command: string): Command => ({
 /** Returns a command that tells when a key expires: -2 without a key, -1 for never. */
 const ttlCommand =
   (convert: (ttl: number, now: number) => number) =>
-  async ([key = NOTHING]: readonly Buffer[], context: Context): Promise<Reply> => {
+  async ([key = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> => {
     const entry = await context.cache.getEntry(keyOf(context, key))
     if (entry === undefined) return -2
     return entry.ttl === undefined ? -1 : Math.round(convert(entry.ttl, context.now()))
@@ -101,12 +105,12 @@ export const keyCommands: Commands = {
   type: {
     keyAt: 0,
     arguments: [1, 1],
-    run: async (names, context) => new Status((await countOf(names, context)) === 0 ? 'none' : 'string'),
+    run: async (names, context) => new StatusReply((await countOf(names, context)) === 0 ? 'none' : 'string'),
   },
-  expire: expiring('EX', 'expire'),
-  pexpire: expiring('PX', 'pexpire'),
-  expireat: expiring('EXAT', 'expireat'),
-  pexpireat: expiring('PXAT', 'pexpireat'),
+  expire: expireCommand('EX', 'expire'),
+  pexpire: expireCommand('PX', 'pexpire'),
+  expireat: expireCommand('EXAT', 'expireat'),
+  pexpireat: expireCommand('PXAT', 'pexpireat'),
   ttl: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl) => ttl / 1_000) },
   pttl: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl) => ttl) },
   expiretime: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl, now) => (now + ttl) / 1_000) },
@@ -114,9 +118,9 @@ export const keyCommands: Commands = {
   persist: {
     keyAt: 0,
     arguments: [1, 1],
-    run: ([key = NOTHING], context) =>
-      change<Reply>(context, key, (held) =>
-        held?.ttl === undefined ? { result: 0 } : { next: { ttl: null }, result: 1 },
+    run: ([key = EMPTY_BUFFER], context) =>
+      readModifyWrite<Reply>(context, key, (current) =>
+        current?.ttl === undefined ? { result: 0 } : { next: { ttl: null }, result: 1 },
       ),
   },
 }

@@ -2,11 +2,18 @@
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import type { Command, Commands, Context } from '../context.ts'
 import { failureOf } from '../failure-of.ts'
-import { hasSlot } from '../layout.ts'
-import { bufferOf, Confirmations, encodeReply, Pushes, type Reply, Status } from '../protocol/reply.ts'
-import { missing, CommandError, wordOf } from './read-argument.ts'
+import { hasSlot } from '../topology.ts'
+import {
+  bufferOf,
+  Confirmations,
+  encodeReply,
+  PushReply,
+  type Reply,
+  StatusReply,
+} from '../protocol/reply.ts'
+import { unsupported, CommandError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 const NAMES_PER_STEP = 500
 
 /** Returns true if a command of pub/sub may take several steps. The commands after it have to wait, or its counts would be off. */
@@ -23,7 +30,7 @@ function othersOf(kind: TopicKind, { subscriber }: Context): number {
  * Changes subscriptions, and returns the confirmations. A library that reconnects names all its channels in one command, and heartbeats
  * must not wait for that: the names are taken in steps, with a turn of the node in between.
  */
-async function confirmed(
+async function changeSubscriptions(
   word: string,
   kind: TopicKind,
   names: readonly Buffer[],
@@ -37,7 +44,7 @@ async function confirmed(
     const some = names.slice(first, first + NAMES_PER_STEP)
     try {
       const lists = change(some).map((count, at) => [word, some[at] ?? null, others + count])
-      parts.push(encodeReply(new Pushes(lists), client.version))
+      parts.push(encodeReply(new PushReply(lists), client.version))
       await subscriber.client.settled()
     } catch (error) {
       if (parts.length === 0 || !(error instanceof QuorateError)) throw error
@@ -53,16 +60,18 @@ const subscribe = (word: string, kind: TopicKind): Command => ({
   arguments: [1, Infinity],
   pubsub: 'subscribe',
   run: (names, context) =>
-    confirmed(word, kind, names, context, (some) => context.subscriber.client.subscribe(kind, some)),
+    changeSubscriptions(word, kind, names, context, (some) =>
+      context.subscriber.client.subscribe(kind, some),
+    ),
 })
 
 const unsubscribe = (word: string, kind: TopicKind): Command => ({
   arguments: [0, Infinity],
   pubsub: 'unsubscribe',
-  run: (given, context) => {
+  run: (args, context) => {
     const { client } = context.subscriber
-    const names = given.length > 0 ? given : client.names(kind).map(bufferOf)
-    return confirmed(word, kind, names, context, (some) =>
+    const names = args.length > 0 ? args : client.names(kind).map(bufferOf)
+    return changeSubscriptions(word, kind, names, context, (some) =>
       some.length > 0 ? client.unsubscribe(kind, some) : [0],
     )
   },
@@ -71,11 +80,11 @@ const unsubscribe = (word: string, kind: TopicKind): Command => ({
 const publish = (kind: ChannelMessage['kind']): Command => ({
   arguments: [2, 2],
   pubsub: 'publish',
-  run: async ([channel = NOTHING, payload = NOTHING], { subscriber: { client }, outgoing }) => {
+  run: async ([channel = EMPTY_BUFFER, payload = EMPTY_BUFFER], { subscriber: { client }, publishes }) => {
     const message = { kind, channel, payload, key: null }
-    if (outgoing === undefined) return client.publish(message)
+    if (publishes === undefined) return client.publish(message)
     const prepared = await client.prepare(message)
-    outgoing.add(prepared, channel.length + payload.length)
+    publishes.add(prepared, channel.length + payload.length)
     return prepared.receivers
   },
 })
@@ -87,8 +96,8 @@ const publish = (kind: ChannelMessage['kind']): Command => ({
 const scopeOf = (kind: TopicKind, { server }: Context): TopicScope =>
   server.isCluster && kind !== 'sharded' ? 'node' : 'cluster'
 
-const answersFor = (kind: TopicKind, name: Uint8Array, { server, layout }: Context): boolean =>
-  !server.isCluster || kind !== 'sharded' || hasSlot(layout().own?.runs ?? [], slotOf(name))
+const answersFor = (kind: TopicKind, name: Uint8Array, { server, topology }: Context): boolean =>
+  !server.isCluster || kind !== 'sharded' || hasSlot(topology().own?.ranges ?? [], slotOf(name))
 
 async function channels(kind: TopicKind, pattern: Buffer | undefined, context: Context): Promise<Reply> {
   const names = await context.subscriber.client.topics(kind, pattern ?? null, scopeOf(kind, context))
@@ -110,27 +119,27 @@ const HELP = [
   '    Counts the patterns that have subscribers.',
 ]
 
-async function inspect([part, ...given]: readonly Buffer[], context: Context): Promise<Reply> {
-  const word = wordOf(part)
+async function inspect([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
+  const word = keywordOf(subcommand)
   const kind = word.startsWith('SHARD') ? 'sharded' : 'channel'
   switch (word) {
     case 'CHANNELS':
     case 'SHARDCHANNELS':
-      if (given.length <= 1) return channels(kind, given[0], context)
+      if (args.length <= 1) return channels(kind, args[0], context)
       throw new CommandError(
-        `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try PUBSUB HELP.`,
+        `ERR unknown subcommand or wrong number of arguments for '${String(subcommand)}'. Try PUBSUB HELP.`,
       )
     case 'NUMSUB':
     case 'SHARDNUMSUB':
-      return subscribers(kind, given, context)
+      return subscribers(kind, args, context)
     case 'NUMPAT':
     case 'HELP':
-      if (given.length > 0)
+      if (args.length > 0)
         throw new CommandError(`ERR wrong number of arguments for 'pubsub|${word.toLowerCase()}' command`)
-      if (word === 'HELP') return HELP.map((line) => new Status(line))
+      if (word === 'HELP') return HELP.map((line) => new StatusReply(line))
       return (await context.subscriber.client.topics('pattern', null, scopeOf('pattern', context))).length
     default:
-      return missing(`ERR unknown subcommand '${String(part)}'. Try PUBSUB HELP.`)
+      return unsupported(`ERR unknown subcommand '${String(subcommand)}'. Try PUBSUB HELP.`)
   }
 }
 

@@ -4,29 +4,29 @@ import { isPlaceholder, limits, slotOf, startsWith } from '@quorate/protocol'
 import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
 import { failureOf, partialFailure } from '../failure-of.ts'
 import { matcherOf } from '../glob.ts'
-import { ALL_SLOTS, hasSlot, runsWithin } from '../layout.ts'
+import { ALL_SLOTS, hasSlot, rangesWithin } from '../topology.ts'
 import { nameOf } from '../key-read.ts'
 import { belongsToNativeLock } from '../native-locks.ts'
 import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
-import { integerOf, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, parseOptions, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** Keys that are deleted together where everything goes. */
 const BATCH = 1_000
 const COUNT = 10
 /** Names beyond what a client wants that are sent all the same, as they are in the same slots. */
 const PAGE_MAX = 10_000
 /** RANDOMKEY draws one of so many, from a random slot on: nobody knows how many there are. */
-const DRAWN = 100
+const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
 
 /** A longer beginning would be no key, in front of which a database may stand. */
-const BEGIN_BYTES_MAX = limits.keyBytes - 8
+const PREFIX_BYTES_MAX = limits.keyBytes - 8
 
 /** Returns what every name that matches begins with: a token may give rights to no other keys. */
-const beginOf = (pattern: Buffer): Buffer => {
+const literalPrefixOf = (pattern: Buffer): Buffer => {
   const end = pattern.findIndex((byte) => '*?[\\'.includes(String.fromCodePoint(byte)))
-  return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, BEGIN_BYTES_MAX))
+  return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
 }
 
 /** Returns true for a stored key that belongs to the client's database. */
@@ -36,21 +36,21 @@ const isInDatabase = ({ client: { prefix } }: Context, key: Buffer): boolean =>
 /** Goes through the keys of the client's database, as the client knows them. */
 async function* namesOf(
   context: Context,
-  begin: Buffer = NOTHING,
+  literalPrefix: Buffer = EMPTY_BUFFER,
   [from, to]: readonly [first: number, last: number] = [0, limits.slots - 1],
 ): AsyncGenerator<Buffer> {
-  const { cache, overlay, clusterClient, layout } = context
+  const { cache, overlay, clusterClient, topology } = context
   const { prefix } = context.client
-  const start = new Uint8Array(Buffer.concat([prefix, begin]))
-  const runs = runsWithin(clusterClient?.listedRuns(layout()) ?? ALL_SLOTS, { first: from, last: to })
-  for (const { first, last } of runs)
+  const start = new Uint8Array(Buffer.concat([prefix, literalPrefix]))
+  const ranges = rangesWithin(clusterClient?.listedRanges(topology()) ?? ALL_SLOTS, { first: from, last: to })
+  for (const { first, last } of ranges)
     for await (const entry of cache.scan(start, { slots: [first, last] })) {
       const key = bufferOf(entry.key)
       if (belongsToNativeLock(entry) || overlay?.has(nameOf(key)) === true) continue
       if (prefix.length > 0 || !hasPrefix(key)) yield key.subarray(prefix.length)
     }
   for (const key of overlay?.values() ?? [])
-    if (key !== null && startsWith(key, start) && hasSlot(runs, slotOf(key)) && isInDatabase(context, key))
+    if (key !== null && startsWith(key, start) && hasSlot(ranges, slotOf(key)) && isInDatabase(context, key))
       yield key.subarray(prefix.length)
 }
 
@@ -60,15 +60,15 @@ async function listedAmong(keys: readonly Buffer[], _: unknown, { cache }: Conte
   return found.filter(([key, value]) => !belongsToNativeLock({ key, value })).map(([key]) => key)
 }
 
-async function scan([cursor = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
-  const options = optionsOf(rest, { MATCH: 'value', COUNT: 'value', TYPE: 'value' } as const)
+async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
+  const options = parseOptions(rest, { MATCH: 'value', COUNT: 'value', TYPE: 'value' } as const)
   const [pattern, given, type] = ['MATCH', 'COUNT', 'TYPE'].map((name) => options.get(name))
   const count = Buffer.isBuffer(given) ? integerOf(given) : COUNT
   if (count < 1) syntaxError()
   const matches = Buffer.isBuffer(pattern) ? matcherOf(pattern) : () => true
   const isText = !Buffer.isBuffer(type) || type.toString().toLowerCase() === 'string'
-  const begin = Buffer.isBuffer(pattern) ? beginOf(pattern) : NOTHING
-  const page = await pageFrom(context, cursor.toString('latin1'), count, begin)
+  const literalPrefix = Buffer.isBuffer(pattern) ? literalPrefixOf(pattern) : EMPTY_BUFFER
+  const page = await pageFrom(context, cursor.toString('latin1'), count, literalPrefix)
   return [page.cursor, isText ? await matching(context, page.names, matches) : []]
 }
 
@@ -97,7 +97,12 @@ interface NamePage {
  * Reads one page. A cursor is the slot at which the next page begins, so any node can go on from there at any time. Only within a slot of
  * very many keys the cursor is the number of a scan that this node keeps.
  */
-async function pageFrom(context: Context, cursor: string, count: number, begin: Buffer): Promise<NamePage> {
+async function pageFrom(
+  context: Context,
+  cursor: string,
+  count: number,
+  literalPrefix: Buffer,
+): Promise<NamePage> {
   const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
   if (!(position >= 0)) throw new CommandError('ERR invalid cursor')
   if (position >= limits.slots) {
@@ -112,27 +117,27 @@ async function pageFrom(context: Context, cursor: string, count: number, begin: 
   let [first, width] = [position, 16]
   while (first < limits.slots && names.length < count) {
     const next = Math.min(limits.slots, first + width)
-    const found = namesOf(context, begin, [first, next - 1])
+    const found = namesOf(context, literalPrefix, [first, next - 1])
     for (let one = await found.next(); one.done !== true; one = await found.next())
       if (names.push(one.value) >= count + PAGE_MAX)
-        return { cursor: keep(context, restOf(context, found, begin, next)), names }
+        return { cursor: saveCursor(context, restOf(context, found, literalPrefix, next)), names }
     first = next
     width *= 8
   }
   return { cursor: first === limits.slots ? '0' : String(first), names }
 }
 
-const keep = ({ cursors, cache, client }: Context, rest: AsyncIterator<Buffer>): string =>
+const saveCursor = ({ cursors, cache, client }: Context, rest: AsyncIterator<Buffer>): string =>
   String(Number(cursors.keep(rest, cache, client.prefix)) + limits.slots)
 
 async function* restOf(
   context: Context,
   found: AsyncIterable<Buffer>,
-  begin: Buffer,
+  literalPrefix: Buffer,
   next: number,
 ): AsyncGenerator<Buffer> {
   yield* found
-  if (next < limits.slots) yield* namesOf(context, begin, [next, limits.slots - 1])
+  if (next < limits.slots) yield* namesOf(context, literalPrefix, [next, limits.slots - 1])
 }
 
 async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: number): Promise<NamePage> {
@@ -142,24 +147,24 @@ async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: numb
     if (done === true) return { cursor: '0', names }
     names.push(value)
   }
-  return { cursor: keep(context, rest), names }
+  return { cursor: saveCursor(context, rest), names }
 }
 
-const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(wordOf(option))
+const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))
 
 /**
  * Deletes the keys of all slots, also on the port for cluster clients. A client may know too few nodes after one of them has restarted, and
  * must not hear OK while keys stay.
  */
-async function flush(given: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
-  if (!given.every(isFlushMode)) return syntaxError()
+async function flush(args: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
+  if (!args.every(isFlushMode)) return syntaxError()
   const { cache, overlay } = context
   const batch: Buffer[] = []
-  let hasBegun = (overlay?.size ?? 0) > 0
+  let hasStarted = (overlay?.size ?? 0) > 0
   const clear = async (): Promise<void> => {
-    const ends = [...(await cache.delMany(batch.splice(0))).values()]
-    hasBegun ||= ends.some((end) => !(end instanceof QuorateError) || end.outcome === 'unknown')
-    for (const end of ends) if (typeof end !== 'boolean') throw end
+    const results = [...(await cache.delMany(batch.splice(0))).values()]
+    hasStarted ||= results.some((end) => !(end instanceof QuorateError) || end.outcome === 'unknown')
+    for (const end of results) if (typeof end !== 'boolean') throw end
   }
   try {
     for await (const key of keysOf(context, isAll))
@@ -167,15 +172,15 @@ async function flush(given: readonly Buffer[], context: Context, isAll: boolean)
     await clear()
     return OK
   } catch (error) {
-    if (hasBegun && error instanceof QuorateError) return partialFailure(failureOf(error))
+    if (hasStarted && error instanceof QuorateError) return partialFailure(failureOf(error))
     throw error
   }
 }
 
-const flushing = (isAll: boolean): Command => ({
+const flushCommand = (isAll: boolean): Command => ({
   arguments: [0, 1],
   run: (given, context) => flush(given, context, isAll),
-  wide: async (keys, given, context) => {
+  databaseWide: async (keys, given, context) => {
     if (!given.every(isFlushMode)) return []
     const own = keys.filter((key) => isAll || isInDatabase(context, key))
     const values = await context.cache.getMany(own)
@@ -207,27 +212,27 @@ async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): 
 
 export const scanCommands: Commands = {
   keys: {
-    wide: listedAmong,
+    databaseWide: listedAmong,
     arguments: [1, 1],
-    run: ([pattern = NOTHING], context) =>
-      matching(context, namesOf(context, beginOf(pattern)), matcherOf(pattern)),
+    run: ([pattern = EMPTY_BUFFER], context) =>
+      matching(context, namesOf(context, literalPrefixOf(pattern)), matcherOf(pattern)),
   },
-  scan: { wide: listedAmong, arguments: [1, Infinity], run: scan },
+  scan: { databaseWide: listedAmong, arguments: [1, Infinity], run: scan },
   randomkey: {
-    wide: listedAmong,
+    databaseWide: listedAmong,
     arguments: [0, 0],
     run: async (_, context) => {
       const names: Buffer[] = []
       const start = Math.floor(Math.random() * limits.slots)
-      for await (const name of namesOf(context, NOTHING, [start, limits.slots - 1]))
-        if (names.push(name) === DRAWN) break
-      if (names.length < DRAWN)
-        for await (const name of namesOf(context)) if (names.push(name) === DRAWN) break
+      for await (const name of namesOf(context, EMPTY_BUFFER, [start, limits.slots - 1]))
+        if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
+      if (names.length < RANDOMKEY_SAMPLE_SIZE)
+        for await (const name of namesOf(context)) if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
       return names[Math.floor(Math.random() * names.length)] ?? null
     },
   },
   dbsize: {
-    wide: listedAmong,
+    databaseWide: listedAmong,
     arguments: [0, 0],
     run: async (_, context) => {
       let count = 0
@@ -236,6 +241,6 @@ export const scanCommands: Commands = {
       return count
     },
   },
-  flushdb: flushing(false),
-  flushall: flushing(true),
+  flushdb: flushCommand(false),
+  flushall: flushCommand(true),
 }

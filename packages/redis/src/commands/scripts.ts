@@ -1,24 +1,24 @@
 // EVAL, SCRIPT and FUNCTION. Short scripts about keys are carried out as one transaction. The rest of Lua is missing. Some packages send
 // scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
-import { change } from '../change.ts'
-import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
+import { readModifyWrite } from '../read-modify-write.ts'
+import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { AllowanceExceeded, fail } from '../lua/budget.ts'
-import { runScript } from '../lua/run.ts'
+import { runScript } from '../lua/interpreter.ts'
 import { PendingTransaction } from '../pending-transaction.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
-import { stay } from '../pinned-writes.ts'
+import { pinIfSmall } from '../pinned-writes.ts'
 import { ScriptCache } from '../script-cache.ts'
 import { crossSlot } from '../slots.ts'
-import { integerIn } from '../values.ts'
+import { parseInteger } from '../values.ts'
 import { atomically } from '../atomically.ts'
 import { futureTtlOf } from './ttl.ts'
-import { integerOf, missing, notInteger, CommandError, wordOf } from './read-argument.ts'
+import { integerOf, unsupported, notInteger, CommandError, keywordOf } from './arguments.ts'
 
-type KnownScript = (key: Buffer, given: readonly Buffer[], context: Context) => Promise<Reply>
+type KnownScript = (key: Buffer, args: readonly Buffer[], context: Context) => Promise<Reply>
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
-const countIn = (text: Buffer): number => integerIn(text) ?? notInteger()
+const countIn = (text: Buffer): number => parseInteger(text) ?? notInteger()
 
 /** Counts in a window that the first one begins. Answers with the sum, and the ms until the window ends. */
 const countInWindow = (
@@ -26,32 +26,34 @@ const countInWindow = (
   key: Buffer,
   { by, windowMs }: { readonly by: number; readonly windowMs: number },
 ): Promise<Reply> =>
-  change<Reply>(context, key, (held) => {
-    const sum = (held === null ? 0 : countIn(held.text)) + by
+  readModifyWrite<Reply>(context, key, (current) => {
+    const sum = (current === null ? 0 : countIn(current.text)) + by
     const text = Buffer.from(String(sum))
     // The window goes on by the clock of the cluster.
-    return held?.ttl === undefined
+    return current?.ttl === undefined
       ? { next: { text, ttl: windowMs }, result: [sum, windowMs] }
-      : { next: { text }, result: [sum, held.ttl] }
+      : { next: { text }, result: [sum, current.ttl] }
   })
 
 const knownScripts: Readonly<Record<string, KnownScript>> = {
   // redlock 4: lock, unlock, extend.
-  e5a322e2634ef59a516e8ea150cb085afafee684: (key, [owner = NOTHING, ttl], context) => {
+  e5a322e2634ef59a516e8ea150cb085afafee684: (key, [owner = EMPTY_BUFFER, ttl], context) => {
     const ttlMs = futureTtlOf('PX', ttl, context.now(), 'set')
-    return change<Reply>(context, key, (held) =>
-      held === null ? { next: { text: owner, ttl: ttlMs, ...stay(owner) }, result: 1 } : { result: 0 },
+    return readModifyWrite<Reply>(context, key, (current) =>
+      current === null
+        ? { next: { text: owner, ttl: ttlMs, ...pinIfSmall(owner) }, result: 1 }
+        : { result: 0 },
     )
   },
-  '0f0f23b9048b36752b5be114f357ba083449f908': (key, [owner = NOTHING], context) =>
-    change<Reply>(context, key, (held) =>
-      held?.text.equals(owner) === true ? { next: null, result: 1 } : { result: 0 },
+  '0f0f23b9048b36752b5be114f357ba083449f908': (key, [owner = EMPTY_BUFFER], context) =>
+    readModifyWrite<Reply>(context, key, (current) =>
+      current?.text.equals(owner) === true ? { next: null, result: 1 } : { result: 0 },
     ),
-  ce46f80993d5dac20dd066eb301a4e37994bdbed: (key, [owner = NOTHING, ttl], context) => {
+  ce46f80993d5dac20dd066eb301a4e37994bdbed: (key, [owner = EMPTY_BUFFER, ttl], context) => {
     const ttlMs = futureTtlOf('PX', ttl, context.now(), 'set')
-    return change<Reply>(context, key, (held) =>
-      held?.text.equals(owner) === true
-        ? { next: { text: owner, ttl: ttlMs, ...stay(owner) }, result: 1 }
+    return readModifyWrite<Reply>(context, key, (current) =>
+      current?.text.equals(owner) === true
+        ? { next: { text: owner, ttl: ttlMs, ...pinIfSmall(owner) }, result: 1 }
         : { result: 0 },
     )
   },
@@ -62,18 +64,18 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
   },
   // rate-limit-redis 6: increment, get.
   '895b92e1712734e1b464999be23953485475357b': (key, [window], context) =>
-    change<Reply>(context, key, (held) => {
+    readModifyWrite<Reply>(context, key, (current) => {
       // A count that never ends begins anew.
-      if (held?.ttl === undefined) {
+      if (current?.ttl === undefined) {
         const ttl = futureTtlOf('PX', window, context.now(), 'set')
         return { next: { text: Buffer.from('1'), ttl }, result: [1, ttl] }
       }
-      const hits = countIn(held.text) + 1
-      return { next: { text: Buffer.from(String(hits)) }, result: [hits, held.ttl] }
+      const hits = countIn(current.text) + 1
+      return { next: { text: Buffer.from(String(hits)) }, result: [hits, current.ttl] }
     }),
   '6aeb97ed6086dcdeafdc6fda3999a0d0e38ec96a': (key, _, context) =>
-    change<Reply>(context, key, (held) => ({
-      result: held === null ? [null, -2] : [held.text, held.ttl ?? -1],
+    readModifyWrite<Reply>(context, key, (current) => ({
+      result: current === null ? [null, -2] : [current.text, current.ttl ?? -1],
     })),
 }
 
@@ -90,11 +92,11 @@ const handledBytesOf = ({ cache }: Context): number =>
 const keyless = new Set(['select', 'publish', 'spublish'])
 
 class Scripts {
-  readonly #carrier: Carrier
+  readonly #executor: CommandExecutor
   readonly cache = new ScriptCache()
 
-  constructor(carrier: Carrier) {
-    this.#carrier = carrier
+  constructor(executor: CommandExecutor) {
+    this.#executor = executor
   }
 
   has(hash: string): boolean {
@@ -102,13 +104,14 @@ class Scripts {
   }
 
   run(hash: string, [count, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
-    const many = integerOf(count)
-    if (many < 0) throw new CommandError("ERR Number of keys can't be negative")
-    if (many > rest.length) throw new CommandError("ERR Number of keys can't be greater than number of args")
-    const [keys, given] = [rest.slice(0, many), rest.slice(many)]
-    const [key = NOTHING] = keys
-    const known = many === 1 && Object.hasOwn(knownScripts, hash) ? knownScripts[hash] : undefined
-    if (known !== undefined) return known(key, given, context)
+    const numKeys = integerOf(count)
+    if (numKeys < 0) throw new CommandError("ERR Number of keys can't be negative")
+    if (numKeys > rest.length)
+      throw new CommandError("ERR Number of keys can't be greater than number of args")
+    const [keys, args] = [rest.slice(0, numKeys), rest.slice(numKeys)]
+    const [key = EMPTY_BUFFER] = keys
+    const known = numKeys === 1 && Object.hasOwn(knownScripts, hash) ? knownScripts[hash] : undefined
+    if (known !== undefined) return known(key, args, context)
     const script = this.cache.get(hash)
     if (script === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
     const run = (allowanceBytes?: number): Promise<Reply> =>
@@ -120,35 +123,35 @@ class Scripts {
           handledBytesOf(own) - before > HANDLED_BYTES_MAX
             ? fail(`its commands read and write more than ${HANDLED_BYTES_MAX} bytes of values`)
             : this.#call(command, inside)
-        return runScript(script, { keys, given, call, slice: own.client.slice, allowanceBytes })
+        return runScript(script, { keys, args, call, slice: own.client.slice, allowanceBytes })
       })
     if (keys.length === 0) return run()
-    const inTurn = (allowanceBytes?: number): Promise<Reply> =>
-      context.turns.take(keyOf(context, key), () => run(allowanceBytes))
+    const runLocked = (allowanceBytes?: number): Promise<Reply> =>
+      context.keyMutex.runExclusive(keyOf(context, key), () => run(allowanceBytes))
     const { earlierAnswered } = context
-    if (earlierAnswered === undefined) return inTurn()
-    return inTurn(PIPELINED_BYTES).catch(async (error: unknown) => {
+    if (earlierAnswered === undefined) return runLocked()
+    return runLocked(PIPELINED_BYTES).catch(async (error: unknown) => {
       if (!(error instanceof AllowanceExceeded)) throw error
       // The script has given up the turn of its key, for which an earlier command may be waiting.
       await earlierAnswered()
-      return inTurn()
+      return runLocked()
     })
   }
 
   async #call(command: readonly Buffer[], context: Context): Promise<Reply> {
-    const name = (command[0] ?? NOTHING).toString('latin1').toLowerCase()
-    const isAboutKeys = !name.startsWith('eval') && this.#carrier.keysOf(command).length > 0
-    if (!isAboutKeys && !keyless.has(name))
+    const name = (command[0] ?? EMPTY_BUFFER).toString('latin1').toLowerCase()
+    const hasKeys = !name.startsWith('eval') && this.#executor.keysOf(command).length > 0
+    if (!hasKeys && !keyless.has(name))
       throw new CommandError('ERR scripts on this server can only call commands that take keys')
-    const reply = await this.#carrier.run(command, context)
+    const reply = await this.#executor.run(command, context)
     // Libraries recognise this error by its code, which the error of a script would hide.
     if (reply === crossSlot) throw new CommandError(crossSlot)
     return reply
   }
 }
 
-export const scriptCommands = (carrier: Carrier): Commands => {
-  const scripts = new Scripts(carrier)
+export const scriptCommands = (executor: CommandExecutor): Commands => {
+  const scripts = new Scripts(executor)
   /** Makes a script known to an EVALSHA later in the same MULTI. The command that brings the script reports its errors. */
   const prepare = (text: Buffer): void => {
     try {
@@ -161,41 +164,41 @@ export const scriptCommands = (carrier: Carrier): Commands => {
     eval: {
       keys: 'counted',
       arguments: [2, Infinity],
-      run: ([text = NOTHING, ...given], context) => scripts.run(scripts.cache.add(text), given, context),
-      prepare: ([text = NOTHING]) => prepare(text),
+      run: ([text = EMPTY_BUFFER, ...args], context) => scripts.run(scripts.cache.add(text), args, context),
+      prepare: ([text = EMPTY_BUFFER]) => prepare(text),
     },
     evalsha: {
       keys: 'counted',
       arguments: [2, Infinity],
-      run: ([hash = NOTHING, ...given], context) =>
-        scripts.run(hash.toString('latin1').toLowerCase(), given, context),
+      run: ([hash = EMPTY_BUFFER, ...args], context) =>
+        scripts.run(hash.toString('latin1').toLowerCase(), args, context),
     },
     function: {
       arguments: [1, Infinity],
-      run: ([part = NOTHING]) => {
-        const wanted = wordOf(part)
+      run: ([subcommand = EMPTY_BUFFER]) => {
+        const wanted = keywordOf(subcommand)
         // There never are any.
         if (wanted === 'FLUSH') return OK
         if (wanted === 'LIST') return []
-        return missing('ERR this server does not support functions')
+        return unsupported('ERR this server does not support functions')
       },
     },
     script: {
       arguments: [1, Infinity],
-      prepare: ([part, text]) => {
-        if (wordOf(part) === 'LOAD' && text !== undefined) prepare(text)
+      prepare: ([subcommand, text]) => {
+        if (keywordOf(subcommand) === 'LOAD' && text !== undefined) prepare(text)
       },
-      run: ([part = NOTHING, ...given]) => {
-        const wanted = wordOf(part)
-        if (wanted === 'LOAD' && given.length === 1) return scripts.cache.load(given[0] ?? NOTHING)
+      run: ([subcommand = EMPTY_BUFFER, ...args]) => {
+        const wanted = keywordOf(subcommand)
+        if (wanted === 'LOAD' && args.length === 1) return scripts.cache.load(args[0] ?? EMPTY_BUFFER)
         if (wanted === 'EXISTS')
-          return given.map((hash) => Number(scripts.has(hash.toString('latin1').toLowerCase())))
+          return args.map((hash) => Number(scripts.has(hash.toString('latin1').toLowerCase())))
         if (wanted === 'FLUSH') {
           scripts.cache.clear()
           return OK
         }
-        return missing(
-          `ERR Unknown subcommand or wrong number of arguments for '${part.toString()}'. Try SCRIPT HELP.`,
+        return unsupported(
+          `ERR Unknown subcommand or wrong number of arguments for '${subcommand.toString()}'. Try SCRIPT HELP.`,
         )
       },
     },

@@ -1,13 +1,13 @@
 // Answers clients that ask Redis Sentinel where the server is. Each node names itself, as it answers for all keys; a client that has lost
 // its node asks the next one. Only names that the operator gave are known, as some libraries take any answer for a sentinel.
 import type { Commands, Context } from '../context.ts'
-import type { NodeEndpoint } from '../layout.ts'
-import { Pairs, type Reply } from '../protocol/reply.ts'
-import { missing, CommandError } from './read-argument.ts'
+import type { NodeEndpoint } from '../topology.ts'
+import { MapReply, type Reply } from '../protocol/reply.ts'
+import { unsupported, CommandError } from './arguments.ts'
 
 /** `others` counts the nodes that are away too, as Sentinel counts all sentinels that it knows. */
-const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): Pairs =>
-  new Pairs([
+const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): MapReply =>
+  new MapReply([
     ['name', name],
     ['ip', host],
     ['port', String(port)],
@@ -19,12 +19,12 @@ const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, ot
     ['quorum', '1'],
   ])
 
-function sentinel([part, given]: readonly Buffer[], { server, plainLayout }: Context): Reply {
+function sentinel([subcommand, given]: readonly Buffer[], { server, plainTopology }: Context): Reply {
   if (server.masters.length === 0)
-    return missing("ERR unknown command 'sentinel', with args beginning with: ")
-  const wanted = (part ?? '').toString('latin1').toLowerCase()
+    return unsupported("ERR unknown command 'sentinel', with args beginning with: ")
+  const wanted = (subcommand ?? '').toString('latin1').toLowerCase()
   const name = (given ?? '').toString()
-  const { own, endpoints } = plainLayout()
+  const { own, endpoints } = plainTopology()
   const others = endpoints.length - 1
   const isKnown = server.masters.includes(name)
   if (wanted === 'get-master-addr-by-name') return isKnown && own ? [own.host, String(own.port)] : null
@@ -41,7 +41,7 @@ function sentinel([part, given]: readonly Buffer[], { server, plainLayout }: Con
     case 'slaves':
       return []
     default:
-      throw new CommandError(`ERR Unknown sentinel subcommand '${String(part)}'`)
+      throw new CommandError(`ERR Unknown sentinel subcommand '${String(subcommand)}'`)
   }
 }
 

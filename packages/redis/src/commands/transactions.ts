@@ -1,17 +1,17 @@
 // MULTI, EXEC and WATCH: commands are kept, and then carried out together.
 import { VACANT } from '@quorate/protocol'
-import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
+import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { readKey, nameOf } from '../key-read.ts'
 import { executeMulti } from '../multi/execute.ts'
-import { Outgoing } from '../outgoing.ts'
-import { Failure, OK, type Reply } from '../protocol/reply.ts'
+import { PendingPublishes } from '../pending-publishes.ts'
+import { ErrorReply, OK, type Reply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../store.ts'
-import { CommandError } from './read-argument.ts'
+import { CommandError } from './arguments.ts'
 
-const nobody: Watched = new Map()
+const noWatchedKeys: Watched = new Map()
 
 /** A missing key can be watched for so long. After that the transaction does not take place. */
-const MARK_MS = 60_000
+const PLACEHOLDER_TTL_MS = 60_000
 /** All of them are read at once, and each missing one is written twice. */
 const WATCHED_MAX = 10_000
 
@@ -37,50 +37,50 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
  */
 async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
   const { version } = await readKey(cache, key)
-  if (version > 0) return { key, version, isMarked: false }
-  const mark = await cache.set(key, VACANT, { ifAbsent: true, ttl: MARK_MS })
-  return { key, version: mark.version, isMarked: mark.applied }
+  if (version > 0) return { key, version, hasPlaceholder: false }
+  const mark = await cache.set(key, VACANT, { ifAbsent: true, ttl: PLACEHOLDER_TTL_MS })
+  return { key, version: mark.version, hasPlaceholder: mark.applied }
 }
 
 /** Marks go after the answer: whatever becomes of them, they end by themselves. */
 function unwatch({ cache, client }: Context): void {
-  for (const { key, version, isMarked } of client.watched.values())
-    if (isMarked) void unmark(cache, key, version).catch(() => undefined)
-  client.watched = nobody
+  for (const { key, version, hasPlaceholder } of client.watched.values())
+    if (hasPlaceholder) void deletePlaceholder(cache, key, version).catch(() => undefined)
+  client.watched = noWatchedKeys
 }
 
-async function unmark(cache: Store, key: Buffer, ifVersion: number): Promise<void> {
+async function deletePlaceholder(cache: Store, key: Buffer, ifVersion: number): Promise<void> {
   if ((await cache.del(key, { ifVersion })).applied) return
   // EXPIRE may have given the mark another version, and years to live.
   const { entry, version } = await readKey(cache, key)
   if (entry === undefined && version > 0) await cache.del(key, { ifVersion: version })
 }
 
-async function exec(context: Context, carrier: Carrier): Promise<Reply> {
+async function exec(context: Context, executor: CommandExecutor): Promise<Reply> {
   const { queue } = context.client
   if (queue === null) throw new CommandError('ERR EXEC without MULTI')
   context.client.queue = null
   // Messages leave after the last slot has committed.
-  const outgoing = new Outgoing()
+  const publishes = new PendingPublishes()
   try {
-    if (queue.isSpoiled) return new Failure('EXECABORT Transaction discarded because of previous errors.')
-    return await executeMulti(queue.commands, { ...context, outgoing }, carrier)
+    if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
+    return await executeMulti(queue.commands, { ...context, publishes }, executor)
   } finally {
     unwatch(context)
-    await outgoing.release()
+    await publishes.release()
   }
 }
 
-export const transactionCommands = (carrier: Carrier): Commands => ({
+export const transactionCommands = (executor: CommandExecutor): Commands => ({
   multi: {
     arguments: [0, 0],
     run: (_, { client }) => {
       if (client.queue !== null) throw new CommandError('ERR MULTI calls can not be nested')
-      client.queue = { commands: [], bytes: 0, isSpoiled: false }
+      client.queue = { commands: [], bytes: 0, isDirty: false }
       return OK
     },
   },
-  exec: { arguments: [0, 0], run: (_, context) => exec(context, carrier) },
+  exec: { arguments: [0, 0], run: (_, context) => exec(context, executor) },
   discard: {
     arguments: [0, 0],
     run: (_, context) => {

@@ -1,5 +1,5 @@
 // Counts the work and the memory of one run of a script, and ends the run at a limit (docs/operations/limits.md, "Sizes and counts").
-import { CommandError } from '../commands/read-argument.ts'
+import { CommandError } from '../commands/arguments.ts'
 
 /** Statements and turns of loops. A transaction has up to 1,000 keys. */
 const STEPS_MAX = 10_000

@@ -2,19 +2,19 @@
 import { QuorateError } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { inBatches } from '../batches.ts'
-import { CommandError } from '../commands/read-argument.ts'
-import type { Carrier, Command, Context } from '../context.ts'
+import { CommandError } from '../commands/arguments.ts'
+import type { CommandExecutor, Command, Context } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { nameOf } from '../key-read.ts'
 import {
   bytesOf,
-  Failure,
-  NO_LIST,
+  ErrorReply,
+  NULL_ARRAY,
   OK,
-  Pairs,
+  MapReply,
   type Reply,
   REPLY_BYTES_MAX,
-  Status,
+  StatusReply,
 } from '../protocol/reply.ts'
 import { tryAgain } from '../retry.ts'
 import { checkSlots } from '../slots.ts'
@@ -24,26 +24,26 @@ import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
 /** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */
 const VALUES_MAX = 1_048_576
 
-const tooManyBytes = new Failure(`ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`)
-const tooManyValues = new Failure(`ERR the replies exceed ${VALUES_MAX} values in total`)
+const tooManyBytes = new ErrorReply(`ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`)
+const tooManyValues = new ErrorReply(`ERR the replies exceed ${VALUES_MAX} values in total`)
 
 /** Resolves with the reply of EXEC. @throws Refused, QuorateError if the MULTI is one transaction, and that fails. */
 export async function executeMulti(
   commands: readonly (readonly Buffer[])[],
   context: Context,
-  carrier: Carrier,
+  executor: CommandExecutor,
 ): Promise<Reply> {
-  const plan = planOf(commands, context.client.prefix, carrier)
+  const plan = planOf(commands, context.client.prefix, executor)
   for (const command of commands) {
-    const prepare = carrier.definitionOf(command)?.prepare
+    const prepare = executor.definitionOf(command)?.prepare
     if (prepare === undefined) continue
     await context.client.slice.yieldIfOver()
     prepare(command.slice(1))
   }
-  const execution = new Execution(context, carrier)
-  if (!(await execution.run(plan))) return NO_LIST
+  const execution = new Execution(context, executor)
+  if (!(await execution.run(plan))) return NULL_ARRAY
   return commands.map((command, commandIndex) =>
-    joined(execution.repliesTo(commandIndex), carrier.definitionOf(command)),
+    mergeReplies(execution.repliesTo(commandIndex), executor.definitionOf(command)),
   )
 }
 
@@ -54,7 +54,7 @@ interface PartReply {
 
 class Execution {
   readonly #context: Context
-  readonly #carrier: Carrier
+  readonly #executor: CommandExecutor
   /** By the place of the command. */
   readonly #replies = new Map<number, PartReply[]>()
   readonly #overlays = new Map<Part, Map<string, Buffer | null>>()
@@ -62,9 +62,9 @@ class Execution {
   #bytes = 0
   #values = 0
 
-  constructor(context: Context, carrier: Carrier) {
+  constructor(context: Context, executor: CommandExecutor) {
     this.#context = context
-    this.#carrier = carrier
+    this.#executor = executor
   }
 
   repliesTo(commandIndex: number): readonly PartReply[] {
@@ -151,7 +151,7 @@ class Execution {
     try {
       const replies = await atomically(this.#context, run, { watched: this.#context.client.watched, slot })
       for (const one of replies ?? [])
-        if (this.#definitionOf(one.part)?.wide === undefined) this.#record(one)
+        if (this.#definitionOf(one.part)?.databaseWide === undefined) this.#record(one)
         else this.#addOverlay(one, transaction)
       return replies !== null
     } catch (error) {
@@ -161,21 +161,21 @@ class Execution {
   }
 
   #runPart(part: Part, transaction: Transaction, context: Context): Promise<Reply> {
-    if (context.outgoing !== undefined) context.outgoing.commandIndex = part.commandIndex
-    const wide = this.#definitionOf(part)?.wide
-    if (wide === undefined) return this.#carrier.run(part.command, context)
+    if (context.publishes !== undefined) context.publishes.commandIndex = part.commandIndex
+    const wide = this.#definitionOf(part)?.databaseWide
+    if (wide === undefined) return this.#executor.run(part.command, context)
     return wide(ownKeysOf(transaction), part.command.slice(1), context)
   }
 
   async #runAlone(part: Part, context: Context): Promise<void> {
-    const reply = await this.#carrier.run(part.command, context)
+    const reply = await this.#executor.run(part.command, context)
     // A write answers with a number, a status or an error. That reply has to stay, because the write has happened.
-    const isShort = typeof reply === 'number' || reply instanceof Status || reply instanceof Failure
+    const isShort = typeof reply === 'number' || reply instanceof StatusReply || reply instanceof ErrorReply
     this.#record({ part, reply: isShort ? reply : (this.#count(bytesOf(reply), valuesOf(reply)) ?? reply) })
   }
 
   /** Adds a reply to the counts. If it does not fit, returns the error and adds nothing. */
-  #count(bytes: number, values: number): Failure | null {
+  #count(bytes: number, values: number): ErrorReply | null {
     if (this.#bytes + bytes > REPLY_BYTES_MAX) return tooManyBytes
     if (this.#values + values > VALUES_MAX) return tooManyValues
     this.#bytes += bytes
@@ -195,8 +195,9 @@ class Execution {
     return { ...inDatabase(this.#context, part), overlay: this.#overlays.get(part) ?? new Map() }
   }
 
-  #fail({ parts }: Transaction, reply: Failure): void {
-    for (const part of parts) if (this.#definitionOf(part)?.wide === undefined) this.#record({ part, reply })
+  #fail({ parts }: Transaction, reply: ErrorReply): void {
+    for (const part of parts)
+      if (this.#definitionOf(part)?.databaseWide === undefined) this.#record({ part, reply })
   }
 
   #record(one: PartReply): void {
@@ -206,13 +207,13 @@ class Execution {
   }
 
   #definitionOf({ command }: Part): Command | undefined {
-    return this.#carrier.definitionOf(command)
+    return this.#executor.definitionOf(command)
   }
 }
 
 function valuesOf(reply: Reply): number {
   const inner =
-    reply instanceof Pairs ? reply.entries : Array.isArray(reply) ? (reply as readonly Reply[]) : []
+    reply instanceof MapReply ? reply.entries : Array.isArray(reply) ? (reply as readonly Reply[]) : []
   return inner.reduce<number>((sum, each) => sum + 1 + valuesOf(each), 0)
 }
 
@@ -229,10 +230,10 @@ const inDatabase = (context: Context, { prefix }: Part): Context =>
   prefix === context.client.prefix ? context : { ...context, client: { ...context.client, prefix } }
 
 /** Returns the reply of a command from the replies of its parts. */
-function joined(replies: readonly PartReply[], definition: Command | undefined): Reply {
+function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): Reply {
   const split = definition?.split
   if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null
-  const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof Failure)
+  const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof ErrorReply)
   const failure = split.writes ? failureOfSome(failed, replies.length) : (failed[0] ?? null)
   if (failure !== null) return failure
   if (split.reply === 'ok') return OK

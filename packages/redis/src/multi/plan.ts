@@ -1,7 +1,7 @@
 // Sorts the commands of a MULTI into one transaction for each slot (decision 32). It reads and writes nothing.
 import { slotOf } from '@quorate/protocol'
-import { databaseIn, CommandError } from '../commands/read-argument.ts'
-import { type Carrier, type Command, prefixOf } from '../context.ts'
+import { parseDatabase, CommandError } from '../commands/arguments.ts'
+import { type CommandExecutor, type Command, prefixOf } from '../context.ts'
 import { groupBySlot } from '../slots.ts'
 
 /** A command, or the part of a command that concerns one slot. */
@@ -40,18 +40,22 @@ export interface Plan {
 /** Commands about all keys that may stand between the commands on one slot. Each of them adds a part to the slot's transaction. */
 const SPANNED_MAX = 16
 
-type Definitions = Pick<Carrier, 'keysOf' | 'definitionOf'>
+type Definitions = Pick<CommandExecutor, 'keysOf' | 'definitionOf'>
 
 /** `prefix` belongs to the database that is selected before the first command. @throws Refused */
-export function planOf(commands: readonly (readonly Buffer[])[], prefix: Buffer, carrier: Definitions): Plan {
+export function planOf(
+  commands: readonly (readonly Buffer[])[],
+  prefix: Buffer,
+  executor: Definitions,
+): Plan {
   const planner = new MultiPlanner()
   const last: Part[] = []
   let selected = prefix
   for (const [commandIndex, command] of commands.entries()) {
-    const definition = carrier.definitionOf(command)
-    const keys = storedKeys(selected, carrier.keysOf(command))
+    const definition = executor.definitionOf(command)
+    const keys = storedKeys(selected, executor.keysOf(command))
     const part = { commandIndex, command, prefix: selected, keys }
-    if (definition?.wide !== undefined) planner.addWide(part)
+    if (definition?.databaseWide !== undefined) planner.addWide(part)
     else if (keys.length > 0) for (const one of splitBySlot(part, definition)) planner.add(one)
     else if (definition?.pubsub === 'publish' || definition?.keys === 'counted') planner.addKeyless(part)
     else last.push(part)
@@ -124,14 +128,14 @@ const storedKeys = (prefix: Buffer, names: readonly Buffer[]): readonly Buffer[]
   prefix.length === 0 ? names : names.map((name) => Buffer.concat([prefix, name]))
 
 function splitBySlot(part: Part, definition: Command | undefined): readonly Part[] {
-  const [name, ...given] = part.command
+  const [name, ...args] = part.command
   const width = definition?.keys === 'every second' ? 2 : 1
-  if (name === undefined || definition?.split === undefined || given.length % width !== 0) return [part]
+  if (name === undefined || definition?.split === undefined || args.length % width !== 0) return [part]
   const groups = [...groupBySlot(part.keys.entries(), ([, key]) => key).values()]
   if (groups.length === 1) return [part]
   return groups.map((group) => ({
     ...part,
-    command: [name, ...group.flatMap(([at]) => given.slice(at * width, (at + 1) * width))],
+    command: [name, ...group.flatMap(([at]) => args.slice(at * width, (at + 1) * width))],
     keys: group.map(([, key]) => key),
     positions: group.map(([at]) => at),
   }))
@@ -141,7 +145,7 @@ function splitBySlot(part: Part, definition: Command | undefined): readonly Part
 function prefixAfter([name, database]: readonly Buffer[], prefix: Buffer): Buffer {
   if (name?.toString('latin1').toLowerCase() !== 'select') return prefix
   try {
-    return prefixOf(databaseIn(database))
+    return prefixOf(parseDatabase(database))
   } catch (error) {
     // The answer to the SELECT itself tells the error.
     if (error instanceof CommandError) return prefix

@@ -1,6 +1,6 @@
 // Reads the commands that Redis clients send: arrays of texts, as all clients write them, and lines, as people type them. Anything else
 // ends the connection, in Redis's own words.
-import { beginsNoText, isWebRequest } from './web-request.ts'
+import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
 /** Bytes of all arguments of one command, with their frames. A command that is longer is refused when it says so, before it has come. */
 export const COMMAND_BYTES_MAX = 4_194_304
@@ -12,20 +12,24 @@ export interface CommandLimits {
   /** Bytes of one argument. */
   readonly bytes: number
   /** Begins the reason of a refusal. */
-  readonly whose: string
+  readonly errorPrefix: string
 }
 
-export const limitsOfAll: CommandLimits = {
+export const defaultLimits: CommandLimits = {
   arguments: ARGUMENTS_MAX,
   bytes: COMMAND_BYTES_MAX,
-  whose: 'invalid',
+  errorPrefix: 'invalid',
 }
 /** Limits for clients without a token: enough for AUTH and HELLO, and too little to fill memory. */
-export const unauthenticatedLimits: CommandLimits = { arguments: 10, bytes: 16_384, whose: 'unauthenticated' }
+export const unauthenticatedLimits: CommandLimits = {
+  arguments: 10,
+  bytes: 16_384,
+  errorPrefix: 'unauthenticated',
+}
 
 /** Bytes of a line: a typed command, or a length. */
 const LINE_BYTES_MAX = 65_536
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
 /** Digits of the longest length within the limits. */
@@ -48,7 +52,7 @@ const fail = (reason: string): never => {
 
 export class CommandReader {
   /** Bytes that have come and were not read yet lie between `#from` and `#to`. An idle connection keeps none. */
-  #bytes: Buffer = NOTHING
+  #bytes: Buffer = EMPTY_BUFFER
   /** False for the bytes of the newest chunk, which belong to whoever pushed it. */
   #isOwn = false
   #from = 0
@@ -89,7 +93,7 @@ export class CommandReader {
    * skipped, as Redis does.
    * @throws RedisProtocolError
    */
-  next(limits: CommandLimits = limitsOfAll): Buffer[] | null {
+  next(limits: CommandLimits = defaultLimits): Buffer[] | null {
     for (;;) {
       const command = this.#arguments === null ? this.#begin(limits) : this.#continue(limits)
       if (command === null || command.length > 0) return command
@@ -101,13 +105,13 @@ export class CommandReader {
     if (this.#from === this.#to) return null
     const first = this.#bytes[this.#from] ?? 0
     if (first !== ARRAY) {
-      if (beginsNoText(first)) fail('expected a command; is the client using TLS on a non-TLS port?')
+      if (isBinaryStart(first)) fail('expected a command; is the client using TLS on a non-TLS port?')
       const line = this.#line(LF, 'too big inline request')
-      return line === null ? null : splitLine(line.at(-1) === CR ? line.subarray(0, -1) : line)
+      return line === null ? null : parseInlineCommand(line.at(-1) === CR ? line.subarray(0, -1) : line)
     }
     const count = this.#number('too big mbulk count string', 'invalid multibulk length')
     if (count === null) return null
-    if (count > limits.arguments) fail(`${limits.whose} multibulk length`)
+    if (count > limits.arguments) fail(`${limits.errorPrefix} multibulk length`)
     if (count > 0) {
       this.#arguments = []
       this.#left = count
@@ -139,7 +143,7 @@ export class CommandReader {
     if (length === null) return null
     this.#commandBytes += length + this.#lineBytes
     if (length < 0 || this.#commandBytes > COMMAND_BYTES_MAX) fail('invalid bulk length')
-    if (length > limits.bytes) fail(`${limits.whose} bulk length`)
+    if (length > limits.bytes) fail(`${limits.errorPrefix} bulk length`)
     return length
   }
 
@@ -187,7 +191,7 @@ export class CommandReader {
   #skip(count: number): void {
     this.#from += count
     this.#searched = this.#from
-    if (this.#from === this.#to) this.#bytes = NOTHING
+    if (this.#from === this.#to) this.#bytes = EMPTY_BUFFER
   }
 
   /** Moves what is left to the front, into more room if it needs that: twice as much each time, as a long value comes in many pieces. */
@@ -228,19 +232,19 @@ const WORD =
   /([^ \t\n\r"']*)(?:(?:"((?:\\[^]|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')(?=[ \t-\r]|$)|(?=[ \t\n\r]|$))/y
 
 /** Splits a typed command as Redis does. */
-function splitLine(line: Buffer): Buffer[] {
+function parseInlineCommand(line: Buffer): Buffer[] {
   // Each byte is one character here, so that any byte can be typed but the one that ends a text in C.
   const typed = line.toString('latin1')
-  if (isWebRequest(typed)) throw new WebRequestError('received an HTTP request')
+  if (isHttpRequest(typed)) throw new WebRequestError('received an HTTP request')
   const [text = ''] = typed.split('\0', 1)
-  const words: Buffer[] = []
+  const argv: Buffer[] = []
   for (let at = endOf(SPACES, text, 0); at < text.length; at = endOf(SPACES, text, WORD.lastIndex)) {
     WORD.lastIndex = at
     const [, bare = '', double = '', single = ''] = WORD.exec(text) ?? fail('unbalanced quotes in request')
     const plain = double.replaceAll(/\\(?:x([\dA-Fa-f]{2})|([^]))/g, unescaped)
-    words.push(Buffer.from(bare + plain + single.replaceAll("\\'", "'"), 'latin1'))
+    argv.push(Buffer.from(bare + plain + single.replaceAll("\\'", "'"), 'latin1'))
   }
-  return words
+  return argv
 }
 
 function endOf(pattern: RegExp, text: string, from: number): number {

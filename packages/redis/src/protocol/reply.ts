@@ -1,7 +1,7 @@
 // Writes the answers to Redis clients, in the version of the protocol that each of them has asked for. RESP3 has more types; a client of
 // RESP2 gets the nearest of its own, as Redis does it.
 
-export type Version = 2 | 3
+export type RespVersion = 2 | 3
 
 /** A Buffer is a text of any bytes, null stands for what is not there. */
 export type Reply =
@@ -12,18 +12,18 @@ export type Reply =
   | boolean
   | null
   | readonly Reply[]
-  | Status
-  | Failure
-  | Pairs
-  | Pushes
+  | StatusReply
+  | ErrorReply
+  | MapReply
+  | PushReply
   | Confirmations
-  | Decimal
-  | Encoded
-  | typeof NO_LIST
+  | DoubleReply
+  | EncodedReply
+  | typeof NULL_ARRAY
   | typeof NO_REPLY
 
 /** A short word, as `OK`. */
-export class Status {
+export class StatusReply {
   readonly text: string
 
   constructor(text: string) {
@@ -32,7 +32,7 @@ export class Status {
 }
 
 /** Begins with a code, as `ERR` or `WRONGTYPE`. */
-export class Failure {
+export class ErrorReply {
   readonly text: string
 
   constructor(text: string) {
@@ -41,10 +41,10 @@ export class Failure {
 }
 
 /** Refuses something that Redis has and this server has not: a command, a part of one, or what a script is made of. */
-export class Missing extends Failure {}
+export class UnsupportedReply extends ErrorReply {}
 
 /** A map for a client of RESP3, and a list for another one. */
-export class Pairs {
+export class MapReply {
   readonly entries: readonly (readonly [Reply, Reply])[]
 
   constructor(entries: readonly (readonly [Reply, Reply])[]) {
@@ -53,7 +53,7 @@ export class Pairs {
 }
 
 /** Messages, or confirmations of subscriptions: a push each for a client of RESP3, and a list each for another one. */
-export class Pushes {
+export class PushReply {
   readonly lists: readonly (readonly Reply[])[]
 
   constructor(lists: readonly (readonly Reply[])[]) {
@@ -71,7 +71,7 @@ export class Confirmations {
 }
 
 /** An already encoded reply, which is the same in RESP2 and RESP3. */
-export class Encoded {
+export class EncodedReply {
   readonly bytes: Buffer
 
   constructor(bytes: Buffer) {
@@ -84,12 +84,12 @@ export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
 /** Stands in the place of a list that is not there. */
-export const NO_LIST: unique symbol = Symbol('no list')
+export const NULL_ARRAY: unique symbol = Symbol('no list')
 
 /** The client wants no answer to its command. */
 export const NO_REPLY: unique symbol = Symbol('no reply')
 
-export class Decimal {
+export class DoubleReply {
   readonly value: number
 
   constructor(value: number) {
@@ -103,21 +103,21 @@ export const REPLY_BYTES_MAX = 67_108_864
 /** Returns about how many bytes a reply takes. */
 export function bytesOf(reply: Reply): number {
   if (typeof reply === 'string' || Buffer.isBuffer(reply)) return reply.length
-  if (reply instanceof Encoded) return reply.bytes.length
+  if (reply instanceof EncodedReply) return reply.bytes.length
   return Array.isArray(reply)
     ? (reply as readonly Reply[]).reduce<number>((sum, each) => sum + bytesOf(each), 0)
     : 1
 }
 
-export const OK: Status = new Status('OK')
+export const OK: StatusReply = new StatusReply('OK')
 
 const ENCODED_OK = Buffer.from('+OK\r\n')
 const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 /** Returns bytes that the caller must not change. */
-export function encodeReply(reply: Reply, version: Version): Buffer {
+export function encodeReply(reply: Reply, version: RespVersion): Buffer {
   if (reply === OK) return ENCODED_OK
-  if (reply instanceof Encoded) return reply.bytes
+  if (reply instanceof EncodedReply) return reply.bytes
   if (typeof reply === 'number') return encodeShort(integerLine(reply))
   return Buffer.isBuffer(reply) ? encodeBulk(reply, 0) : encodePieces(reply, version)
 }
@@ -146,7 +146,7 @@ function encodeShort(text: string): Buffer {
 }
 
 /** Writes the pieces straight into one buffer: a buffer for each would take seconds for a million values. */
-function encodePieces(reply: Reply, version: Version): Buffer {
+function encodePieces(reply: Reply, version: RespVersion): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0))
@@ -155,25 +155,25 @@ function encodePieces(reply: Reply, version: Version): Buffer {
   return bytes
 }
 
-function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): void {
+function write(reply: Reply, version: RespVersion, pieces: (string | Buffer)[]): void {
   if (reply === NO_REPLY) return
   if (reply === null) pieces.push(version === 3 ? '_\r\n' : '$-1\r\n')
-  else if (typeof reply === 'string') writeText(Buffer.from(reply), pieces)
-  else if (Buffer.isBuffer(reply)) writeText(reply, pieces)
+  else if (typeof reply === 'string') writeBulkString(Buffer.from(reply), pieces)
+  else if (Buffer.isBuffer(reply)) writeBulkString(reply, pieces)
   else if (typeof reply === 'number' || typeof reply === 'bigint') pieces.push(integerLine(reply))
   else if (typeof reply === 'boolean')
     pieces.push(version === 3 ? `#${reply ? 't' : 'f'}\r\n` : `:${Number(reply)}\r\n`)
-  else if (reply instanceof Status) pieces.push(`+${oneLine(reply.text)}\r\n`)
-  else if (reply instanceof Failure) pieces.push(`-${oneLine(reply.text)}\r\n`)
-  else if (reply === NO_LIST) pieces.push(version === 3 ? '_\r\n' : '*-1\r\n')
+  else if (reply instanceof StatusReply) pieces.push(`+${oneLine(reply.text)}\r\n`)
+  else if (reply instanceof ErrorReply) pieces.push(`-${oneLine(reply.text)}\r\n`)
+  else if (reply === NULL_ARRAY) pieces.push(version === 3 ? '_\r\n' : '*-1\r\n')
   else if (reply instanceof Confirmations) pieces.push(...reply.parts)
-  else if (reply instanceof Encoded) pieces.push(reply.bytes)
-  else if (reply instanceof Decimal) writeDecimal(reply.value, version, pieces)
-  else if (reply instanceof Pairs) {
+  else if (reply instanceof EncodedReply) pieces.push(reply.bytes)
+  else if (reply instanceof DoubleReply) writeDecimal(reply.value, version, pieces)
+  else if (reply instanceof MapReply) {
     const { entries } = reply
     pieces.push(version === 3 ? `%${entries.length}\r\n` : `*${2 * entries.length}\r\n`)
     for (const each of entries.flat()) write(each, version, pieces)
-  } else if (reply instanceof Pushes)
+  } else if (reply instanceof PushReply)
     for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
   else writeList('*', reply, version, pieces)
 }
@@ -189,18 +189,18 @@ function integerLine(value: number | bigint): string {
 function writeList(
   type: string,
   list: readonly Reply[],
-  version: Version,
+  version: RespVersion,
   pieces: (string | Buffer)[],
 ): void {
   pieces.push(`${type}${list.length}\r\n`)
   for (const each of list) write(each, version, pieces)
 }
 
-function writeText(text: Buffer, pieces: (string | Buffer)[]): void {
+function writeBulkString(text: Buffer, pieces: (string | Buffer)[]): void {
   pieces.push(`$${text.length}\r\n`, text, '\r\n')
 }
 
-function writeDecimal(value: number, version: Version, pieces: (string | Buffer)[]): void {
+function writeDecimal(value: number, version: RespVersion, pieces: (string | Buffer)[]): void {
   const text = Number.isFinite(value)
     ? String(value)
     : Number.isNaN(value)
@@ -209,7 +209,7 @@ function writeDecimal(value: number, version: Version, pieces: (string | Buffer)
         ? '-inf'
         : 'inf'
   if (version === 3) pieces.push(`,${text}\r\n`)
-  else writeText(Buffer.from(text), pieces)
+  else writeBulkString(Buffer.from(text), pieces)
 }
 
 /** A line ends the message: what a user typed may have some. */

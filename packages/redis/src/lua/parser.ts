@@ -1,6 +1,6 @@
 // Understands the part of Lua that locks and counters are written in. A script that has anything else is refused as a whole.
-import { notOffered } from './not-offered.ts'
-import { type Token, tokensOf } from './tokens.ts'
+import { unsupportedLua } from './unsupported.ts'
+import { type Token, tokenize } from './lexer.ts'
 
 export type Expression =
   | { readonly type: 'constant'; readonly value: string | number | boolean | null }
@@ -8,9 +8,14 @@ export type Expression =
   | { readonly type: 'given'; readonly name: 'KEYS' | 'ARGV' }
   | { readonly type: 'list'; readonly items: readonly Expression[] }
   | { readonly type: 'part'; readonly of: Expression; readonly at: Expression }
-  | { readonly type: 'call'; readonly name: Callable; readonly given: readonly Expression[] }
-  | { readonly type: 'unary'; readonly sign: string; readonly of: Expression }
-  | { readonly type: 'binary'; readonly sign: string; readonly left: Expression; readonly right: Expression }
+  | { readonly type: 'call'; readonly name: Callable; readonly args: readonly Expression[] }
+  | { readonly type: 'unary'; readonly operator: string; readonly of: Expression }
+  | {
+      readonly type: 'binary'
+      readonly operator: string
+      readonly left: Expression
+      readonly right: Expression
+    }
 
 export type Callable = 'redis.call' | 'redis.pcall' | 'tonumber' | 'tostring'
 
@@ -56,22 +61,22 @@ const SCRIPT_BYTES_MAX = 16_384
 const DEPTH_MAX = 64
 
 /** Operators that bind more strongly have the higher number. */
-const STRENGTH: Readonly<Record<string, number>> = Object.fromEntries(
+const PRECEDENCE: Readonly<Record<string, number>> = Object.fromEntries(
   [['or'], ['and'], ['<', '>', '<=', '>=', '~=', '=='], ['..'], ['+', '-'], ['*', '/', '%']].flatMap(
-    (signs, index) => signs.map((sign) => [sign, index + 1] as const),
+    (operators, index) => operators.map((operator) => [operator, index + 1] as const),
   ),
 )
-const UNARY_STRENGTH = 7
+const UNARY_PRECEDENCE = 7
 const CONSTANTS: Readonly<Record<string, boolean | null>> = { nil: null, true: true, false: false }
 const nil: Expression = { type: 'constant', value: null }
 
 /** @throws Refused */
-export function scriptOf(text: Buffer): Script {
-  if (text.length > SCRIPT_BYTES_MAX) return notOffered(`script longer than ${SCRIPT_BYTES_MAX} bytes`, 1)
-  return new Reader(tokensOf(text.toString('latin1'))).script()
+export function parseScript(text: Buffer): Script {
+  if (text.length > SCRIPT_BYTES_MAX) return unsupportedLua(`script longer than ${SCRIPT_BYTES_MAX} bytes`, 1)
+  return new LuaParser(tokenize(text.toString('latin1'))).script()
 }
 
-class Reader {
+class LuaParser {
   readonly #tokens: readonly Token[]
   #at = 0
   /** The variables that are known here, the newest last. */
@@ -94,19 +99,19 @@ class Reader {
   }
 
   #refuse(): never {
-    return notOffered(this.#next.text, this.#next.line)
+    return unsupportedLua(this.#next.text, this.#next.line)
   }
 
   /** Goes past this sign if it comes next. */
-  #takes(sign: string): boolean {
+  #accept(operator: string): boolean {
     const { type, text } = this.#next
-    if (type !== 'sign' || text !== sign) return false
+    if (type !== 'sign' || text !== operator) return false
     this.#at += 1
     return true
   }
 
-  #needs(...signs: readonly string[]): void {
-    for (const sign of signs) if (!this.#takes(sign)) this.#refuse()
+  #expect(...operators: readonly string[]): void {
+    for (const operator of operators) if (!this.#accept(operator)) this.#refuse()
   }
 
   #name(): string {
@@ -116,7 +121,7 @@ class Reader {
     return text
   }
 
-  #within<Part>(read: () => Part): Part {
+  #nested<Part>(read: () => Part): Part {
     this.#depth += 1
     if (this.#depth > DEPTH_MAX) this.#refuse()
     const part = read()
@@ -133,7 +138,7 @@ class Reader {
 
   /** Reads statements up to a word that ends a block, with variables that are known only there. */
   #block(declare: () => void = () => undefined): Block {
-    return this.#within(() => {
+    return this.#nested(() => {
       const outer = this.#variables
       this.#variables = [...outer]
       declare()
@@ -141,7 +146,7 @@ class Reader {
       while (!this.#endsBlock) {
         const statement = this.#statement()
         statements.push(statement)
-        this.#takes(';')
+        this.#accept(';')
         // Nothing follows a return.
         if (statement.type === 'return' && !this.#endsBlock) this.#refuse()
       }
@@ -156,27 +161,27 @@ class Reader {
   }
 
   #statement(): Statement {
-    if (this.#takes('local')) return this.#local()
-    if (this.#takes('if')) return this.#if()
-    if (this.#takes('for')) return this.#for()
-    if (this.#takes('return'))
+    if (this.#accept('local')) return this.#local()
+    if (this.#accept('if')) return this.#if()
+    if (this.#accept('for')) return this.#for()
+    if (this.#accept('return'))
       return { type: 'return', value: this.#endsBlock || this.#next.text === ';' ? nil : this.#expression() }
-    if (this.#takes('do')) {
+    if (this.#accept('do')) {
       const body = this.#block()
-      this.#needs('end')
+      this.#expect('end')
       return { type: 'block', body }
     }
     const begin = this.#prefixed(this.#name())
     if (begin.type === 'call' && begin.name.startsWith('redis.')) return { type: 'call', call: begin }
     if (begin.type !== 'variable') this.#refuse()
-    this.#needs('=')
+    this.#expect('=')
     return { type: 'set', slots: [begin.slot], values: [this.#expression()] }
   }
 
   #local(): Statement {
     const names = [this.#name()]
-    while (this.#takes(',')) names.push(this.#name())
-    const values = this.#takes('=') ? this.#expressions() : []
+    while (this.#accept(',')) names.push(this.#name())
+    const values = this.#accept('=') ? this.#expressions() : []
     if (values.length > names.length) this.#refuse()
     // The right side does not know the new variables yet.
     return { type: 'set', slots: names.map((name) => this.#declare(name)), values }
@@ -184,59 +189,59 @@ class Reader {
 
   #if(): Statement {
     const condition = this.#expression()
-    this.#needs('then')
+    this.#expect('then')
     const whenTrue = this.#block()
-    if (this.#takes('elseif'))
-      return { type: 'if', condition, whenTrue, otherwise: [this.#within(() => this.#if())] }
-    const otherwise = this.#takes('else') ? this.#block() : []
-    this.#needs('end')
+    if (this.#accept('elseif'))
+      return { type: 'if', condition, whenTrue, otherwise: [this.#nested(() => this.#if())] }
+    const otherwise = this.#accept('else') ? this.#block() : []
+    this.#expect('end')
     return { type: 'if', condition, whenTrue, otherwise }
   }
 
   #for(): Statement {
     const name = this.#name()
     let [at, one] = [0, 0]
-    if (this.#takes('=')) {
+    if (this.#accept('=')) {
       const from = this.#expression()
-      this.#needs(',')
+      this.#expect(',')
       const to = this.#expression()
-      this.#needs('do')
+      this.#expect('do')
       const body = this.#block(() => (at = this.#declare(name)))
-      this.#needs('end')
+      this.#expect('end')
       return { type: 'count', slot: at, from, to, body }
     }
-    this.#needs(',')
+    this.#expect(',')
     const second = this.#name()
-    this.#needs('in')
+    this.#expect('in')
     if (this.#isKnown('ipairs') || this.#name() !== 'ipairs') this.#refuse()
-    this.#needs('(')
+    this.#expect('(')
     const list = this.#expression()
-    this.#needs(')', 'do')
+    this.#expect(')', 'do')
     const body = this.#block(() => {
       at = this.#declare(name)
       one = this.#declare(second)
     })
-    this.#needs('end')
+    this.#expect('end')
     return { type: 'each', at, one, list, body }
   }
 
   #expressions(): Expression[] {
     const all = [this.#expression()]
-    while (this.#takes(',')) all.push(this.#expression())
+    while (this.#accept(',')) all.push(this.#expression())
     return all
   }
 
-  /** Reads as far as signs bind more strongly than `strength`. */
-  #expression(strength = 0): Expression {
-    return this.#within(() => {
+  /** Reads as far as signs bind more strongly than `precedence`. */
+  #expression(precedence = 0): Expression {
+    return this.#nested(() => {
       let left = this.#operand()
       for (;;) {
-        const { type, text: sign } = this.#next
-        const own = type === 'sign' && Object.hasOwn(STRENGTH, sign) ? (STRENGTH[sign] ?? 0) : 0
-        if (own <= strength) return left
+        const { type, text: operator } = this.#next
+        const own = type === 'sign' && Object.hasOwn(PRECEDENCE, operator) ? (PRECEDENCE[operator] ?? 0) : 0
+        if (own <= precedence) return left
         this.#at += 1
         // `..` joins from the right, all others from the left.
-        left = { type: 'binary', sign, left, right: this.#expression(sign === '..' ? own - 1 : own) }
+        left = { type: 'binary', operator, left, right: this.#expression(operator === '..' ? own - 1 : own) }
       }
     })
   }
@@ -251,22 +256,22 @@ class Reader {
     if (Object.hasOwn(CONSTANTS, text)) return { type: 'constant', value: CONSTANTS[text] ?? null }
     if (text === '{') return this.#list()
     if (['not', '#', '-'].includes(text))
-      return { type: 'unary', sign: text, of: this.#expression(UNARY_STRENGTH) }
+      return { type: 'unary', operator: text, of: this.#expression(UNARY_PRECEDENCE) }
     this.#at -= 1
-    this.#needs('(')
+    this.#expect('(')
     const inner = this.#expression()
-    this.#needs(')')
+    this.#expect(')')
     return this.#indexSuffixes(inner)
   }
 
   #list(): Expression {
     const items: Expression[] = []
-    while (!this.#takes('}')) {
+    while (!this.#accept('}')) {
       // `{ name = value }` has no place in an answer.
       if (this.#next.type === 'name' && this.#tokens[this.#at + 1]?.text === '=') this.#refuse()
       items.push(this.#expression())
-      if (!this.#takes(',')) {
-        this.#needs('}')
+      if (!this.#accept(',')) {
+        this.#expect('}')
         break
       }
     }
@@ -283,7 +288,7 @@ class Reader {
     if (slot !== undefined) return this.#indexSuffixes({ type: 'variable', slot })
     if (name === 'KEYS' || name === 'ARGV') return this.#indexSuffixes({ type: 'given', name })
     if (name === 'tonumber' || name === 'tostring') return this.#call(name)
-    if (name === 'redis' && this.#takes('.')) {
+    if (name === 'redis' && this.#accept('.')) {
       const part = this.#name()
       if (part === 'call' || part === 'pcall') return this.#call(`redis.${part}`)
     }
@@ -292,19 +297,19 @@ class Reader {
   }
 
   #call(name: Callable): Expression {
-    this.#needs('(')
-    const given = this.#next.text === ')' && this.#next.type === 'sign' ? [] : this.#expressions()
+    this.#expect('(')
+    const args = this.#next.text === ')' && this.#next.type === 'sign' ? [] : this.#expressions()
     // With a second argument `tonumber` reads other digits.
-    if (!name.startsWith('redis.') && given.length !== 1) this.#refuse()
-    this.#needs(')')
-    return this.#indexSuffixes({ type: 'call', name, given })
+    if (!name.startsWith('redis.') && args.length !== 1) this.#refuse()
+    this.#expect(')')
+    return this.#indexSuffixes({ type: 'call', name, args })
   }
 
   #indexSuffixes(of: Expression): Expression {
     let whole = of
-    while (this.#takes('[')) {
+    while (this.#accept('[')) {
       whole = { type: 'part', of: whole, at: this.#expression() }
-      this.#needs(']')
+      this.#expect(']')
     }
     return whole
   }

@@ -46,7 +46,7 @@ const tls = { credentials: () => ({}), failed: () => undefined }
 
 it.each([
   ['that says nothing', '', 60_000, {}],
-  ['that never says who it is', 'PING\r\n', 60_000, { admitsAnybody: () => false }],
+  ['that never says who it is', 'PING\r\n', 60_000, { allowsAnonymous: () => false }],
   ['that says nothing where TLS is optional', '', 60_000, { tls: { ...tls, isOptional: true } }],
   ['that does not begin its handshake', '', 5_000, { tls: { ...tls, isOptional: false } }],
 ] as const)('a client %s is cut off', async (_, words, ms, options) => {

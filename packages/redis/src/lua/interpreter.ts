@@ -1,19 +1,19 @@
 // Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
-import { Failure, NO_LIST, type Reply, REPLY_BYTES_MAX, Status } from '../protocol/reply.ts'
+import { ErrorReply, NULL_ARRAY, type Reply, REPLY_BYTES_MAX, StatusReply } from '../protocol/reply.ts'
 import type { TimeSlice } from '../time-slice.ts'
 import { ScriptBudget, fail } from './budget.ts'
-import type { Block, Callable, Expression, Script, Statement } from './syntax.ts'
+import type { Block, Callable, Expression, Script, Statement } from './parser.ts'
 
-type Value = string | number | boolean | null | Status | List
+type Value = string | number | boolean | null | StatusReply | List
 interface List {
   readonly parts: readonly Value[]
   /** The number of parts before the first nil. */
   readonly length: number
 }
 
-export interface Run {
+export interface ScriptInvocation {
   readonly keys: readonly Buffer[]
-  readonly given: readonly Buffer[]
+  readonly args: readonly Buffer[]
   /** Carries out a command of the script. */
   readonly call: (command: readonly Buffer[]) => Promise<Reply>
   readonly slice: TimeSlice
@@ -34,7 +34,7 @@ const TEXT_MAX = 1e14
 const NUMBER = /^[ \t-\r]*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]*$/
 
 /** Resolves with the answer of the script. @throws Refused */
-export async function runScript(script: Script, run: Run): Promise<Reply> {
+export async function runScript(script: Script, run: ScriptInvocation): Promise<Reply> {
   await run.slice.yieldIfOver()
   const budget = new ScriptBudget(run.allowanceBytes)
   const value = (await new LuaInterpreter(script, run, budget).run(script.body)) ?? null
@@ -45,13 +45,13 @@ export async function runScript(script: Script, run: Run): Promise<Reply> {
 class LuaInterpreter {
   readonly #variables: Value[]
   readonly #lists: Readonly<Record<'KEYS' | 'ARGV', List>>
-  readonly #call: Run['call']
+  readonly #call: ScriptInvocation['call']
   readonly #slice: TimeSlice
   readonly #budget: ScriptBudget
 
-  constructor({ slots }: Script, { keys, given, call, slice }: Run, budget: ScriptBudget) {
+  constructor({ slots }: Script, { keys, args, call, slice }: ScriptInvocation, budget: ScriptBudget) {
     this.#variables = Array.from({ length: slots }, () => null)
-    this.#lists = { KEYS: listOf(keys.map(stringOf)), ARGV: listOf(given.map(stringOf)) }
+    this.#lists = { KEYS: listOf(keys.map(stringOf)), ARGV: listOf(args.map(stringOf)) }
     this.#call = call
     this.#slice = slice
     this.#budget = budget
@@ -72,7 +72,7 @@ class LuaInterpreter {
       case 'return':
         return this.#value(step.value)
       case 'if':
-        return this.run(isTrue(await this.#value(step.condition)) ? step.whenTrue : step.otherwise)
+        return this.run(isTruthy(await this.#value(step.condition)) ? step.whenTrue : step.otherwise)
       case 'block':
         return this.run(step.body)
       case 'each':
@@ -144,23 +144,23 @@ class LuaInterpreter {
         return listOf(await this.#values(expression.items))
       case 'part': {
         const of = await this.#value(expression.of)
-        return partOf(of, await this.#value(expression.at))
+        return indexInto(of, await this.#value(expression.at))
       }
       case 'call':
-        return this.#called(expression.name, await this.#values(expression.given))
+        return this.#callFunction(expression.name, await this.#values(expression.args))
       case 'unary': {
         const of = await this.#value(expression.of)
-        return unary(expression.sign, expression.sign === '-' ? this.#read(of) : of)
+        return unary(expression.operator, expression.operator === '-' ? this.#read(of) : of)
       }
       case 'binary': {
-        const { sign, left, right } = expression
+        const { operator, left, right } = expression
         const first = await this.#value(left)
-        if (sign === 'and' || sign === 'or')
-          return isTrue(first) === (sign === 'or') ? first : this.#value(right)
+        if (operator === 'and' || operator === 'or')
+          return isTruthy(first) === (operator === 'or') ? first : this.#value(right)
         const second = await this.#value(right)
-        return sign === '..'
-          ? this.#joined(first, second)
-          : binary(sign, this.#read(first), this.#read(second))
+        return operator === '..'
+          ? this.#concat(first, second)
+          : binary(operator, this.#read(first), this.#read(second))
       }
     }
   }
@@ -172,33 +172,33 @@ class LuaInterpreter {
   }
 
   /** The engine copies joined strings only when they are read, so their bytes count then. */
-  #joined(left: Value, right: Value): string {
+  #concat(left: Value, right: Value): string {
     const [one, other] = [textIn(left), textIn(right)]
     this.#budget.use(VALUE_BYTES)
     if (one.length + other.length > REPLY_BYTES_MAX) fail(`a string is longer than ${REPLY_BYTES_MAX} bytes`)
     return one + other
   }
 
-  async #called(name: Callable, given: readonly Value[]): Promise<Value> {
-    const [value = null] = given
+  async #callFunction(name: Callable, args: readonly Value[]): Promise<Value> {
+    const [value = null] = args
     if (name === 'tostring') return typeof value === 'boolean' ? String(value) : textIn(value)
     if (name === 'tonumber') {
       if (typeof value === 'number') return value
       this.#read(value)
       return typeof value === 'string' && NUMBER.test(value) ? Number(value) : null
     }
-    const reply = await this.#call(given.map((one) => Buffer.from(textIn(this.#read(one)), 'latin1')))
+    const reply = await this.#call(args.map((one) => Buffer.from(textIn(this.#read(one)), 'latin1')))
     // Redis would go on after a `pcall`. What was done so far would stay then, and nobody would hear of the error.
-    if (reply instanceof Failure) return fail(reply.text)
+    if (reply instanceof ErrorReply) return fail(reply.text)
     return this.#valueOf(reply)
   }
 
   #valueOf(reply: Reply): Value {
     this.#budget.use(VALUE_BYTES + (Buffer.isBuffer(reply) ? reply.length : 0))
-    if (reply === null || reply === NO_LIST) return false
+    if (reply === null || reply === NULL_ARRAY) return false
     if (Buffer.isBuffer(reply)) return stringOf(reply)
     if (typeof reply === 'string') return stringOf(Buffer.from(reply))
-    if (typeof reply === 'number' || reply instanceof Status) return reply
+    if (typeof reply === 'number' || reply instanceof StatusReply) return reply
     return Array.isArray(reply)
       ? listOf((reply as readonly Reply[]).map((part) => this.#valueOf(part)))
       : fail('a command returned a reply that cannot be converted to a Lua value')
@@ -212,15 +212,15 @@ function listOf(parts: readonly Value[]): List {
   return { parts, length: end === -1 ? parts.length : end }
 }
 
-const isTrue = (value: Value): boolean => value !== null && value !== false
+const isTruthy = (value: Value): boolean => value !== null && value !== false
 
 const isList = (value: Value): value is List =>
   typeof value === 'object' && value !== null && 'parts' in value
 
 const listIn = (value: Value): List => (isList(value) ? value : fail('expected a table'))
 
-function partOf(of: Value, at: Value): Value {
-  if (of instanceof Status) return at === 'ok' ? of.text : null
+function indexInto(of: Value, at: Value): Value {
+  if (of instanceof StatusReply) return at === 'ok' ? of.text : null
   const { parts } = listIn(of)
   return typeof at === 'number' ? (parts[at - 1] ?? null) : null
 }
@@ -243,31 +243,31 @@ function textIn(value: Value): string {
   return fail('expected a string or an integer')
 }
 
-function unary(sign: string, value: Value): Value {
-  if (sign === 'not') return !isTrue(value)
-  if (sign === '-') return -numberIn(value)
+function unary(operator: string, value: Value): Value {
+  if (operator === 'not') return !isTruthy(value)
+  if (operator === '-') return -numberIn(value)
   if (typeof value === 'string') return value.length
   const { parts, length } = listIn(value)
   // Lua does not say where a list with gaps ends.
   return length < parts.length ? fail('cannot get the length of a table that contains nil') : length
 }
 
-function binary(sign: string, left: Value, right: Value): Value {
-  if (sign === '==') return left === right
-  if (sign === '~=') return left !== right
-  if (['<', '>', '<=', '>='].includes(sign)) {
+function binary(operator: string, left: Value, right: Value): Value {
+  if (operator === '==') return left === right
+  if (operator === '~=') return left !== right
+  if (['<', '>', '<=', '>='].includes(operator)) {
     // The order of texts depends on the language of the server.
     if (typeof left !== 'number' || typeof right !== 'number')
       return fail('only numbers can be compared with <, <=, > or >=')
-    return sign.startsWith('<')
-      ? left < right || (sign === '<=' && left === right)
-      : binary(sign.replace('>', '<'), right, left)
+    return operator.startsWith('<')
+      ? left < right || (operator === '<=' && left === right)
+      : binary(operator.replace('>', '<'), right, left)
   }
   const [one, other] = [numberIn(left), numberIn(right)]
-  if (sign === '+') return one + other
-  if (sign === '-') return one - other
-  if (sign === '*') return one * other
-  return sign === '/' ? one / other : one - Math.floor(one / other) * other
+  if (operator === '+') return one + other
+  if (operator === '-') return one - other
+  if (operator === '*') return one * other
+  return operator === '/' ? one / other : one - Math.floor(one / other) * other
 }
 
 /** Returns the memory that the reply will take. Refuses a reply beyond the limits before any of it is built. */
@@ -293,6 +293,6 @@ function replyOf(value: Value): Reply {
   if (typeof value === 'string') return Buffer.from(value, 'latin1')
   if (typeof value === 'number')
     return Number.isFinite(value) ? Math.trunc(value) + 0 : fail('cannot return NaN or infinity')
-  if (value instanceof Status) return value
+  if (value instanceof StatusReply) return value
   return value.parts.slice(0, value.length).map(replyOf)
 }

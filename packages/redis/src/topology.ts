@@ -3,22 +3,22 @@
 import { limits, type MapNode, type ShardMap } from '@quorate/protocol'
 
 /** Slots in a row. */
-export interface Run {
+export interface SlotRange {
   readonly first: number
   readonly last: number
 }
 
-export const slotsIn = (runs: readonly Run[]): number =>
-  runs.reduce((sum, { first, last }) => sum + last - first + 1, 0)
+export const slotsIn = (ranges: readonly SlotRange[]): number =>
+  ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 
-export const hasSlot = (runs: readonly Run[], slot: number): boolean =>
-  runs.some(({ first, last }) => first <= slot && slot <= last)
+export const hasSlot = (ranges: readonly SlotRange[], slot: number): boolean =>
+  ranges.some(({ first, last }) => first <= slot && slot <= last)
 
-export const ALL_SLOTS: readonly Run[] = [{ first: 0, last: limits.slots - 1 }]
+export const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: limits.slots - 1 }]
 
 /** Returns the parts of the runs that lie in `range`. */
-export const runsWithin = (runs: readonly Run[], range: Run): Run[] =>
-  runs
+export const rangesWithin = (ranges: readonly SlotRange[], range: SlotRange): SlotRange[] =>
+  ranges
     .map(({ first, last }) => ({ first: Math.max(first, range.first), last: Math.min(last, range.last) }))
     .filter(({ first, last }) => first <= last)
 
@@ -30,10 +30,10 @@ export interface NodeEndpoint {
   /** Others have its share until it is back. */
   readonly isAway: boolean
   /** The slots for which clients shall ask this node, ascending. None for one that hosts no shard. */
-  readonly runs: readonly Run[]
+  readonly ranges: readonly SlotRange[]
 }
 
-export interface Layout {
+export interface Topology {
   /** Undefined if the map does not know the node that answers. */
   readonly own: NodeEndpoint | undefined
   /** The same order at each node. */
@@ -52,28 +52,28 @@ export interface TopologyDeps {
 }
 
 /** Keeps the layout until the map changes, or a node goes or comes back. */
-export class Layouts {
+export class TopologyCache {
   readonly #deps: TopologyDeps
-  #known: { readonly map: ShardMap; readonly away: string; readonly layout: Layout } | null = null
+  #known: { readonly map: ShardMap; readonly away: string; readonly topology: Topology } | null = null
 
   constructor(deps: TopologyDeps) {
     this.#deps = deps
   }
 
-  of(map: ShardMap): Layout {
+  of(map: ShardMap): Topology {
     const away = map.nodes.filter(({ name }) => this.#deps.isAway(name))
     const names = away.map(({ dirId }) => dirId).join()
     if (this.#known?.map !== map || this.#known.away !== names)
-      this.#known = { map, away: names, layout: layoutOf(map, new Set(away), this.#deps) }
-    return this.#known.layout
+      this.#known = { map, away: names, topology: topologyOf(map, new Set(away), this.#deps) }
+    return this.#known.topology
   }
 }
 
-function layoutOf(
+function topologyOf(
   { nodes, groups, leaving, bytesMax }: ShardMap,
   away: ReadonlySet<MapNode>,
   { endpointOf, ownAddress }: TopologyDeps,
-): Layout {
+): Topology {
   const hosts = new Set(
     groups.flatMap(({ group, replicas }) => (group === 0 ? [] : replicas.map(({ node }) => node))),
   )
@@ -88,7 +88,7 @@ function layoutOf(
     id: node.dirId.padEnd(40, '0'),
     ...endpointOf(node),
     isAway: away.has(node),
-    runs: assignments[serving.indexOf(node)] ?? [],
+    ranges: assignments[serving.indexOf(node)] ?? [],
   }))
   return {
     own: endpoints[members.findIndex(({ clientAddress }) => clientAddress === ownAddress)],
@@ -103,10 +103,10 @@ const compare = (one: string, other: string): number => (one < other ? -1 : Numb
  * Returns the slots of each node. One that goes away leaves those of the others where they are, and gets its own again when it comes back.
  * `present`: who is there; if nobody seems to be, all count as present.
  */
-export function assignSlots(present: readonly boolean[]): readonly (readonly Run[])[] {
+export function assignSlots(present: readonly boolean[]): readonly (readonly SlotRange[])[] {
   const takers = [...present.keys()].filter((at) => present[at] === true || !present.includes(true))
-  const assignments: Run[][] = present.map(() => [])
-  const give = (at: number, run: Run): void => {
+  const assignments: SlotRange[][] = present.map(() => [])
+  const give = (at: number, run: SlotRange): void => {
     const before = assignments[at]?.at(-1)
     if (run.last < run.first) return
     if (before?.last === run.first - 1)
@@ -121,7 +121,7 @@ export function assignSlots(present: readonly boolean[]): readonly (readonly Run
 }
 
 /** Returns so many even parts of a run. */
-const split = ({ first, last }: Run, count: number): Run[] =>
+const split = ({ first, last }: SlotRange, count: number): SlotRange[] =>
   Array.from({ length: count }, (_, at) => ({
     first: first + Math.floor(((last - first + 1) * at) / count),
     last: first + Math.floor(((last - first + 1) * (at + 1)) / count) - 1,

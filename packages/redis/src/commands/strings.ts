@@ -1,36 +1,36 @@
 // Commands that read and write texts.
-import { change, type Decision, type Held, type Next } from '../change.ts'
+import { readModifyWrite, type Decision, type CurrentValue, type NextValue } from '../read-modify-write.ts'
 import { ALWAYS, type Command, type Commands, type Context, type Direct, keyOf } from '../context.ts'
 import { valuesTooLarge } from '../key-read.ts'
 import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
-import { stay, writePinned } from '../pinned-writes.ts'
-import { storedValueOf, textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
+import { pinIfSmall, writePinned } from '../pinned-writes.ts'
+import { storedValueOf, toRedisString, STRING_BYTES_MAX, valueOf } from '../values.ts'
 import { futureTtlOf, units } from './ttl.ts'
-import { integerOf, oneOf, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, oneOf, parseOptions, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 async function get(context: Context, key: Buffer): Promise<Buffer | null> {
   const value = await context.cache.get(keyOf(context, key))
-  return value === undefined ? null : textOf(value)
+  return value === undefined ? null : toRedisString(value)
 }
 
 async function mget(names: readonly Buffer[], context: Context): Promise<Reply> {
-  const texts = names.map((): Buffer | null => null)
+  const strings = names.map((): Buffer | null => null)
   let bytes = 0
   await readMany(
     context,
     names.map((name) => keyOf(context, name)),
     { withValues: true },
     (index, value) => {
-      const text = textOf(value)
+      const text = toRedisString(value)
       bytes += text.length
       if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
-      texts[index] = text
+      strings[index] = text
     },
   )
-  return texts
+  return strings
 }
 
 const setOptions = {
@@ -43,10 +43,10 @@ const setOptions = {
 } as const
 
 async function set(
-  [key = NOTHING, text = NOTHING, ...rest]: readonly Buffer[],
+  [key = EMPTY_BUFFER, text = EMPTY_BUFFER, ...rest]: readonly Buffer[],
   context: Context,
 ): Promise<Reply> {
-  const options = optionsOf(rest, setOptions)
+  const options = parseOptions(rest, setOptions)
   const wanted = oneOf(options, 'NX', 'XX', 'IFEQ')
   const match = options.get('IFEQ')
   const unit = oneOf(options, ...units, 'KEEPTTL') as (typeof units)[number] | 'KEEPTTL' | null
@@ -56,25 +56,28 @@ async function set(
       ? undefined
       : futureTtlOf(unit, given, context.now(), 'set')
   // The moment has passed: Redis writes the value, and it is gone at once.
-  const isOver = ttl !== undefined && ttl <= 0
-  if (!options.has('GET') && unit !== 'KEEPTTL' && !isOver) {
+  const isExpired = ttl !== undefined && ttl <= 0
+  if (!options.has('GET') && unit !== 'KEEPTTL' && !isExpired) {
     const expiry = ttl === undefined ? {} : { ttl }
-    if (wanted === 'NX') return setMissing(context, key, { text, ...expiry, answers: [OK, null] })
+    if (wanted === 'NX') return setIfAbsent(context, key, { text, ...expiry, answers: [OK, null] })
     if (wanted === null) {
       const isLock = context.isInScript === true && ttl !== undefined
-      await context.cache.set(keyOf(context, key), valueOf(text), { ...expiry, ...(isLock && stay(text)) })
+      await context.cache.set(keyOf(context, key), valueOf(text), {
+        ...expiry,
+        ...(isLock && pinIfSmall(text)),
+      })
       return OK
     }
   }
-  return change<Reply>(context, key, (held) => {
+  return readModifyWrite<Reply>(context, key, (current) => {
     const isWanted = Buffer.isBuffer(match)
-      ? held?.text.equals(match) === true
-      : wanted === null || (wanted === 'NX') === (held === null)
-    const result = options.has('GET') ? (held?.text ?? null) : isWanted ? OK : null
+      ? current?.text.equals(match) === true
+      : wanted === null || (wanted === 'NX') === (current === null)
+    const result = options.has('GET') ? (current?.text ?? null) : isWanted ? OK : null
     if (!isWanted) return { result }
-    if (isOver) return { next: null, result }
+    if (isExpired) return { next: null, result }
     if (unit === 'KEEPTTL') return { next: { text }, result }
-    return { next: { text, ttl: ttl ?? null, ...(wanted !== null && stay(text)) }, result }
+    return { next: { text, ttl: ttl ?? null, ...(wanted !== null && pinIfSmall(text)) }, result }
   })
 }
 
@@ -86,16 +89,16 @@ const plainSet = (text: Buffer, ttl: number): Direct => ({
 })
 
 /** Covers a SET without options, and one with nothing but a time to live. */
-function directSet(given: readonly Buffer[], now: () => number): Direct | null {
-  const text = given[1] ?? NOTHING
-  if (given.length === 2) return plainSet(text, 0)
-  const option = given.length === 4 ? wordOf(given[2]) : null
+function directSet(args: readonly Buffer[], now: () => number): Direct | null {
+  const text = args[1] ?? EMPTY_BUFFER
+  if (args.length === 2) return plainSet(text, 0)
+  const option = args.length === 4 ? keywordOf(args[2]) : null
   const unit = units.find((one) => one === option)
-  const ttl = unit === undefined ? 0 : futureTtlOf(unit, given[3], now(), 'set')
+  const ttl = unit === undefined ? 0 : futureTtlOf(unit, args[3], now(), 'set')
   return ttl > 0 ? plainSet(text, ttl) : null
 }
 
-interface Claim {
+interface SetIfAbsentOptions {
   readonly text: Buffer
   readonly ttl?: number
   /** The answers if the key was missing, and if it was not. */
@@ -106,39 +109,41 @@ interface Claim {
  * Writes a key that reads do not find. There may be an entry all the same: the mark of a client that watches the key, or that loads it for
  * the cluster. The mark gives way.
  */
-async function setMissing(
+async function setIfAbsent(
   context: Context,
   key: Buffer,
-  { text, ttl, answers: [done, refused] }: Claim,
+  { text, ttl, answers: [done, refused] }: SetIfAbsentOptions,
 ): Promise<Reply> {
   const name = keyOf(context, key)
-  const options = { ifAbsent: true, ...(ttl !== undefined && { ttl }), ...stay(text) }
+  const options = { ifAbsent: true, ...(ttl !== undefined && { ttl }), ...pinIfSmall(text) }
   const written = await writePinned(context.cache, name, (signal) =>
     context.cache.set(name, valueOf(text), { ...options, ...signal }),
   )
   if (written.applied) return done
   if (written.value !== undefined) return refused
-  return change<Reply>(context, key, (held) =>
-    held === null ? { next: { text, ttl: ttl ?? null, ...stay(text) }, result: done } : { result: refused },
+  return readModifyWrite<Reply>(context, key, (current) =>
+    current === null
+      ? { next: { text, ttl: ttl ?? null, ...pinIfSmall(text) }, result: done }
+      : { result: refused },
   )
 }
 
 /** Returns a command that writes a text made of the one that is there, which keeps its time to live, and answers with its length. */
-const edited =
-  (edit: (text: Buffer, given: readonly Buffer[]) => Buffer) =>
-  ([key = NOTHING, ...given]: readonly Buffer[], context: Context): Promise<Reply> =>
-    change<Reply>(context, key, (held) => {
-      const before = held?.text ?? NOTHING
-      const text = edit(before, given)
+const editCommand =
+  (edit: (text: Buffer, args: readonly Buffer[]) => Buffer) =>
+  ([key = EMPTY_BUFFER, ...args]: readonly Buffer[], context: Context): Promise<Reply> =>
+    readModifyWrite<Reply>(context, key, (current) => {
+      const before = current?.text ?? EMPTY_BUFFER
+      const text = edit(before, args)
       return text === before ? { result: before.length } : { next: { text }, result: text.length }
     })
 
-function withRange(text: Buffer, [offset, part = NOTHING]: readonly Buffer[]): Buffer {
+function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[]): Buffer {
   const from = integerOf(offset)
   if (from < 0) throw new CommandError('ERR offset is out of range')
   if (part.length === 0) return text
-  if (from + part.length > TEXT_BYTES_MAX)
-    throw new CommandError(`ERR string exceeds maximum allowed size (${TEXT_BYTES_MAX} bytes)`)
+  if (from + part.length > STRING_BYTES_MAX)
+    throw new CommandError(`ERR string exceeds maximum allowed size (${STRING_BYTES_MAX} bytes)`)
   const next = Buffer.alloc(Math.max(text.length, from + part.length))
   text.copy(next)
   part.copy(next, from)
@@ -148,34 +153,39 @@ function withRange(text: Buffer, [offset, part = NOTHING]: readonly Buffer[]): B
 /** Both ends belong to the range; what is below 0 counts from the end. */
 function rangeOf(text: Buffer, [start, end]: readonly Buffer[]): Buffer {
   const [first, last] = [integerOf(start), integerOf(end)]
-  if (first < 0 && last < 0 && first > last) return NOTHING
+  if (first < 0 && last < 0 && first > last) return EMPTY_BUFFER
   const [from, to] = [first, last].map((at) => (at < 0 ? Math.max(0, text.length + at) : at))
   return text.subarray(from, (to ?? 0) + 1)
 }
 
-const getex = ([key = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
-  const options = optionsOf(rest, { ...setOptions, PERSIST: 'flag' } as const)
+const getex = ([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
+  const options = parseOptions(rest, { ...setOptions, PERSIST: 'flag' } as const)
   const unit = oneOf(options, ...units, 'PERSIST') as (typeof units)[number] | 'PERSIST' | null
   if (options.size > (unit === null ? 0 : 1)) syntaxError()
   if (unit === null) return get(context, key)
   const given = options.get(unit)
-  return change<Reply>(context, key, (held): Decision<Reply> => {
+  return readModifyWrite<Reply>(context, key, (current): Decision<Reply> => {
     // Redis looks for the key first, and only then at the time.
-    if (held === null) return { result: null }
+    if (current === null) return { result: null }
     const ttl =
       unit === 'PERSIST' || given === true ? undefined : futureTtlOf(unit, given, context.now(), 'getex')
-    return { next: ttl !== undefined && ttl <= 0 ? null : { ttl: ttl ?? null }, result: held.text }
+    return { next: ttl !== undefined && ttl <= 0 ? null : { ttl: ttl ?? null }, result: current.text }
   })
 }
 
 /** Deletes a key if it has this text, or if it has another one. */
 const deleteIf = (context: Context, key: Buffer, text: Buffer, isEqual = true): Promise<Reply> =>
-  change<Reply>(context, key, (held) =>
-    held !== null && held.text.equals(text) === isEqual ? { next: null, result: 1 } : { result: 0 },
+  readModifyWrite<Reply>(context, key, (current) =>
+    current !== null && current.text.equals(text) === isEqual ? { next: null, result: 1 } : { result: 0 },
   )
 
-async function delex([key = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
-  const options = optionsOf(rest, { IFEQ: 'value', IFNE: 'value', IFDEQ: 'value', IFDNE: 'value' } as const)
+async function delex([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
+  const options = parseOptions(rest, {
+    IFEQ: 'value',
+    IFNE: 'value',
+    IFDEQ: 'value',
+    IFDNE: 'value',
+  } as const)
   const wanted = oneOf(options, 'IFEQ', 'IFNE', 'IFDEQ', 'IFDNE')
   const text = wanted === null ? null : options.get(wanted)
   if (!Buffer.isBuffer(text)) return Number(await context.cache.del(keyOf(context, key)))
@@ -184,16 +194,19 @@ async function delex([key = NOTHING, ...rest]: readonly Buffer[], context: Conte
   return deleteIf(context, key, text, wanted === 'IFEQ')
 }
 
-const swapped =
-  (next: (given: readonly Buffer[]) => Next | null) =>
-  ([key = NOTHING, ...given]: readonly Buffer[], context: Context): Promise<Reply> =>
-    change<Reply>(context, key, (held: Held | null) => ({ next: next(given), result: held?.text ?? null }))
+const swapCommand =
+  (next: (args: readonly Buffer[]) => NextValue | null) =>
+  ([key = EMPTY_BUFFER, ...args]: readonly Buffer[], context: Context): Promise<Reply> =>
+    readModifyWrite<Reply>(context, key, (current: CurrentValue | null) => ({
+      next: next(args),
+      result: current?.text ?? null,
+    }))
 
 const setWith = (unit: 'EX' | 'PX', name: string): Command => ({
   keyAt: 0,
   arguments: [3, 3],
-  direct: ([, ttl, text = NOTHING], now) => plainSet(text, futureTtlOf(unit, ttl, now(), name)),
-  run: async ([key = NOTHING, ttl, text = NOTHING], context) => {
+  direct: ([, ttl, text = EMPTY_BUFFER], now) => plainSet(text, futureTtlOf(unit, ttl, now(), name)),
+  run: async ([key = EMPTY_BUFFER, ttl, text = EMPTY_BUFFER], context) => {
     const expiry = futureTtlOf(unit, ttl, context.now(), name)
     await context.cache.set(keyOf(context, key), valueOf(text), { ttl: expiry })
     return OK
@@ -203,47 +216,49 @@ const setWith = (unit: 'EX' | 'PX', name: string): Command => ({
 const getrange: Command = {
   keyAt: 0,
   arguments: [3, 3],
-  run: async ([key = NOTHING, ...range], context) => rangeOf((await get(context, key)) ?? NOTHING, range),
+  run: async ([key = EMPTY_BUFFER, ...range], context) =>
+    rangeOf((await get(context, key)) ?? EMPTY_BUFFER, range),
 }
 
-export const textCommands: Commands = {
+export const stringCommands: Commands = {
   get: {
     keyAt: 0,
     arguments: [1, 1],
     direct: () => 'read',
-    run: ([key = NOTHING], context) => get(context, key),
+    run: ([key = EMPTY_BUFFER], context) => get(context, key),
   },
   set: { keyAt: 0, arguments: [2, Infinity], direct: directSet, run: set },
   setnx: {
     keyAt: 0,
     arguments: [2, 2],
-    run: ([key = NOTHING, text = NOTHING], context) => setMissing(context, key, { text, answers: [1, 0] }),
+    run: ([key = EMPTY_BUFFER, text = EMPTY_BUFFER], context) =>
+      setIfAbsent(context, key, { text, answers: [1, 0] }),
   },
   setex: setWith('EX', 'setex'),
   psetex: setWith('PX', 'psetex'),
-  getset: { keyAt: 0, arguments: [2, 2], run: swapped(([text = NOTHING]) => ({ text, ttl: null })) },
-  getdel: { keyAt: 0, arguments: [1, 1], run: swapped(() => null) },
+  getset: { keyAt: 0, arguments: [2, 2], run: swapCommand(([text = EMPTY_BUFFER]) => ({ text, ttl: null })) },
+  getdel: { keyAt: 0, arguments: [1, 1], run: swapCommand(() => null) },
   // Redis has DELEX since 8.4, and Valkey has DELIFEQ since 9.
   delex: { keyAt: 0, arguments: [1, 3], run: delex },
   delifeq: {
     keyAt: 0,
     arguments: [2, 2],
-    run: ([key = NOTHING, text = NOTHING], context) => deleteIf(context, key, text),
+    run: ([key = EMPTY_BUFFER, text = EMPTY_BUFFER], context) => deleteIf(context, key, text),
   },
   getex: { keyAt: 0, arguments: [1, Infinity], run: getex },
   mget: { keys: 'all', arguments: [1, Infinity], split: { writes: false, reply: 'values' }, run: mget },
   append: {
     keyAt: 0,
     arguments: [2, 2],
-    run: edited((text, [more = NOTHING]) => Buffer.concat([text, more])),
+    run: editCommand((text, [more = EMPTY_BUFFER]) => Buffer.concat([text, more])),
   },
-  setrange: { keyAt: 0, arguments: [3, 3], run: edited(withRange) },
+  setrange: { keyAt: 0, arguments: [3, 3], run: editCommand(withRange) },
   getrange,
   // SUBSTR is the old name of GETRANGE.
   substr: getrange,
   strlen: {
     keyAt: 0,
     arguments: [1, 1],
-    run: async ([key = NOTHING], context) => (await get(context, key))?.length ?? 0,
+    run: async ([key = EMPTY_BUFFER], context) => (await get(context, key))?.length ?? 0,
   },
 }

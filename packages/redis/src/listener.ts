@@ -2,7 +2,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
 
-export interface FrontTls {
+export interface ListenerTls {
   /** Returns certificate and key: another object when they have changed. */
   readonly credentials: () => SecureContextOptions
   /** Speaks with clients without TLS, too. */
@@ -11,7 +11,7 @@ export interface FrontTls {
   readonly failed: (host: string, reason: string) => void
 }
 
-export interface Front {
+export interface RedisListener {
   readonly server: Server
   /** Ends the connections that have not become clients yet. */
   readonly close: () => void
@@ -29,42 +29,46 @@ export const FIRST_COMMAND_MS = 60_000
 const KEEP_ALIVE_MS = 30_000
 const NO_TLS = '-ERR this port requires TLS\r\n'
 
-export function createFront(tls: FrontTls | null, accept: (socket: Socket) => void): Front {
+export function createListener(tls: ListenerTls | null, accept: (socket: Socket) => void): RedisListener {
   /** Connections that have not ended their handshake. */
-  const greeted = new Set<Socket>()
+  const handshaking = new Set<Socket>()
   const options = { allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
   // A client may say that it sends no more, and still read: `nc -N` does.
   const server = createServer(options, (socket) => {
     if (tls === null) return accept(socket)
-    greeted.add(socket)
-    socket.on('error', () => undefined).once('close', () => greeted.delete(socket))
-    greet(socket, tls, (client) => {
-      greeted.delete(socket)
+    handshaking.add(socket)
+    socket.on('error', () => undefined).once('close', () => handshaking.delete(socket))
+    detectTls(socket, tls, (client) => {
+      handshaking.delete(socket)
       accept(client)
     })
   })
   const close = (): void => {
-    for (const socket of greeted) socket.destroy()
+    for (const socket of handshaking) socket.destroy()
   }
   return { server, close }
 }
 
-function greet(socket: Socket, tls: FrontTls, accept: (socket: Socket) => void): void {
-  const silence = limit(socket, tls.isOptional ? FIRST_COMMAND_MS : HANDSHAKE_MS)
+function detectTls(socket: Socket, tls: ListenerTls, accept: (socket: Socket) => void): void {
+  const firstByteTimer = destroyAfter(socket, tls.isOptional ? FIRST_COMMAND_MS : HANDSHAKE_MS)
   socket.once('data', (first: Buffer) => {
-    clearTimeout(silence)
+    clearTimeout(firstByteTimer)
     socket.pause().unshift(first)
-    if (first[0] === TLS_HANDSHAKE) return secure(socket, tls, accept)
+    if (first[0] === TLS_HANDSHAKE) return upgradeToTls(socket, tls, accept)
     if (!tls.isOptional) return void socket.end(NO_TLS, () => socket.destroy())
     accept(socket)
     socket.resume()
   })
 }
 
-function secure(socket: Socket, { credentials, failed }: FrontTls, accept: (socket: Socket) => void): void {
+function upgradeToTls(
+  socket: Socket,
+  { credentials, failed }: ListenerTls,
+  accept: (socket: Socket) => void,
+): void {
   const { remoteAddress = 'unknown' } = socket
   const client = new TLSSocket(socket, { isServer: true, secureContext: contextOf(credentials()) })
-  const handshake = limit(socket, HANDSHAKE_MS)
+  const handshake = destroyAfter(socket, HANDSHAKE_MS)
   const refused = ({ message }: Error): void => failed(remoteAddress, message)
   client.once('error', refused).once('secure', () => {
     clearTimeout(handshake)
@@ -74,7 +78,7 @@ function secure(socket: Socket, { credentials, failed }: FrontTls, accept: (sock
 }
 
 /** Ends the connection after this time, unless the timer is cleared. */
-function limit(socket: Socket, ms: number): NodeJS.Timeout {
+function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
   const timer = setTimeout(() => socket.destroy(), ms).unref()
   socket.once('close', () => clearTimeout(timer))
   return timer

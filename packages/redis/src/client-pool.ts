@@ -5,15 +5,15 @@ import { type Cache, QuorateError } from '@quorate/client'
 export type Connect = (token: string | null) => Promise<Cache>
 
 /** A client stays for so long without a user: many programs connect anew for each request. */
-const KEEP_MS = 60_000
+const IDLE_TIMEOUT_MS = 60_000
 
 interface PooledClient {
   readonly cache: Promise<Cache>
-  users: number
+  refCount: number
   idle: NodeJS.Timeout | null
 }
 
-export class Caches {
+export class ClientPool {
   readonly #connect: Connect
   readonly #shared = new Map<string | null, PooledClient>()
   #isClosed = false
@@ -22,25 +22,25 @@ export class Caches {
     this.#connect = connect
   }
 
-  /** Resolves with the client. `leave` has to follow, also after a failure. */
-  enter(token: string | null): Promise<Cache> {
+  /** Resolves with the client. `release` has to follow, also after a failure. */
+  acquire(token: string | null): Promise<Cache> {
     if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node is stopping'))
-    const shared = this.#shared.get(token) ?? { cache: this.#connect(token), users: 0, idle: null }
+    const shared = this.#shared.get(token) ?? { cache: this.#connect(token), refCount: 0, idle: null }
     if (shared.idle !== null) clearTimeout(shared.idle)
     shared.idle = null
-    shared.users += 1
+    shared.refCount += 1
     this.#shared.set(token, shared)
     return shared.cache
   }
 
-  leave(token: string | null): void {
+  release(token: string | null): void {
     const shared = this.#shared.get(token)
     if (shared === undefined) return
-    shared.users -= 1
-    if (shared.users > 0) return
+    shared.refCount -= 1
+    if (shared.refCount > 0) return
     // A client that could not connect is not kept: the next command tries again at once.
     shared.cache.catch(() => this.#end(token, shared))
-    shared.idle = setTimeout(() => void this.#end(token, shared), KEEP_MS).unref()
+    shared.idle = setTimeout(() => void this.#end(token, shared), IDLE_TIMEOUT_MS).unref()
   }
 
   async close(): Promise<void> {

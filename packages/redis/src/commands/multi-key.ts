@@ -4,13 +4,13 @@ import { inBatches } from '../batches.ts'
 import { type Commands, type Context, keyOf, prefixOf } from '../context.ts'
 import { PendingTransaction } from '../pending-transaction.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
-import { Failure, OK, type Reply } from '../protocol/reply.ts'
+import { ErrorReply, OK, type Reply } from '../protocol/reply.ts'
 import { checkSlots, groupBySlot } from '../slots.ts'
 import { atomically } from '../atomically.ts'
 import { valueOf } from '../values.ts'
-import { databaseIn, optionsOf, CommandError } from './read-argument.ts'
+import { parseDatabase, parseOptions, CommandError } from './arguments.ts'
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 interface Pair {
   readonly key: Buffer
@@ -18,19 +18,19 @@ interface Pair {
 }
 
 /** The newest one of a key that comes twice. */
-function pairsOf(given: readonly Buffer[], context: Context, command: string): Pair[] {
-  if (given.length % 2 !== 0) throw new CommandError(`ERR wrong number of arguments for '${command}' command`)
+function pairsOf(args: readonly Buffer[], context: Context, command: string): Pair[] {
+  if (args.length % 2 !== 0) throw new CommandError(`ERR wrong number of arguments for '${command}' command`)
   const pairs = new Map<string, Pair>()
-  for (let at = 0; at < given.length; at += 2) {
-    const key = keyOf(context, given[at] ?? NOTHING)
-    pairs.set(key.toString('latin1'), { key, text: given[at + 1] ?? NOTHING })
+  for (let at = 0; at < args.length; at += 2) {
+    const key = keyOf(context, args[at] ?? EMPTY_BUFFER)
+    pairs.set(key.toString('latin1'), { key, text: args[at + 1] ?? EMPTY_BUFFER })
   }
   return [...pairs.values()]
 }
 
 /** Keys of one slot change at one moment. Those of others follow at another one. */
-async function mset(given: readonly Buffer[], context: Context): Promise<Reply> {
-  const pairs = pairsOf(given, context, 'mset')
+async function mset(args: readonly Buffer[], context: Context): Promise<Reply> {
+  const pairs = pairsOf(args, context, 'mset')
   const write = (some: readonly Pair[]): Promise<Reply> =>
     atomically<Reply>(context, async ({ cache }) => {
       for (const { key, text } of some) await cache.set(key, valueOf(text))
@@ -43,17 +43,17 @@ async function mset(given: readonly Buffer[], context: Context): Promise<Reply> 
       throw error
     })
   const slots = [...groupBySlot(pairs, ({ key }) => key).values()]
-  const ends = await inBatches(slots, (some) => Promise.all(some.map(writeOrFail)))
+  const results = await inBatches(slots, (some) => Promise.all(some.map(writeOrFail)))
   return (
     failureOfSome(
-      ends.filter((end) => end instanceof Failure),
-      ends.length,
+      results.filter((end) => end instanceof ErrorReply),
+      results.length,
     ) ?? OK
   )
 }
 
-const msetnx = (given: readonly Buffer[], context: Context): Promise<Reply> => {
-  const pairs = pairsOf(given, context, 'msetnx')
+const msetnx = (args: readonly Buffer[], context: Context): Promise<Reply> => {
+  const pairs = pairsOf(args, context, 'msetnx')
   checkSlots(pairs.map(({ key }) => key))
   return atomically<Reply>(context, async ({ cache }) => {
     if ((await cache.getMany(pairs.map(({ key }) => key))).size > 0) return 0
@@ -63,9 +63,12 @@ const msetnx = (given: readonly Buffer[], context: Context): Promise<Reply> => {
 }
 
 /** Returns a command that writes what one key has under another one, with its time to live. */
-const copied =
+const copyCommand =
   (specOf: (rest: readonly Buffer[]) => CopySpec) =>
-  ([from = NOTHING, to = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
+  (
+    [from = EMPTY_BUFFER, to = EMPTY_BUFFER, ...rest]: readonly Buffer[],
+    context: Context,
+  ): Promise<Reply> => {
     const spec = specOf(rest)
     const source = keyOf(context, from)
     const target = spec.database === undefined ? keyOf(context, to) : Buffer.concat([spec.database, to])
@@ -75,7 +78,7 @@ const copied =
     return atomically<Reply>(context, async ({ cache }) => {
       const entry = await cache.getEntry(source)
       if (entry === undefined) {
-        if (spec.refusesNothing) throw new CommandError('ERR no such key')
+        if (spec.requiresSource) throw new CommandError('ERR no such key')
         return 0
       }
       if (spec.keepsTarget && (await cache.getEntry(target)) !== undefined) return 0
@@ -91,40 +94,40 @@ interface CopySpec {
   readonly done: Reply
   readonly moves: boolean
   readonly keepsTarget: boolean
-  readonly refusesNothing: boolean
+  readonly requiresSource: boolean
   readonly refusesSame: boolean
   /** The prefix of keys in the database of the copy, if that is another one. */
   readonly database?: Buffer
 }
 
-const renamed = { moves: true, refusesNothing: true, refusesSame: false }
+const renamed = { moves: true, requiresSource: true, refusesSame: false }
 
-export const severalKeysCommands: Commands = {
+export const multiKeyCommands: Commands = {
   mset: { keys: 'every second', arguments: [2, Infinity], split: { writes: true, reply: 'ok' }, run: mset },
   msetnx: { keys: 'every second', arguments: [2, Infinity], run: msetnx },
   rename: {
     keys: 'first two',
     arguments: [2, 2],
-    run: copied(() => ({ ...renamed, done: OK, keepsTarget: false })),
+    run: copyCommand(() => ({ ...renamed, done: OK, keepsTarget: false })),
   },
   renamenx: {
     keys: 'first two',
     arguments: [2, 2],
-    run: copied(() => ({ ...renamed, done: 1, keepsTarget: true })),
+    run: copyCommand(() => ({ ...renamed, done: 1, keepsTarget: true })),
   },
   copy: {
     keys: 'first two',
     arguments: [2, Infinity],
-    run: copied((rest) => {
-      const options = optionsOf(rest, { REPLACE: 'flag', DB: 'value' } as const)
+    run: copyCommand((rest) => {
+      const options = parseOptions(rest, { REPLACE: 'flag', DB: 'value' } as const)
       const database = options.get('DB')
       return {
         done: 1,
         moves: false,
         keepsTarget: !options.has('REPLACE'),
-        refusesNothing: false,
+        requiresSource: false,
         refusesSame: true,
-        ...(Buffer.isBuffer(database) && { database: prefixOf(databaseIn(database)) }),
+        ...(Buffer.isBuffer(database) && { database: prefixOf(parseDatabase(database)) }),
       }
     }),
   },

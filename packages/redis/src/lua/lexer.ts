@@ -1,5 +1,5 @@
 // Splits a script into words, as Lua 5.1 does. Each character stands for one byte.
-import { notOffered } from './not-offered.ts'
+import { unsupportedLua } from './unsupported.ts'
 
 export interface Token {
   /** `sign`: also the words that are no names, as `if`. `end`: the script is over. */
@@ -9,7 +9,7 @@ export interface Token {
   readonly line: number
 }
 
-const WORDS = new Set(
+const KEYWORDS = new Set(
   'and break do else elseif end false for function if in local nil not or repeat return then true until while'.split(
     ' ',
   ),
@@ -30,7 +30,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 }
 
 /** @throws Refused */
-export function tokensOf(script: string): Token[] {
+export function tokenize(script: string): Token[] {
   const tokens: Token[] = []
   let [at, line] = [0, 1]
   for (;;) {
@@ -38,7 +38,7 @@ export function tokensOf(script: string): Token[] {
     line += script.slice(at, start).split('\n').length - 1
     if (start === script.length) return [...tokens, { type: 'end', text: 'unexpected end of script', line }]
     at = endOf(TOKEN, script, start)
-    if (at === 0) return notOffered(JSON.stringify(script.slice(start, start + 16)), line)
+    if (at === 0) return unsupportedLua(JSON.stringify(script.slice(start, start + 16)), line)
     tokens.push({ ...tokenOf(script.slice(start, at), line), line })
   }
 }
@@ -52,8 +52,8 @@ function endOf(pattern: RegExp, script: string, from: number): number {
 function tokenOf(text: string, line: number): Omit<Token, 'line'> {
   if (/^["']/.test(text)) return { type: 'text', text: unescaped(text.slice(1, -1), line) }
   if (/^\d/.test(text)) return { type: 'number', text }
-  return { type: /^\w/.test(text) && !WORDS.has(text) ? 'name' : 'sign', text }
+  return { type: /^\w/.test(text) && !KEYWORDS.has(text) ? 'name' : 'sign', text }
 }
 
 const unescaped = (text: string, line: number): string =>
-  text.replaceAll(/\\([^])/g, (escape, letter: string) => ESCAPES[letter] ?? notOffered(escape, line))
+  text.replaceAll(/\\([^])/g, (escape, letter: string) => ESCAPES[letter] ?? unsupportedLua(escape, line))

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../src/commands/cluster.ts'
 import type { Context } from '../src/context.ts'
-import { type Layout, Layouts, type Run, assignSlots } from '../src/layout.ts'
+import { type Topology, TopologyCache, type SlotRange, assignSlots } from '../src/topology.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const SLOTS = 16_384
@@ -31,17 +31,17 @@ function mapOf(count: number, change: Partial<ShardMap> = {}): ShardMap {
   return { nodes, groups, slots, leaving: [], epoch: 1, ...change } as unknown as ShardMap
 }
 
-function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Layouts {
-  return new Layouts({
+function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): TopologyCache {
+  return new TopologyCache({
     ownAddress: address(own),
     endpointOf: ({ clientAddress }) => ({ host: clientAddress.split(':')[0] ?? '', port: 7450 }),
     isAway: (name) => away.has(name),
   })
 }
 
-function reported(part: string, layout: Layout): string {
+function reported(part: string, layout: Topology): string {
   const context = {
-    layout: () => layout,
+    topology: () => layout,
     client: { library: '', name: '' },
     server: {},
   } as unknown as Context
@@ -49,7 +49,8 @@ function reported(part: string, layout: Layout): string {
   return encodeReply(reply as never, 2).toString()
 }
 
-const sum = (runs: readonly Run[]): number => runs.reduce((all, { first, last }) => all + last - first + 1, 0)
+const sum = (runs: readonly SlotRange[]): number =>
+  runs.reduce((all, { first, last }) => all + last - first + 1, 0)
 
 describe('a client in cluster mode', () => {
   it.each([
@@ -78,7 +79,7 @@ describe('a client in cluster mode', () => {
     const before = layouts.of(map)
     away.add('n2')
     const meanwhile = layouts.of(map)
-    expect(meanwhile.endpoints.map(({ runs }) => runs)).toEqual([
+    expect(meanwhile.endpoints.map(({ ranges }) => ranges)).toEqual([
       [{ first: 0, last: 8_190 }],
       [],
       [{ first: 8_191, last: SLOTS - 1 }],
@@ -92,7 +93,7 @@ describe('a client in cluster mode', () => {
     const map = mapOf(3)
     const groups = map.groups.map((group) => ({ ...group, replicas: group.replicas.slice(0, 2) }))
     const { endpoints } = layoutsOf(3).of({ ...map, groups, leaving: [map.nodes[0]?.dirId ?? ''] })
-    expect(endpoints.map(({ runs }) => sum(runs))).toEqual([0, SLOTS, 0])
+    expect(endpoints.map(({ ranges }) => sum(ranges))).toEqual([0, SLOTS, 0])
   })
 
   it('is told one place for a node that came back with an empty directory', () => {
@@ -103,7 +104,7 @@ describe('a client in cluster mode', () => {
       replicas: [...group.replicas, { incarnation: 99, node: fresh.dirId }],
     }))
     const { endpoints } = layoutsOf(1).of({ ...map, groups, nodes: [...map.nodes, fresh] })
-    expect(endpoints.map(({ id, runs }) => [id.slice(0, 2), runs.length])).toEqual([
+    expect(endpoints.map(({ id, ranges }) => [id.slice(0, 2), ranges.length])).toEqual([
       ['11', 1],
       ['ff', 1],
       ['33', 1],

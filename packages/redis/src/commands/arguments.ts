@@ -1,14 +1,14 @@
 // Reads arguments as Redis does, and refuses them in its words.
-import { Failure, Missing } from '../protocol/reply.ts'
-import { integerIn } from '../values.ts'
+import { ErrorReply, UnsupportedReply } from '../protocol/reply.ts'
+import { parseInteger } from '../values.ts'
 
 /** Ends a command before anything was done. */
 export class CommandError extends Error {
   /** The answer to the client. */
-  readonly failure: Failure
+  readonly failure: ErrorReply
 
-  constructor(reason: string | Failure) {
-    const failure = typeof reason === 'string' ? new Failure(reason) : reason
+  constructor(reason: string | ErrorReply) {
+    const failure = typeof reason === 'string' ? new ErrorReply(reason) : reason
     super(failure.text)
     this.failure = failure
   }
@@ -23,39 +23,39 @@ export const syntaxError = (): never => {
 }
 
 /** Refuses a command, a part of one, or a script that Redis would carry out and this server cannot. */
-export const missing = (reason: string): never => {
-  throw new CommandError(new Missing(reason))
+export const unsupported = (reason: string): never => {
+  throw new CommandError(new UnsupportedReply(reason))
 }
 
 /** Returns the name of an option, or of a part of a command, in capitals: clients write both in any case. */
-export const wordOf = (given: Buffer | undefined): string => (given ?? '').toString('latin1').toUpperCase()
+export const keywordOf = (given: Buffer | undefined): string => (given ?? '').toString('latin1').toUpperCase()
 
 export const integerOf = (text: Buffer | undefined): number =>
-  text === undefined ? syntaxError() : (integerIn(text) ?? notInteger())
+  text === undefined ? syntaxError() : (parseInteger(text) ?? notInteger())
 
 const DATABASES = 16
 
-export function databaseIn(given: Buffer | undefined): number {
+export function parseDatabase(given: Buffer | undefined): number {
   const database = integerOf(given)
   if (database < 0 || database >= DATABASES) throw new CommandError('ERR DB index is out of range')
   return database
 }
 
 /** Options have names in any case, and some take the argument behind them. */
-export function optionsOf(
-  given: readonly Buffer[],
+export function parseOptions(
+  args: readonly Buffer[],
   known: Readonly<Record<string, 'flag' | 'value'>>,
   refuse: (option: string) => never = syntaxError,
 ): Map<string, Buffer | true> {
   const options = new Map<string, Buffer | true>()
-  for (let at = 0; at < given.length; at += 1) {
-    const name = wordOf(given[at])
+  for (let at = 0; at < args.length; at += 1) {
+    const name = keywordOf(args[at])
     const kind = Object.hasOwn(known, name) ? known[name] : undefined
-    if (kind === undefined) return refuse((given[at] ?? '').toString())
+    if (kind === undefined) return refuse((args[at] ?? '').toString())
     // Redis takes a flag as often as it comes.
     if (kind === 'value' && options.has(name)) return syntaxError()
     if (kind === 'value') at += 1
-    options.set(name, kind === 'flag' ? true : (given[at] ?? syntaxError()))
+    options.set(name, kind === 'flag' ? true : (args[at] ?? syntaxError()))
   }
   return options
 }

@@ -1,7 +1,7 @@
 // Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
 import { QuorateError } from '@quorate/client'
 import { limits, slotOf } from '@quorate/protocol'
-import type { Carrier, Command, Commands, Context, Request } from './context.ts'
+import type { CommandExecutor, Command, Commands, Context, Request } from './context.ts'
 import { bitCountCommands } from './commands/bit-counts.ts'
 import { bitFieldCommands } from './commands/bit-fields.ts'
 import { bitCommands } from './commands/bits.ts'
@@ -9,24 +9,31 @@ import { clusterCommands } from './commands/cluster.ts'
 import { configCommands } from './commands/config.ts'
 import { connectionCommands } from './commands/connection.ts'
 import { counterCommands } from './commands/counters.ts'
-import { describing } from './commands/describe.ts'
+import { introspectionCommands } from './commands/describe.ts'
 import { inspectingCommands } from './commands/inspect.ts'
 import { keyCommands } from './commands/keys.ts'
 import { pubsubCommands } from './commands/pubsub.ts'
-import { CommandError } from './commands/read-argument.ts'
+import { CommandError } from './commands/arguments.ts'
 import { scanCommands } from './commands/scans.ts'
 import { scriptCommands } from './commands/scripts.ts'
 import { sentinelCommands } from './commands/sentinel.ts'
-import { severalKeysCommands } from './commands/several.ts'
-import { textCommands } from './commands/texts.ts'
+import { multiKeyCommands } from './commands/multi-key.ts'
+import { stringCommands } from './commands/strings.ts'
 import { transactionCommands } from './commands/transactions.ts'
 import { PendingTransaction } from './pending-transaction.ts'
-import { failureOf, mayStillHappen } from './failure-of.ts'
+import { failureOf, isIndeterminate } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
-import { Confirmations, Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
-import { TEXT_BYTES_MAX } from './values.ts'
+import {
+  Confirmations,
+  ErrorReply,
+  UnsupportedReply,
+  NO_REPLY,
+  type Reply,
+  StatusReply,
+} from './protocol/reply.ts'
+import { STRING_BYTES_MAX } from './values.ts'
 
-const carrier: Carrier = {
+const executor: CommandExecutor = {
   run: async (command, context) => {
     await context.client.slice.yieldIfOver()
     return runCommand(requestOf(command), context)
@@ -40,11 +47,11 @@ export const commands: Commands = {
   ...connectionCommands,
   ...configCommands,
   ...pubsubCommands,
-  ...describing(() => commands),
+  ...introspectionCommands(() => commands),
   ...sentinelCommands,
-  ...severalKeysCommands,
-  ...transactionCommands(carrier),
-  ...textCommands,
+  ...multiKeyCommands,
+  ...transactionCommands(executor),
+  ...stringCommands,
   ...bitCommands,
   ...bitCountCommands,
   ...bitFieldCommands,
@@ -53,10 +60,10 @@ export const commands: Commands = {
   ...keyCommands,
   ...inspectingCommands,
   ...scanCommands,
-  ...scriptCommands(carrier),
+  ...scriptCommands(executor),
 }
 /** The kind of data that a family of missing commands needs, so that an error in the log of a library explains itself. */
-const families = new Map(
+const unsupportedTypes = new Map(
   Object.entries({
     hashes: 'hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hscan hset hsetnx hvals',
     sets: 'sadd scard sdiff sinter sismember smismember smembers smove spop srandmember srem sscan sunion',
@@ -103,24 +110,24 @@ function lookupCommand(word: Buffer | undefined): Pick<Request, 'name' | 'defini
   return spellings.get(name) ?? { name, definition: undefined }
 }
 
-export function requestOf(words: readonly Buffer[]): Request {
-  const { name, definition } = lookupCommand(words[0])
-  const given = words.slice(1)
+export function requestOf(argv: readonly Buffer[]): Request {
+  const { name, definition } = lookupCommand(argv[0])
+  const args = argv.slice(1)
   let bytes = 0
-  for (const word of words) bytes += word.length
-  return { words, name, definition, given, keys: keysIn(definition, given), bytes }
+  for (const word of argv) bytes += word.length
+  return { argv, name, definition, args, keys: keysIn(definition, args), bytes }
 }
 
 const changesSubscriptions = ({ definition }: Request): boolean =>
   definition?.pubsub?.endsWith('subscribe') === true
 
-function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]): readonly Buffer[] {
-  if (keys === 'all') return given
-  if (keys === 'all but the first') return given.slice(1)
-  if (keys === 'first two') return given.slice(0, 2)
-  if (keys === 'counted') return given.slice(2, 2 + Math.max(0, Number(given[1]) || 0))
-  if (keys === 'every second') return given.filter((_, at) => at % 2 === 0)
-  const key = keyAt === undefined ? undefined : given[keyAt]
+function keysIn({ keyAt, keys }: Partial<Command> = {}, args: readonly Buffer[]): readonly Buffer[] {
+  if (keys === 'all') return args
+  if (keys === 'all but the first') return args.slice(1)
+  if (keys === 'first two') return args.slice(0, 2)
+  if (keys === 'counted') return args.slice(2, 2 + Math.max(0, Number(args[1]) || 0))
+  if (keys === 'every second') return args.filter((_, at) => at % 2 === 0)
+  const key = keyAt === undefined ? undefined : args[keyAt]
   return key === undefined ? [] : [key]
 }
 
@@ -128,26 +135,27 @@ function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]
 const QUEUED_BYTES_MAX = 16 * COMMAND_BYTES_MAX
 /** Bytes that an argument takes in memory besides its text. */
 const ARGUMENT_BYTES = 100
-const tooLarge = new Failure(`ERR a value must not exceed ${TEXT_BYTES_MAX} bytes`)
-const wrongKey = new Failure(`ERR a key must be 1 to ${limits.keyBytes} bytes long`)
-const tooLong = new Failure(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX} bytes`)
+const tooLarge = new ErrorReply(`ERR a value must not exceed ${STRING_BYTES_MAX} bytes`)
+const wrongKey = new ErrorReply(`ERR a key must be 1 to ${limits.keyBytes} bytes long`)
+const tooLong = new ErrorReply(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX} bytes`)
 
-const notInTransaction = new Failure('ERR Command not allowed inside a transaction')
+const notInTransaction = new ErrorReply('ERR Command not allowed inside a transaction')
 
 /** Besides the commands that change subscriptions, a subscriber of RESP2 may send these. */
-const whileListening = new Set(['ping', 'reset'])
+const allowedInSubscriberMode = new Set(['ping', 'reset'])
 
 /** These commands are carried out at once also between MULTI and EXEC. */
 const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
 
 /** Answers a command, unless its client wants no answer. */
-export async function carryOut(request: Request, context: Context): Promise<Reply> {
+export async function executeCommand(request: Request, context: Context): Promise<Reply> {
   const { client } = context
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
   const moved = isSkipped ? null : redirection(request, context)
-  const reply = moved ?? (await carryOutOrKeep(request, context))
-  if (Array.isArray(reply) ? reply.some(mayStillHappen) : mayStillHappen(reply)) client.hasOpenWrite = true
+  const reply = moved ?? (await executeOrQueue(request, context))
+  if (Array.isArray(reply) ? reply.some(isIndeterminate) : isIndeterminate(reply))
+    client.hasIndeterminateWrite = true
   if (reply instanceof Confirmations) return reply
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
 }
@@ -155,59 +163,63 @@ export async function carryOut(request: Request, context: Context): Promise<Repl
 /** Returns MOVED for a client with outdated slots. The client must see the reply, and must be free to repeat the command at another node. */
 export function redirection(
   { keys }: Request,
-  { client, clusterClient, layout, now }: Context,
-): Failure | null {
+  { client, clusterClient, topology, now }: Context,
+): ErrorReply | null {
   if (clusterClient === undefined) return null
   const [key] = keys
   if (key === undefined || client.replies !== 'on' || client.queue !== null || client.watched.size > 0)
     return null
-  return clusterClient.redirect(slotOf(key), layout(), now())
+  return clusterClient.redirect(slotOf(key), topology(), now())
 }
 
 /** Carries a command out, or keeps it for the transaction that its client has begun. */
-function carryOutOrKeep(request: Request, context: Context): Promise<Reply> | Reply {
+function executeOrQueue(request: Request, context: Context): Promise<Reply> | Reply {
   const { queue } = context.client
-  const { name, words, bytes } = request
-  if (context.subscriber.onlyListens && !changesSubscriptions(request) && !whileListening.has(name))
+  const { name, argv, bytes } = request
+  if (
+    context.subscriber.isInSubscriberMode &&
+    !changesSubscriptions(request) &&
+    !allowedInSubscriberMode.has(name)
+  )
     return (
-      faultOf(request) ??
-      new Failure(
+      validateRequest(request) ??
+      new ErrorReply(
         `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       )
     )
   if (queue === null || unqueued.has(name)) return runCommand(request, context)
-  queue.bytes += bytes + words.length * ARGUMENT_BYTES
+  queue.bytes += bytes + argv.length * ARGUMENT_BYTES
   const fault =
     queue.bytes > QUEUED_BYTES_MAX
       ? tooLong
-      : (faultOf(request) ?? (changesSubscriptions(request) ? notInTransaction : null))
+      : (validateRequest(request) ?? (changesSubscriptions(request) ? notInTransaction : null))
   if (fault !== null) {
-    queue.isSpoiled = true
+    queue.isDirty = true
     return fault
   }
-  queue.commands.push(words)
-  return new Status('QUEUED')
+  queue.commands.push(argv)
+  return new StatusReply('QUEUED')
 }
 
 /** Returns the error for a command that is not there, or whose arguments are outside the limits. */
-export function faultOf(request: Request): Failure | null {
-  const { name, definition, given, keys, bytes } = request
-  if (definition === undefined) return new Missing(unknown(request))
-  if (given.length < definition.arguments[0] || given.length > definition.arguments[1])
-    return new Failure(`ERR wrong number of arguments for '${name}' command`)
+export function validateRequest(request: Request): ErrorReply | null {
+  const { name, definition, args, keys, bytes } = request
+  if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
+  if (args.length < definition.arguments[0] || args.length > definition.arguments[1])
+    return new ErrorReply(`ERR wrong number of arguments for '${name}' command`)
   // The node checks the size of a message, which may be larger than a value.
-  if (bytes > TEXT_BYTES_MAX && definition.pubsub !== 'publish' && given.some(isTooLarge)) return tooLarge
+  if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge)) return tooLarge
   return keys.every(isKey) ? null : wrongKey
 }
 
-const isTooLarge = ({ length }: Buffer): boolean => length > TEXT_BYTES_MAX
+const isTooLarge = ({ length }: Buffer): boolean => length > STRING_BYTES_MAX
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
 
 async function runCommand(request: Request, context: Context): Promise<Reply> {
-  const fault = faultOf(request)
+  const fault = validateRequest(request)
   if (fault !== null) return fault
   try {
-    return (await request.definition?.run(request.given, context)) ?? null
+    return (await request.definition?.run(request.args, context)) ?? null
   } catch (error) {
     if (error instanceof CommandError) return error.failure
     // A failed read ends the whole transaction.
@@ -216,13 +228,13 @@ async function runCommand(request: Request, context: Context): Promise<Reply> {
   }
 }
 
-function unknown({ words: [word = Buffer.alloc(0)], name, given }: Request): string {
+function unknownCommandMessage({ argv: [word = Buffer.alloc(0)], name, args }: Request): string {
   let shown = ''
-  for (const one of given) {
+  for (const one of args) {
     if (shown.length >= SHOWN_BYTES) break
     shown += `'${one.toString('latin1', 0, SHOWN_BYTES - shown.length)}' `
   }
   const begin = `ERR unknown command '${word.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
-  const family = families.get(name)
+  const family = unsupportedTypes.get(name)
   return family === undefined ? begin : `${begin.trimEnd()}; this server does not support ${family}`
 }

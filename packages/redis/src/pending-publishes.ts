@@ -1,20 +1,20 @@
 // The messages of a transaction or a script. They leave after it has committed: it may run several times, and a subscriber may read its keys.
 import type { PreparedMessage } from '@quorate/protocol'
-import { CommandError } from './commands/read-argument.ts'
+import { CommandError } from './commands/arguments.ts'
 
 /** 16 MiB for the messages of one transaction, where each message counts 128 bytes extra. */
 const BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
 
-export class Outgoing {
+export class PendingPublishes {
   /** The place in MULTI of the command that runs now. Slots commit in any order, but messages leave in the order of their commands. */
   commandIndex: number
-  readonly #outer: Outgoing | undefined
+  readonly #outer: PendingPublishes | undefined
   readonly #messages: { readonly message: PreparedMessage; readonly commandIndex: number }[] = []
   #bytes = 0
 
   /** `outer` belongs to the MULTI or the script of which this transaction is one part. */
-  constructor(outer?: Outgoing) {
+  constructor(outer?: PendingPublishes) {
     this.#outer = outer
     this.commandIndex = outer?.commandIndex ?? 0
   }

@@ -12,7 +12,7 @@ export const slowUnitTests: readonly string[] = [
   'client/test/many-keys.test.ts',
   'client/test/moving-slots.test.ts',
   'cluster/test/large-clusters.test.ts',
-  'cluster/test/members-steps.test.ts',
+  'cluster/test/membership-steps.test.ts',
   'cluster/test/placement.test.ts',
   'cluster/test/plan-placement.test.ts',
   'cluster/test/plan-transfer.test.ts',

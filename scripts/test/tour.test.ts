@@ -11,7 +11,7 @@ const stops = [...tour.matchAll(/^(\d+)\.\s.*(?:\n +.*)*/gm)].map(([text, number
 }))
 
 /**
- * Returns true if the source declares `name`, a top-level function or `Class.method`. Relies on the formatter: a class ends with a brace
+ * Returns true if the source declares `name`, a top-level function or `WeightClass.method`. Relies on the formatter: a class ends with a brace
  * in the first column, and only its members are indented by two spaces.
  */
 function declares(source: string, name: string): boolean {

@@ -30,7 +30,7 @@ export interface BanCommand {
 /** First field of the encoded command. */
 const KIND = 16
 
-export const banArray = ({ nodes, survivors, needsReconciliation, map }: BanCommand): unknown[] => [
+export const encodeBanFields = ({ nodes, survivors, needsReconciliation, map }: BanCommand): unknown[] => [
   KIND,
   nodes,
   survivors.map(({ group, incarnation }) => [group, incarnation]),
@@ -39,7 +39,7 @@ export const banArray = ({ nodes, survivors, needsReconciliation, map }: BanComm
 ]
 
 /** Returns null for other kinds of commands. Throws a `BadFrameError` for one of this kind that is none. */
-export function banOf([
+export function parseBanCommand([
   kind,
   nodes,
   survivors,
@@ -49,7 +49,7 @@ export function banOf([
   if (kind !== KIND) return null
   if (!Array.isArray(nodes) || !nodes.every((node) => typeof node === 'string') || !Array.isArray(survivors))
     throw new BadFrameError('malformed banNodes command')
-  const command: BanCommand = { type: 'banNodes', nodes, survivors: survivors.map(survivorOf) }
+  const command: BanCommand = { type: 'banNodes', nodes, survivors: survivors.map(parseSurvivor) }
   return {
     ...command,
     ...(needsReconciliation === true ? { needsReconciliation } : {}),
@@ -57,7 +57,7 @@ export function banOf([
   }
 }
 
-function survivorOf(value: unknown): Survivor {
+function parseSurvivor(value: unknown): Survivor {
   const [group, incarnation] = Array.isArray(value) ? (value as unknown[]) : []
   if (!Number.isSafeInteger(group) || !Number.isSafeInteger(incarnation))
     throw new BadFrameError('malformed survivor in a banNodes command')

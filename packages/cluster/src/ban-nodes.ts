@@ -9,17 +9,17 @@ export function banNodes(map: ShardMap, { nodes, survivors, needsReconciliation 
   const banned = new Set(map.nodes.map(({ dirId }) => dirId).filter((dirId) => nodes.includes(dirId)))
   if (banned.size === 0) return { refused: 'UNKNOWN_NODE' }
   if (banned.size === map.nodes.length) return { refused: 'LAST_NODE' }
-  const alone = new Map(survivors.map(({ group, incarnation }) => [group, incarnation]))
-  const groups = map.groups.map((group) => remaining(group, banned, alone.get(group.group)))
+  const survivorByGroup = new Map(survivors.map(({ group, incarnation }) => [group, incarnation]))
+  const groups = map.groups.map((group) => withoutBanned(group, banned, survivorByGroup.get(group.group)))
   const left = groups.filter(({ replicas }) => replicas.length > 0)
   const shards = left.map(({ group }) => group).filter((group) => group !== META_GROUP)
-  const willReconcile = needsReconciliation === true && alone.has(META_GROUP) && shards.length > 0
+  const willReconcile = needsReconciliation === true && survivorByGroup.has(META_GROUP) && shards.length > 0
   if (left.length < groups.length && !willReconcile) return { refused: 'NOTHING_LEFT' }
   return {
     map: {
       ...map,
       groups: left,
-      slots: left.length < groups.length ? spreadLost(map.slots, shards) : map.slots,
+      slots: left.length < groups.length ? reassignLostSlots(map.slots, shards) : map.slots,
       nodes: map.nodes.filter(({ dirId }) => !banned.has(dirId)),
       leaving: map.leaving.filter((dirId) => !banned.has(dirId)),
       removed: [...map.removed, ...banned].slice(-limits.mapRemoved),
@@ -28,10 +28,10 @@ export function banNodes(map: ShardMap, { nodes, survivors, needsReconciliation 
 }
 
 /** Gives slots of shards of which nothing is left to the others. If one of them has such a slot already, the census finds that out. */
-const spreadLost = (slots: Uint32Array, shards: readonly GroupId[]): Uint32Array =>
+const reassignLostSlots = (slots: Uint32Array, shards: readonly GroupId[]): Uint32Array =>
   slots.map((group, slot) => (shards.includes(group) ? group : (shards[slot % shards.length] ?? group)))
 
-function remaining(group: MapGroup, banned: ReadonlySet<DirId>, survivor: number | undefined): MapGroup {
+function withoutBanned(group: MapGroup, banned: ReadonlySet<DirId>, survivor: number | undefined): MapGroup {
   if (survivor !== undefined) {
     const replicas = group.replicas.filter(({ incarnation }) => incarnation === survivor)
     return { ...group, replicas, change: null }

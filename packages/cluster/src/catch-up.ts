@@ -8,9 +8,9 @@ export const CATCH_UP_ROUND_MS: number = limits.electionTimeoutMsMin
  * The progress of one learner, as its leader sees it. A round ends when the learner holds everything that was committed when the round
  * began. The learner is caught up if its last round was short and the present one has not taken too long yet.
  */
-export class CatchUp {
-  #goal: number | null = null
-  #beganAt = 0
+export class CatchUpTracker {
+  #targetIndex: number | null = null
+  #roundStartedAt = 0
   #caughtUp = false
 
   /**
@@ -18,12 +18,12 @@ export class CatchUp {
    * up.
    */
   observe(matchIndex: number, commitIndex: number, now: number): boolean {
-    const lasted = now - this.#beganAt
-    if (this.#goal === null || matchIndex >= this.#goal) {
-      this.#caughtUp = this.#goal !== null && lasted <= CATCH_UP_ROUND_MS
-      this.#goal = commitIndex
-      this.#beganAt = now
-    } else if (lasted > CATCH_UP_ROUND_MS) this.#caughtUp = false
+    const elapsedMs = now - this.#roundStartedAt
+    if (this.#targetIndex === null || matchIndex >= this.#targetIndex) {
+      this.#caughtUp = this.#targetIndex !== null && elapsedMs <= CATCH_UP_ROUND_MS
+      this.#targetIndex = commitIndex
+      this.#roundStartedAt = now
+    } else if (elapsedMs > CATCH_UP_ROUND_MS) this.#caughtUp = false
     return this.#caughtUp
   }
 }

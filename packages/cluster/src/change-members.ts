@@ -18,7 +18,7 @@ export const metaReplicas = (nodes: number): number =>
  * Returns how many members the planner wants for the meta group. On three or four machines they are three, however many nodes there are, as
  * two of five would share a machine (decision 22).
  */
-export const metaCopies = (nodes: number, machines: number): number =>
+export const desiredMetaReplicas = (nodes: number, machines: number): number =>
   Math.max(3, metaReplicas(machines >= 3 ? machines : nodes))
 
 /** The changed map, with its epoch not yet raised; or why nothing changes. */
@@ -34,17 +34,17 @@ export function changeMembers(
     case 'assign':
       return assign(map, command, index)
     case 'cancel':
-      return onChange(map, command, (group, change) =>
+      return withOpenChange(map, command, (group, change) =>
         replaceChange(map, group, { ...change, cancelled: true }),
       )
     case 'claim':
-      return onChange(map, command, (group, change) =>
+      return withOpenChange(map, command, (group, change) =>
         command.term > change.term
           ? replaceChange(map, group, { ...change, term: command.term })
           : { refused: 'NOTHING_TO_DO' },
       )
     case 'settle':
-      return onChange(map, command, (group, change) => settle(map, group, change, command))
+      return withOpenChange(map, command, (group, change) => settle(map, group, change, command))
     case 'removeNode':
       return removeNode(map, command.dirId)
   }
@@ -57,23 +57,23 @@ function assign(
   index: number,
 ): ChangeResult {
   const group = map.groups.find((one) => one.group === id)
-  const refused = group === undefined ? 'UNKNOWN_GROUP' : refusalOf(map, group, nodes)
+  const refused = group === undefined ? 'UNKNOWN_GROUP' : validateAssignment(map, group, nodes)
   if (group === undefined || refused !== null) return { refused: refused ?? 'UNKNOWN_GROUP' }
   let { nextIncarnation } = map
   const target: number[] = []
-  const coming: { incarnation: number; node: string }[] = []
+  const joining: { incarnation: number; node: string }[] = []
   for (const node of nodes) {
     const staying = group.replicas.find((one) => one.node === node)
-    if (staying === undefined) coming.push({ incarnation: nextIncarnation, node })
+    if (staying === undefined) joining.push({ incarnation: nextIncarnation, node })
     target.push(staying?.incarnation ?? nextIncarnation++)
   }
-  if (coming.length === 0 && target.length === group.replicas.length) return { refused: 'NOTHING_TO_DO' }
+  if (joining.length === 0 && target.length === group.replicas.length) return { refused: 'NOTHING_TO_DO' }
   const change = { id: index, target: ascending(target), cancelled: false, term: 0 }
-  const changed = { ...group, replicas: [...group.replicas, ...coming], change }
+  const changed = { ...group, replicas: [...group.replicas, ...joining], change }
   return { map: withGroup({ ...map, nextIncarnation }, changed) }
 }
 
-function refusalOf(map: ShardMap, group: MapGroup, nodes: readonly string[]): Refusal | null {
+function validateAssignment(map: ShardMap, group: MapGroup, nodes: readonly string[]): Refusal | null {
   if (group.change !== null) return 'CHANGE_OPEN'
   if (nodes.length === 0) return 'NO_NODES'
   // While a change is open, a group has the replicas from before it and those from after it.
@@ -85,7 +85,7 @@ function refusalOf(map: ShardMap, group: MapGroup, nodes: readonly string[]): Re
 }
 
 /** Calls `then` if the change with that id is open. Otherwise nothing happens, so that late and repeated commands are harmless. */
-function onChange(
+function withOpenChange(
   map: ShardMap,
   { group: id, change }: { readonly group: number; readonly change: number },
   then: (group: MapGroup, change: MapChange) => ChangeResult,
@@ -117,7 +117,7 @@ function settle(
   const possible = voters.length > 0 && voters.every((voter) => known.has(voter))
   if (!possible || (!forward && !change.cancelled)) return { refused: 'UNKNOWN_CHANGE' }
   const replicas = group.replicas.filter(({ incarnation }) => voters.includes(incarnation))
-  return { map: withoutLeft(withGroup(map, { ...group, replicas, change: null })) }
+  return { map: dropDepartedNodes(withGroup(map, { ...group, replicas, change: null })) }
 }
 
 function removeNode(map: ShardMap, dirId: string): ChangeResult {
@@ -127,11 +127,11 @@ function removeNode(map: ShardMap, dirId: string): ChangeResult {
   if (map.groups.some((group) => group.group !== META_GROUP && hosts(group)))
     return { refused: 'HOSTS_SHARDS' }
   if (map.nodes.length - map.leaving.length <= 1) return { refused: 'LAST_NODE' }
-  return { map: withoutLeft({ ...map, leaving: [...map.leaving, dirId] }) }
+  return { map: dropDepartedNodes({ ...map, leaving: [...map.leaving, dirId] }) }
 }
 
 /** Removes the nodes that leave and are in no group any more, for good. */
-function withoutLeft(map: ShardMap): ShardMap {
+function dropDepartedNodes(map: ShardMap): ShardMap {
   const hosting = new Set(map.groups.flatMap(({ replicas }) => replicas.map(({ node }) => node)))
   const left = new Set(map.leaving.filter((dirId) => !hosting.has(dirId)))
   if (left.size === 0) return map

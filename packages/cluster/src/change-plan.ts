@@ -16,8 +16,15 @@ import {
   type SlotPlan,
 } from '@quorate/protocol'
 import { sameMembers } from './members.ts'
-import { bad, integer, list, record, PlanRefusedError, formatInput } from './given-values.ts'
-import { tokensAfter } from './change-tokens.ts'
+import {
+  badRequest,
+  requireInteger,
+  requireArray,
+  requireObject,
+  PlanRefusedError,
+  formatInput,
+} from './validate-input.ts'
+import { applyTokenChange } from './change-tokens.ts'
 import { changeSlotPlan, plannedShards, withoutSlotMoves } from './slots/change-slot-plan.ts'
 import type { SlotFields } from './slots/slot-fields.ts'
 import { noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
@@ -27,7 +34,7 @@ export type PlanResult =
   | { readonly code: OperationRefusal; readonly message: string }
 
 /** Most shards whose members may change at once: each copies data, and the map carries each step. */
-const MOVES_AT_ONCE_MAX = 64
+const CONCURRENT_MOVES_MAX = 64
 /** While members change, a group has those from before and those from after. */
 const REPLICAS_MAX = limits.configurationReplicas / 2
 const LABELS_MAX = 16
@@ -53,14 +60,14 @@ export function changePlan(
   shardBytesMin: number = limits.shardBytesMin,
 ): PlanResult {
   try {
-    return { plan: planAfter({ map, slots }, plan, change, shardBytesMin) }
+    return { plan: applyPlanChange({ map, slots }, plan, change, shardBytesMin) }
   } catch (error) {
     if (error instanceof PlanRefusedError) return { code: error.code, message: error.message }
     throw error
   }
 }
 
-function planAfter(
+function applyPlanChange(
   fields: SlotFields,
   plan: ClusterPlan,
   change: PlanChange,
@@ -68,26 +75,26 @@ function planAfter(
 ): ClusterPlan {
   const { map } = fields
   for (const field of Object.keys(change))
-    if (!Object.hasOwn(takers, field)) bad(`there is no setting ${field}`)
+    if (!Object.hasOwn(settingParsers, field)) badRequest(`there is no setting ${field}`)
   const next = { ...plan }
-  const taken = Object.entries(change).flatMap(([field, value]) =>
-    value === undefined ? [] : [takers[field as keyof PlanChange](value, next, map)],
+  const updates = Object.entries(change).flatMap(([field, value]) =>
+    value === undefined ? [] : [settingParsers[field as keyof PlanChange](value, next, map)],
   )
-  const result = Object.assign(next, ...taken) as ClusterPlan
-  const drained = drainedAfter(map, plan, change)
+  const result = Object.assign(next, ...updates) as ClusterPlan
+  const drained = applyDrainChange(map, plan, change)
   const maxBytes = result.maxBytes ?? map.bytesMax
-  const slots = slotsAfter(fields, plan.slots, change, maxBytes)
+  const slots = applySlotChange(fields, plan.slots, change, maxBytes)
   const level = slots === plan.slots ? result.level : Math.max(result.level, levels.slotMoves)
   const fault =
     change.maxBytes === undefined
       ? null
       : faultOfMaxBytes(maxBytes, plannedShards(fields, slots), shardBytesMin)
   if (fault !== null) throw new PlanRefusedError('UNSAFE', fault)
-  return { ...result, level, drained, labels: withoutGone(map, result.labels), slots }
+  return { ...result, level, drained, labels: pruneLabels(map, result.labels), slots }
 }
 
 /** Returns the same object if the change says nothing about slots. */
-function slotsAfter(
+function applySlotChange(
   fields: SlotFields,
   plan: SlotPlan,
   { shards, maxPauseMs, moves }: PlanChange,
@@ -96,11 +103,11 @@ function slotsAfter(
   const before = Array.isArray(moves) && moves.length === 0 ? withoutSlotMoves(fields, plan) : plan
   const changed = shards === undefined ? before : changeSlotPlan(fields, before, shards, maxBytes)
   if (maxPauseMs === undefined) return changed
-  return { ...changed, maxPauseMs: integer(maxPauseMs, PAUSE_MS_MIN, PAUSE_MS_MAX, 'maxPauseMs') }
+  return { ...changed, maxPauseMs: requireInteger(maxPauseMs, PAUSE_MS_MIN, PAUSE_MS_MAX, 'maxPauseMs') }
 }
 
 /** Returns the ordered moves that are still to be done: not those that were, nor any that has become impossible. */
-export const unfulfilledMoves = (map: ShardMap, { moves }: ClusterPlan): ClusterPlan['moves'] =>
+export const pendingMoves = (map: ShardMap, { moves }: ClusterPlan): ClusterPlan['moves'] =>
   moves.filter(({ group, nodes }) => {
     const known = map.groups.find((one) => one.group === group)
     const isPossible = nodes.every(
@@ -111,57 +118,67 @@ export const unfulfilledMoves = (map: ShardMap, { moves }: ClusterPlan): Cluster
     return known.change !== null || !sameMembers(hosts, nodes)
   })
 
-type Taker = (value: unknown, plan: ClusterPlan, map: ShardMap) => Partial<ClusterPlan>
+type SettingParser = (value: unknown, plan: ClusterPlan, map: ShardMap) => Partial<ClusterPlan>
 
-const takers: Readonly<Record<keyof PlanChange, Taker>> = {
+const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
   copies: (copies) =>
-    copies === 1 || copies === 3 || copies === 5 ? { copies } : bad('copies must be 1, 3 or 5'),
-  paused: (paused) => (typeof paused === 'boolean' ? { paused } : bad('paused must be true or false')),
+    copies === 1 || copies === 3 || copies === 5 ? { copies } : badRequest('copies must be 1, 3 or 5'),
+  paused: (paused) => (typeof paused === 'boolean' ? { paused } : badRequest('paused must be true or false')),
   movesAtOnce: (movesAtOnce) => ({
-    movesAtOnce: integer(movesAtOnce, 1, MOVES_AT_ONCE_MAX, 'movesAtOnce'),
+    movesAtOnce: requireInteger(movesAtOnce, 1, CONCURRENT_MOVES_MAX, 'movesAtOnce'),
   }),
   bytesPerSecond: (bytes) => {
     if (typeof bytes === 'number' && bytes > 0 && bytes < BYTES_PER_SECOND_MIN)
-      bad(
+      badRequest(
         `bytesPerSecond must be 0 (no limit) or at least ${BYTES_PER_SECOND_MIN}; snapshots would time out at a lower rate`,
       )
-    return { bytesPerSecond: integer(bytes, 0, Number.MAX_SAFE_INTEGER, 'bytesPerSecond') }
+    return { bytesPerSecond: requireInteger(bytes, 0, Number.MAX_SAFE_INTEGER, 'bytesPerSecond') }
   },
-  leaders: (given) => {
-    const leaders = leaderRules.find((rule) => rule === given)
-    return leaders === undefined ? bad(`leaders must be one of ${leaderRules.join(', ')}`) : { leaders }
+  leaders: (input) => {
+    const leaders = leaderRules.find((rule) => rule === input)
+    return leaders === undefined
+      ? badRequest(`leaders must be one of ${leaderRules.join(', ')}`)
+      : { leaders }
   },
-  maxBytes: (given, { level }) => ({
-    maxBytes: integer(given, 0, Number.MAX_SAFE_INTEGER, 'maxBytes'),
+  maxBytes: (input, { level }) => ({
+    maxBytes: requireInteger(input, 0, Number.MAX_SAFE_INTEGER, 'maxBytes'),
     level: Math.max(level, levels.changedLimits),
   }),
   drain: () => ({}),
   undrain: () => ({}),
   shards: () => ({}),
   maxPauseMs: () => ({}),
-  level: (given, { level }) => ({ level: Math.max(level, integer(given, levels.plan, LEVEL, 'level')) }),
-  transactions: (given, { level }) =>
-    given === true ? { level: Math.max(level, levels.transactions) } : bad('transactions can only be true'),
-  tokens: (given, { tokens }) => ({ tokens: tokensAfter(given, tokens) }),
-  labels: (given, plan, map) => ({ labels: relabelled(given, plan, map) }),
-  moves: (given, _, map) => {
-    const moves = list(given, 'moves').map((one) => ordered(one, map))
+  level: (input, { level }) => ({
+    level: Math.max(level, requireInteger(input, levels.plan, LEVEL, 'level')),
+  }),
+  transactions: (input, { level }) =>
+    input === true
+      ? { level: Math.max(level, levels.transactions) }
+      : badRequest('transactions can only be true'),
+  tokens: (input, { tokens }) => ({ tokens: applyTokenChange(input, tokens) }),
+  labels: (input, plan, map) => ({ labels: applyLabelChange(input, plan, map) }),
+  moves: (input, _, map) => {
+    const moves = requireArray(input, 'moves').map((one) => parseMove(one, map))
     // The last order for a shard counts. An earlier one would be carried out after it.
     return { moves: [...new Map(moves.map((move) => [move.group, move])).values()] }
   },
 }
 
 /** Nodes that have left the map are forgotten. At least one node stays that may host something. */
-function drainedAfter(map: ShardMap, plan: ClusterPlan, { drain = [], undrain = [] }: PlanChange): DirId[] {
-  const coming = list(drain, 'drain').map((name) => nodeNamed(map, name).dirId)
-  const going = list(undrain, 'undrain').map((name) => nodeNamed(map, name).dirId)
-  const both = coming.find((dirId) => going.includes(dirId))
-  if (both !== undefined) bad('cannot drain and undrain the same node in one change')
-  const drained = [...new Set([...plan.drained, ...coming])].filter(
-    (dirId) => !going.includes(dirId) && map.nodes.some((node) => node.dirId === dirId),
+function applyDrainChange(
+  map: ShardMap,
+  plan: ClusterPlan,
+  { drain = [], undrain = [] }: PlanChange,
+): DirId[] {
+  const toDrain = requireArray(drain, 'drain').map((name) => requireNode(map, name).dirId)
+  const toUndrain = requireArray(undrain, 'undrain').map((name) => requireNode(map, name).dirId)
+  const both = toDrain.find((dirId) => toUndrain.includes(dirId))
+  if (both !== undefined) badRequest('cannot drain and undrain the same node in one change')
+  const drained = [...new Set([...plan.drained, ...toDrain])].filter(
+    (dirId) => !toUndrain.includes(dirId) && map.nodes.some((node) => node.dirId === dirId),
   )
-  const isLeft = map.nodes.some(({ dirId }) => !drained.includes(dirId) && !map.leaving.includes(dirId))
-  if (coming.length > 0 && !isLeft)
+  const hasHostLeft = map.nodes.some(({ dirId }) => !drained.includes(dirId) && !map.leaving.includes(dirId))
+  if (toDrain.length > 0 && !hasHostLeft)
     throw new PlanRefusedError(
       'UNSAFE',
       'cannot drain every node: at least one must remain to host the shards',
@@ -169,47 +186,48 @@ function drainedAfter(map: ShardMap, plan: ClusterPlan, { drain = [], undrain = 
   return drained
 }
 
-function relabelled(given: unknown, plan: ClusterPlan, map: ShardMap): Record<DirId, Labels> {
+function applyLabelChange(input: unknown, plan: ClusterPlan, map: ShardMap): Record<DirId, Labels> {
   const labels = { ...plan.labels }
-  for (const [name, wanted] of Object.entries(record(given, 'labels'))) {
-    const { dirId } = nodeNamed(map, name)
+  for (const [name, wanted] of Object.entries(requireObject(input, 'labels'))) {
+    const { dirId } = requireNode(map, name)
     const own: Record<string, string> = { ...labels[dirId] }
-    for (const [key, value] of Object.entries(record(wanted, `labels of ${name}`)))
+    for (const [key, value] of Object.entries(requireObject(wanted, `labels of ${name}`)))
       if (value === null) delete own[key]
-      else own[label(key)] = label(value)
-    if (Object.keys(own).length > LABELS_MAX) bad(`${name} would have more than ${LABELS_MAX} labels`)
+      else own[requireLabel(key)] = requireLabel(value)
+    if (Object.keys(own).length > LABELS_MAX) badRequest(`${name} would have more than ${LABELS_MAX} labels`)
     if (Object.keys(own).length === 0) delete labels[dirId]
     else labels[dirId] = own
   }
   return labels
 }
 
-const withoutGone = (map: ShardMap, labels: ClusterPlan['labels']): ClusterPlan['labels'] =>
+const pruneLabels = (map: ShardMap, labels: ClusterPlan['labels']): ClusterPlan['labels'] =>
   Object.fromEntries(
     Object.entries(labels).filter(([dirId]) => map.nodes.some((node) => node.dirId === dirId)),
   )
 
-function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
-  const { group, nodes: names } = record(given, 'a move')
+function parseMove(input: unknown, map: ShardMap): ClusterPlan['moves'][number] {
+  const { group, nodes: names } = requireObject(input, 'a move')
   const known = map.groups.find((one) => one.group === group && group !== META_GROUP)
   if (known === undefined)
     throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${formatInput(group)}`)
-  const nodes = list(names, 'nodes of a move').map((name) => nodeNamed(map, name).dirId)
+  const nodes = requireArray(names, 'nodes of a move').map((name) => requireNode(map, name).dirId)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
-    bad(`a move of shard ${known.group} must list at least one node, without duplicates`)
-  if (nodes.length > REPLICAS_MAX) bad(`shard ${known.group} can be placed on at most ${REPLICAS_MAX} nodes`)
+    badRequest(`a move of shard ${known.group} must list at least one node, without duplicates`)
+  if (nodes.length > REPLICAS_MAX)
+    badRequest(`shard ${known.group} can be placed on at most ${REPLICAS_MAX} nodes`)
   return { group: known.group, nodes }
 }
 
-function nodeNamed(map: ShardMap, name: unknown): MapNode {
+function requireNode(map: ShardMap, name: unknown): MapNode {
   const node = map.nodes.find((one) => one.name === name || one.dirId === name)
   if (node !== undefined) return node
   throw new PlanRefusedError('UNKNOWN_NODE', `there is no node ${formatInput(name)}`)
 }
 
-function label(text: unknown): string {
+function requireLabel(text: unknown): string {
   if (typeof text !== 'string' || text === '' || Buffer.byteLength(text) > LABEL_BYTES_MAX)
-    bad(`label names and values must be strings of 1 to ${LABEL_BYTES_MAX} bytes`)
+    badRequest(`label names and values must be strings of 1 to ${LABEL_BYTES_MAX} bytes`)
   // Such a key would set the prototype instead.
-  return text === '__proto__' ? bad('__proto__ is not allowed as a label name or value') : text
+  return text === '__proto__' ? badRequest('__proto__ is not allowed as a label name or value') : text
 }

@@ -22,10 +22,10 @@ export interface ViewInputs {
   /** Moves that would be made by themselves if `replaceAfterMs` was not 0. */
   readonly possible: readonly PlannedMove[]
   /** Returns what a change that is under way was begun for; null if another leader began it. */
-  readonly begunAs: (change: number) => BegunMove | null
+  readonly startedMoveOf: (change: number) => StartedMove | null
 }
 
-export interface BegunMove {
+export interface StartedMove {
   readonly why: MoveReason
   readonly coming: readonly DirId[]
 }
@@ -42,7 +42,7 @@ export function clusterView(
   const nameOf = (dirId: DirId): string => names.get(dirId) ?? dirId
   const { copies, paused, movesAtOnce, bytesPerSecond, leaders } = plan
   return {
-    basis: basisOf(map, epoch),
+    basis: planFingerprint(map, epoch),
     decidedBy: nameOf(inputs.decidedBy),
     copies,
     paused,
@@ -52,7 +52,7 @@ export function clusterView(
     maxBytes: plan.maxBytes ?? map.bytesMax,
     replaceAfterMs: inputs.replaceAfterMs,
     nodes: nodeViews(map, plan, inputs.stateOf),
-    underWay: map.groups.flatMap((group) => openMove(group, nameOf, inputs.begunAs)),
+    underWay: map.groups.flatMap((group) => openMove(group, nameOf, inputs.startedMoveOf)),
     next: inputs.placement.moves.map((move) => plannedMove(map, move, nameOf)),
     possible: inputs.possible.map((move) => plannedMove(map, move, nameOf)),
     ...(plan.tokens.length === 0
@@ -63,7 +63,7 @@ export function clusterView(
 }
 
 /** Changes whenever a plan could become another one: with who hosts what, the nodes, and what operators said. */
-export function basisOf(map: ShardMap, planEpoch: number): string {
+export function planFingerprint(map: ShardMap, planEpoch: number): string {
   const hosts = map.groups.map(({ group, replicas, change }) => [
     group,
     replicas.map(({ incarnation }) => incarnation).toSorted((one, other) => one - other),
@@ -100,18 +100,18 @@ function nodeViews(map: ShardMap, plan: ClusterPlan, stateOf: ViewInputs['stateO
 function openMove(
   { group, replicas, change }: MapGroup,
   nameOf: NameOf,
-  begunAs: ViewInputs['begunAs'],
+  startedMoveOf: ViewInputs['startedMoveOf'],
 ): MoveView[] {
   if (change === null) return []
   const target = new Set(change.target)
-  const begun = begunAs(change.id)
+  const started = startedMoveOf(change.id)
   return [
     {
       group,
       nodes: replicas.filter(({ incarnation }) => target.has(incarnation)).map(({ node }) => nameOf(node)),
-      coming: (begun?.coming ?? []).map(nameOf),
+      coming: (started?.coming ?? []).map(nameOf),
       going: replicas.filter(({ incarnation }) => !target.has(incarnation)).map(({ node }) => nameOf(node)),
-      why: begun?.why ?? 'unknown',
+      why: started?.why ?? 'unknown',
       change: change.id,
       cancelled: change.cancelled,
     },

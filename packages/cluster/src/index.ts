@@ -1,11 +1,11 @@
 // The shard map as replicated state, and every plan about it. Pure: nothing here waits, reads a clock or draws a number.
 export type { BanCommand } from './ban-command.ts'
-export { copyHolders } from './arriving-nodes.ts'
-export { CATCH_UP_ROUND_MS, CatchUp } from './catch-up.ts'
-export { changePlan, type PlanResult, unfulfilledMoves } from './change-plan.ts'
+export { nodesWithCopy } from './joining-nodes.ts'
+export { CATCH_UP_ROUND_MS, CatchUpTracker } from './catch-up.ts'
+export { changePlan, type PlanResult, pendingMoves } from './change-plan.ts'
 export { sameMembers } from './members.ts'
 export type { Refusal } from './refusal.ts'
-export { basisOf, type BegunMove, clusterView } from './cluster-view.ts'
+export { planFingerprint, type StartedMove, clusterView } from './cluster-view.ts'
 export {
   decodeMetaCommand,
   decodeMetaReport,
@@ -14,17 +14,17 @@ export {
   type MembershipReport,
   type MetaCommand,
   type MetaReport,
-  nodeArray,
-  nodeOf,
+  encodeNodeFields,
+  parseNodeFields,
 } from './meta-command.ts'
-export { planForSuccessor } from './heritage.ts'
-export { isOver } from './is-over.ts'
+export { planForSuccessor } from './inherit-settings.ts'
+export { isReplicaRemoved } from './is-replica-removed.ts'
 export { banNodes } from './ban-nodes.ts'
 export { selectBootstrapNodes, sharedMachines } from './machines.ts'
 export { FIRST_INCARNATION, MetaState } from './meta-state.ts'
-export { copiesToAwait, type CopyViews, type MissingCopy, missingCopies } from './missing-copies.ts'
-export { nextStep, type MembersStep } from './next-step.ts'
-export { movesToBegin } from './moves-to-begin.ts'
+export { copiesToAwait, type ReplicationView, type MissingCopy, missingCopies } from './missing-copies.ts'
+export { nextMembershipStep, type MembershipStep } from './next-step.ts'
+export { movesToStart } from './moves-to-start.ts'
 export { placeReplicas, placeSlots } from './placement.ts'
 export { planMetaMembers } from './plan-meta.ts'
 export { planPlacement } from './plan-placement.ts'
@@ -37,7 +37,7 @@ export {
   type PlannedTransfer,
 } from './plan-transfer.ts'
 export { planCancel } from './plan-cancel.ts'
-export { routesAsWell } from './routes.ts'
+export { isRoutingEquivalent } from './routes.ts'
 export {
   decodePlanRecord,
   encodePlanRecord,
@@ -50,13 +50,13 @@ export {
   type Reconciliation,
   type ReconciliationReport,
   type ReconcilingShard,
-  ownersFound,
+  resolveSlotOwners,
 } from './slots/reconciliation.ts'
 export { lastGroupOf } from './slots/change-slots.ts'
 export {
   emptiedShards,
-  slotMoveInTheWay,
-  slotMovesToBegin,
+  blockingSlotMove,
+  slotMovesToStart,
   slotMoveToUndo,
   withoutDoneSlots,
 } from './slots/next-slots.ts'

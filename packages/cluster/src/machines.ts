@@ -13,7 +13,7 @@ export function machinesOf(
   const labelOf = ({ dirId }: MapNode): string | undefined => labels[dirId]?.['host']
   const labelsAt = new Map<string, Set<string>>()
   for (const node of nodes) {
-    const [host, label] = [hostIn(node.peerAddress), labelOf(node)]
+    const [host, label] = [routableHost(node.peerAddress), labelOf(node)]
     if (host === null || label === undefined) continue
     labelsAt.set(host, (labelsAt.get(host) ?? new Set()).add(label))
   }
@@ -23,7 +23,7 @@ export function machinesOf(
   }
   // The old directory of a wiped node has the address of the new one, and never runs again.
   const machineOf = (node: MapNode): string | null =>
-    labelOf(node) ?? (isSuperseded(node, nodes) ? null : machineAt(hostIn(node.peerAddress)))
+    labelOf(node) ?? (isSuperseded(node, nodes) ? null : machineAt(routableHost(node.peerAddress)))
   return new Map(nodes.map((node) => [node.dirId, machineOf(node)]))
 }
 
@@ -56,7 +56,7 @@ export function selectBootstrapNodes<Listed extends { readonly address: string }
   listed: readonly Listed[],
   copies: number,
 ): readonly Listed[] {
-  const hosts = listed.map(({ address }) => hostIn(address))
+  const hosts = listed.map(({ address }) => routableHost(address))
   const first = listed.filter((_, at) => hosts[at] === null || hosts.indexOf(hosts[at] ?? null) === at)
   return first.length >= copies ? first : listed
 }
@@ -65,14 +65,14 @@ export function selectBootstrapNodes<Listed extends { readonly address: string }
  * Returns the host in a peer address; null for one that means another machine to each node, as loopback does. Nodes tell their addresses in one
  * form (`readAddress` of the transport), so that only few spellings are left.
  */
-function hostIn(address: string): string | null {
+function routableHost(address: string): string | null {
   const written = address.slice(0, address.lastIndexOf(':')).toLowerCase().replace(/\.$/, '')
-  const host = ipv4In(written) ?? written
+  const host = mappedIpv4(written) ?? written
   return /^(?:|localhost|.*\.localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(host) ? null : host
 }
 
 /** Returns `10.0.0.1` for `[::ffff:a00:1]`: the same address, as a socket for both families names it. */
-function ipv4In(host: string): string | null {
+function mappedIpv4(host: string): string | null {
   const [, high, low] = /^\[::ffff:([\da-f]{1,4}):([\da-f]{1,4})\]$/.exec(host) ?? []
   if (high === undefined || low === undefined) return null
   return [high, low]

@@ -1,9 +1,14 @@
 // Commands in the meta group's log. They are rare, so that they are plain msgpackr arrays, which are checked when they are decoded.
 import { BadFrameError, type DirId, limits, type MapNode } from '@quorate/protocol'
 import { Packr } from 'msgpackr'
-import { type BanCommand, banArray, banOf } from './ban-command.ts'
+import { type BanCommand, encodeBanFields, parseBanCommand } from './ban-command.ts'
 import { isPlanText } from './plan-record.ts'
-import { type SlotCommand, slotCommandArray, slotCommandOf, type SlotReport } from './slots/slot-command.ts'
+import {
+  type SlotCommand,
+  encodeSlotCommandFields,
+  parseSlotCommand,
+  type SlotReport,
+} from './slots/slot-command.ts'
 
 const packr = new Packr({ useRecords: false })
 
@@ -57,11 +62,17 @@ export type MembershipReport =
 export function encodeMetaCommand(command: MetaCommand): Uint8Array {
   switch (command.type) {
     case 'form':
-      return packr.pack([1, command.nodes.map(nodeArray), command.shards, command.replicas, command.bytesMax])
+      return packr.pack([
+        1,
+        command.nodes.map(encodeNodeFields),
+        command.shards,
+        command.replicas,
+        command.bytesMax,
+      ])
     case 'open':
       return packr.pack([2])
     case 'addNode':
-      return packr.pack([3, nodeArray(command.node)])
+      return packr.pack([3, encodeNodeFields(command.node)])
     case 'assign':
       return packr.pack([4, command.group, command.nodes])
     case 'cancel':
@@ -83,9 +94,9 @@ export function encodeMetaCommand(command: MetaCommand): Uint8Array {
     case 'shardRecovered':
     case 'slotsFound':
     case 'shardCounted':
-      return packr.pack(slotCommandArray(command))
+      return packr.pack(encodeSlotCommandFields(command))
     case 'banNodes':
-      return packr.pack(banArray(command))
+      return packr.pack(encodeBanFields(command))
   }
 }
 
@@ -100,13 +111,21 @@ export function decodeMetaCommand(bytes: Uint8Array): MetaCommand {
   if (!Array.isArray(decoded)) throw new BadFrameError('meta command is not an array')
   const [kind, first, second, third, fourth = 0] = decoded as unknown[]
   if (kind === 1 && Array.isArray(first) && isCount(second) && isCount(third) && isNatural(fourth))
-    return { type: 'form', nodes: first.map(nodeOf), shards: second, replicas: third, bytesMax: fourth }
+    return {
+      type: 'form',
+      nodes: first.map(parseNodeFields),
+      shards: second,
+      replicas: third,
+      bytesMax: fourth,
+    }
   if (kind === 2) return { type: 'open' }
-  if (kind === 3) return { type: 'addNode', node: nodeOf(first) }
+  if (kind === 3) return { type: 'addNode', node: parseNodeFields(first) }
   if (kind === 6 && typeof first === 'string') return { type: 'removeNode', dirId: first }
   if (kind === 9 && isPlanText(first)) return { type: 'plan', text: first }
   const fields = decoded as unknown[]
-  return slotCommandOf(fields) ?? banOf(fields) ?? membershipOf(fields) ?? unknown()
+  return (
+    parseSlotCommand(fields) ?? parseBanCommand(fields) ?? parseMembershipCommand(fields) ?? unknownCommand()
+  )
 }
 
 /** Decodes the command of a peer, which may only report. Throws a `BadFrameError` for anything else. */
@@ -128,7 +147,7 @@ const reports: ReadonlySet<MetaCommand['type']> = new Set([
   'shardCounted',
 ])
 
-function membershipOf([kind, group, second, term, voters]: unknown[]): MetaCommand | null {
+function parseMembershipCommand([kind, group, second, term, voters]: unknown[]): MetaCommand | null {
   if (!isNatural(group)) return null
   if (kind === 4 && isListOf(second, (one) => typeof one === 'string'))
     return { type: 'assign', group, nodes: second as string[] }
@@ -141,26 +160,26 @@ function membershipOf([kind, group, second, term, voters]: unknown[]): MetaComma
   return null
 }
 
-function unknown(): never {
+function unknownCommand(): never {
   throw new BadFrameError('unknown meta command')
 }
 
 const isNatural = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
-const isListOf = (value: unknown, isOne: (one: unknown) => boolean): value is unknown[] =>
-  Array.isArray(value) && value.length <= limits.configurationReplicas && value.every(isOne)
+const isListOf = (value: unknown, isItem: (one: unknown) => boolean): value is unknown[] =>
+  Array.isArray(value) && value.length <= limits.configurationReplicas && value.every(isItem)
 
 const isCount = (value: unknown): value is number =>
   Number.isSafeInteger(value) && (value as number) > 0 && (value as number) <= 1_024
 
-export const nodeArray = (node: MapNode): unknown[] => [
+export const encodeNodeFields = (node: MapNode): unknown[] => [
   node.dirId,
   node.name,
   node.peerAddress,
   node.clientAddress,
 ]
 
-export function nodeOf(value: unknown): MapNode {
+export function parseNodeFields(value: unknown): MapNode {
   if (!Array.isArray(value)) throw new BadFrameError('node in a meta command is not an array')
   const [dirId, name, peerAddress, clientAddress] = value as unknown[]
   if (

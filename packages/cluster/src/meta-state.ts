@@ -22,7 +22,7 @@ import { decodeMetaCommand, type MetaCommand } from './meta-command.ts'
 import { placeReplicas, placeSlots } from './placement.ts'
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord, planRecord } from './plan-record.ts'
 import { changeSlots } from './slots/change-slots.ts'
-import { numberOf, recovered, recoveriesBefore } from './slots/recovered-numbers.ts'
+import { epochOfIndex, stateAfterRecovery, recoveriesBefore } from './slots/recovered-numbers.ts'
 import type { SlotCommand, SlotReport } from './slots/slot-command.ts'
 import { decodeSlotRecord, encodeSlotRecord, noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
 import { supersededName } from './superseded.ts'
@@ -37,7 +37,7 @@ const FORMAT = 2
 const PLAN_FORMAT = 3
 /** Formats with a plan and moves of slots, and with the latter alone. */
 const SLOTS_FORMAT = 4
-const SLOTS_ALONE_FORMAT = 5
+const SLOTS_ONLY_FORMAT = 5
 
 /**
  * Incarnation of the founder's replica in the meta group. It is fixed, as that replica exists before there is a log that could mint one.
@@ -65,7 +65,7 @@ export class MetaState implements ReplicatedState {
   readonly #fields: MetaFields
   /** Why the newest command was refused. Only its proposer needs that, so that it is not part of the replicated state. */
   #refused: Refusal | null = null
-  #hashed: { readonly index: number; readonly hash: string } | null = null
+  #cachedHash: { readonly index: number; readonly hash: string } | null = null
 
   private constructor(
     applied: { readonly index: number; readonly term: number; readonly clock: number },
@@ -100,10 +100,13 @@ export class MetaState implements ReplicatedState {
   ): MetaState {
     const view = new DataView(machine.buffer, machine.byteOffset, machine.byteLength)
     const [mapRow, second, third] = rows
-    if (machine.length !== MACHINE_BYTES || mapRow === undefined || rows.length !== rowsIn(view.getUint8(0)))
+    if (
+      machine.length !== MACHINE_BYTES ||
+      mapRow === undefined ||
+      rows.length !== rowCountOf(view.getUint8(0))
+    )
       throw new BadFrameError('unsupported format of the meta group checkpoint')
-    const [planRow, slotsRow] =
-      view.getUint8(0) === SLOTS_ALONE_FORMAT ? [undefined, second] : [second, third]
+    const [planRow, slotsRow] = view.getUint8(0) === SLOTS_ONLY_FORMAT ? [undefined, second] : [second, third]
     return new MetaState(
       { ...applied, clock: view.getFloat64(1, true) },
       {
@@ -151,7 +154,7 @@ export class MetaState implements ReplicatedState {
 
   /** The number that the newest command gave to what it made: an epoch, the id of a change of members or of a move. */
   get number(): number {
-    return numberOf(this.#appliedIndex, this.#fields.slots.recoveries)
+    return epochOfIndex(this.#appliedIndex, this.#fields.slots.recoveries)
   }
 
   get formed(): boolean {
@@ -218,13 +221,13 @@ export class MetaState implements ReplicatedState {
 
   /** Computed once for each state, as it is read more often than commands come. */
   stateHash(): string {
-    if (this.#hashed?.index === this.#appliedIndex) return this.#hashed.hash
+    if (this.#cachedHash?.index === this.#appliedIndex) return this.#cachedHash.hash
     const { map, plan, slots, shards, replicas, open } = this.#fields
     const sum = createHash('sha256').update(encodeShardMap(map))
     if (plan.epoch > 0) sum.update(encodePlanRecord(plan))
     if (slots.epoch > 0) sum.update(encodeSlotRecord(slots))
     const hash = sum.update([this.#clock, shards, replicas, open].join(' ')).digest('hex').slice(0, 32)
-    this.#hashed = { index: this.#appliedIndex, hash }
+    this.#cachedHash = { index: this.#appliedIndex, hash }
     return hash
   }
 
@@ -262,19 +265,23 @@ export class MetaState implements ReplicatedState {
 
   #ban(command: BanCommand, number: number): void {
     const isRecovered = command.survivors.some(({ group }) => group === META_GROUP)
-    if (isRecovered && command.map !== undefined) this.#follow(command.map)
+    if (isRecovered && command.map !== undefined) this.#adoptMap(command.map)
     this.#changeMap(banNodes(this.#fields.map, command), number)
     if (!isRecovered) return
     // Also where no node could be struck out: what this group has lost is lost all the same.
     this.#refused = null
-    const { map, slots } = recovered(this.#fields, this.#appliedIndex, command.needsReconciliation === true)
+    const { map, slots } = stateAfterRecovery(
+      this.#fields,
+      this.#appliedIndex,
+      command.needsReconciliation === true,
+    )
     this.#fields.slots = slots
     this.#change(slots.epoch, map)
     // Nodes may have heard of newer ones that are lost. They take these in their place.
     if (this.#fields.plan.epoch > 0) this.#fields.plan = { ...this.#fields.plan, epoch: slots.epoch }
   }
 
-  #follow(newest: ShardMap): void {
+  #adoptMap(newest: ShardMap): void {
     const { map, slots } = this.#fields
     if (newest.clusterId !== map.clusterId) return
     this.#fields.map = {
@@ -316,7 +323,10 @@ export class MetaState implements ReplicatedState {
     if (this.formed || command.nodes.length === 0) return
     const replicas = command.nodes
       .slice(0, metaReplicas(command.nodes.length))
-      .map((node, at) => ({ incarnation: at === 0 ? FIRST_INCARNATION : this.#mint(), node: node.dirId }))
+      .map((node, at) => ({
+        incarnation: at === 0 ? FIRST_INCARNATION : this.#allocateIncarnation(),
+        node: node.dirId,
+      }))
     this.#fields.shards = command.shards
     this.#fields.replicas = command.replicas
     // The group begins with one member. The others join as in any other change.
@@ -334,7 +344,7 @@ export class MetaState implements ReplicatedState {
     const placed = placeReplicas(shards, nodes.length, this.#fields.replicas)
     const created: MapGroup[] = shards.map((group, at) => {
       const replicas = (placed[at] ?? []).map((node) => ({
-        incarnation: this.#mint(),
+        incarnation: this.#allocateIncarnation(),
         node: nodes[node]?.dirId ?? '',
       }))
       const founders = ascending(replicas.map(({ incarnation }) => incarnation))
@@ -356,7 +366,7 @@ export class MetaState implements ReplicatedState {
     if (faultOfShardMap(map) === null) this.#fields.map = map
   }
 
-  #mint(): number {
+  #allocateIncarnation(): number {
     const { map } = this.#fields
     this.#fields.map = { ...map, nextIncarnation: map.nextIncarnation + 1 }
     return map.nextIncarnation
@@ -370,10 +380,10 @@ export class MetaState implements ReplicatedState {
 const MACHINE_BYTES = 18
 
 function formatOf(hasPlan: boolean, hasSlots: boolean): number {
-  if (hasSlots) return hasPlan ? SLOTS_FORMAT : SLOTS_ALONE_FORMAT
+  if (hasSlots) return hasPlan ? SLOTS_FORMAT : SLOTS_ONLY_FORMAT
   return hasPlan ? PLAN_FORMAT : FORMAT
 }
 
 /** Returns how many rows belong to a head of this format; 0 for an unknown one. */
-const rowsIn = (format: number): number =>
-  ({ [FORMAT]: 1, [PLAN_FORMAT]: 2, [SLOTS_ALONE_FORMAT]: 2, [SLOTS_FORMAT]: 3 })[format] ?? 0
+const rowCountOf = (format: number): number =>
+  ({ [FORMAT]: 1, [PLAN_FORMAT]: 2, [SLOTS_ONLY_FORMAT]: 2, [SLOTS_FORMAT]: 3 })[format] ?? 0

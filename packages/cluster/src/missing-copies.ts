@@ -8,14 +8,14 @@ import {
   META_GROUP,
   type ShardMap,
 } from '@quorate/protocol'
-import { copyHolders } from './arriving-nodes.ts'
-import { metaCopies } from './change-members.ts'
+import { nodesWithCopy } from './joining-nodes.ts'
+import { desiredMetaReplicas } from './change-members.ts'
 import { countMachines, machinesOf } from './machines.ts'
 import { oddAtMost } from './plan-copies.ts'
 import { isSuperseded } from './superseded.ts'
 
 /** What one node knows of all nodes now, itself included. */
-export interface CopyViews {
+export interface ReplicationView {
   /** Returns true if the node is heard, and neither stops nor has a disk that hangs. Only copies there count. */
   readonly isPresent: (node: DirId) => boolean
   /** Returns true if the node could take another replica now. */
@@ -33,25 +33,25 @@ export interface CopyViews {
  * many nodes are away that none of them is replaced. No copy will come where moves are `paused` or `ordered` by operators only, or where
  * `nobody` can take one.
  */
-export type Prospect = 'coming' | 'noMajority' | 'outage' | 'paused' | 'ordered' | 'nobody'
+export type RepairOutlook = 'coming' | 'noMajority' | 'outage' | 'paused' | 'ordered' | 'nobody'
 
 export interface MissingCopy {
   readonly group: GroupId
   /** Hosts of the group whose copies do not count now. */
   readonly absent: readonly DirId[]
-  readonly prospect: Prospect
+  readonly prospect: RepairOutlook
 }
 
 /** Returns the groups that have fewer copies on present nodes than the plan wants. */
-export function missingCopies(map: ShardMap, plan: ClusterPlan, views: CopyViews): MissingCopy[] {
-  const copies = new Copies(map, plan, views)
+export function missingCopies(map: ShardMap, plan: ClusterPlan, views: ReplicationView): MissingCopy[] {
+  const copies = new ReplicationAnalysis(map, plan, views)
   return map.groups.flatMap((group): MissingCopy[] => {
     const members = copies.membersOf(group)
     const absent = members.filter((node) => !copies.isPresent(node))
     const present = members.length - absent.length
-    if (present >= copies.wantedOf(group)) return []
+    if (present >= copies.desiredCopies(group)) return []
     const size = Math.max(members.length, group.change?.target.length ?? 0)
-    const prospect = absent.length * 2 >= size ? 'noMajority' : copies.prospectOf(group, present)
+    const prospect = absent.length * 2 >= size ? 'noMajority' : copies.repairOutlookOf(group, present)
     return [{ group: group.group, absent, prospect }]
   })
 }
@@ -60,20 +60,25 @@ export function missingCopies(map: ShardMap, plan: ClusterPlan, views: CopyViews
  * Returns the groups for which a node that is to stop should stay a little longer: a copy is on its way that takes the place of its own, or
  * without which the group would lose its majority together with this node.
  */
-export function copiesToAwait(map: ShardMap, plan: ClusterPlan, views: CopyViews, self: DirId): GroupId[] {
-  const copies = new Copies(map, plan, views)
+export function copiesToAwait(
+  map: ShardMap,
+  plan: ClusterPlan,
+  views: ReplicationView,
+  self: DirId,
+): GroupId[] {
+  const copies = new ReplicationAnalysis(map, plan, views)
   const isAwaited = (group: MapGroup): boolean => {
     const members = copies.membersOf(group)
     if (!members.includes(self)) return false
-    const isArriving = copies.arrivingAt(group).length > 0
+    const isArriving = copies.joiningNodesOf(group).length > 0
     if (isArriving && isLeaving(group, self)) return true
     const others = members.filter((node) => node !== self && copies.isPresent(node)).length
     const hasQuorum = (others + 1) * 2 > members.length
-    if (hasQuorum && plan.drained.includes(self) && copies.isEmptied(group)) return true
+    if (hasQuorum && plan.drained.includes(self) && copies.canDrain(group)) return true
     if (!hasQuorum || others * 2 > members.length) return false
     // A node that was only just away comes back, or is replaced much later.
     const staying = members.filter((node) => !copies.isGone(node)).length
-    return isArriving || copies.prospectOf(group, staying) === 'coming'
+    return isArriving || copies.repairOutlookOf(group, staying) === 'coming'
   }
   return map.groups.filter(isAwaited).map(({ group }) => group)
 }
@@ -84,38 +89,40 @@ const isLeaving = ({ replicas, change }: MapGroup, self: DirId): boolean =>
   replicas.some(({ node, incarnation }) => node === self && !change.target.includes(incarnation))
 
 /** The copies that groups have, and those that they may get. */
-class Copies {
+class ReplicationAnalysis {
   readonly #map: ShardMap
   readonly #plan: ClusterPlan
-  readonly #views: CopyViews
+  readonly #views: ReplicationView
   /** Old directories of nodes that were wiped and are back. */
-  readonly #old: ReadonlySet<DirId>
+  readonly #superseded: ReadonlySet<DirId>
   /** Nodes that may host replicas, whether they are present or not. */
   readonly #hosts: readonly DirId[]
   /** Nodes that have copies of shards, without the old directories. Counted once, as each group without a copy asks for an outage. */
   #shardHosts: { readonly size: number; readonly known: readonly DirId[] } | null = null
 
-  constructor(map: ShardMap, plan: ClusterPlan, views: CopyViews) {
+  constructor(map: ShardMap, plan: ClusterPlan, views: ReplicationView) {
     this.#map = map
     this.#plan = plan
     this.#views = views
-    this.#old = new Set(map.nodes.filter((node) => isSuperseded(node, map.nodes)).map(({ dirId }) => dirId))
-    const out = new Set([...this.#old, ...plan.drained, ...map.leaving])
+    this.#superseded = new Set(
+      map.nodes.filter((node) => isSuperseded(node, map.nodes)).map(({ dirId }) => dirId),
+    )
+    const out = new Set([...this.#superseded, ...plan.drained, ...map.leaving])
     this.#hosts = map.nodes.map(({ dirId }) => dirId).filter((node) => !out.has(node))
   }
 
   /** An old directory may have been heard a moment ago; it never will be again. */
   isPresent(node: DirId): boolean {
-    return !this.#old.has(node) && this.#views.isPresent(node)
+    return !this.#superseded.has(node) && this.#views.isPresent(node)
   }
 
   /** Returns the hosts that have a copy: all but those to which it is still being copied. Where that is not known, some may be missing. */
   membersOf(group: MapGroup): readonly DirId[] {
-    return copyHolders(group, this.#views.membersOf(group.group))
+    return nodesWithCopy(group, this.#views.membersOf(group.group))
   }
 
   /** Returns the nodes to which a copy is on its way now. */
-  arrivingAt(group: MapGroup): DirId[] {
+  joiningNodesOf(group: MapGroup): DirId[] {
     const { replicas, change } = group
     if (change === null || change.cancelled) return []
     const members = this.membersOf(group)
@@ -126,34 +133,34 @@ class Copies {
   }
 
   /** Returns the nodes that could take a copy of a group with these members. */
-  takersBeside(members: readonly DirId[]): DirId[] {
+  candidatesExcluding(members: readonly DirId[]): DirId[] {
     const { mayJoin } = this.#views
     return this.#hosts.filter((node) => !members.includes(node) && this.isPresent(node) && mayJoin(node))
   }
 
   /** Returns true if others take the node's place, now or as soon as the leader of the meta group knows. */
   isGone(node: DirId): boolean {
-    return !this.isPresent(node) && (this.#old.has(node) || this.#views.isLost(node))
+    return !this.isPresent(node) && (this.#superseded.has(node) || this.#views.isLost(node))
   }
 
-  wantedOf({ group }: MapGroup): number {
+  desiredCopies({ group }: MapGroup): number {
     if (group !== META_GROUP) return this.#plan.copies
     const machines = machinesOf(this.#map.nodes, this.#plan.labels)
-    return metaCopies(this.#hosts.length, countMachines(this.#hosts, machines))
+    return desiredMetaReplicas(this.#hosts.length, countMachines(this.#hosts, machines))
   }
 
   /** Returns whether a group gets more copies than the `count` that it has now. */
-  prospectOf(group: MapGroup, count: number): Exclude<Prospect, 'noMajority'> {
+  repairOutlookOf(group: MapGroup, count: number): Exclude<RepairOutlook, 'noMajority'> {
     const members = this.membersOf(group)
-    const wanted = this.wantedOf(group)
+    const wanted = this.desiredCopies(group)
     // As the planner does: a group of an even size would bear no more losses than one with a member less. But where two of five are lost and one
     // node can come, it takes the place of one of them.
     const gains = (coming: number): boolean => {
       const size = oddAtMost(Math.min(wanted, count + coming))
       return size > count || (coming > 0 && count < wanted && size < oddAtMost(members.length))
     }
-    if (gains(this.arrivingAt(group).length)) return 'coming'
-    if (!gains(this.takersBeside(members).length)) return 'nobody'
+    if (gains(this.joiningNodesOf(group).length)) return 'coming'
+    if (!gains(this.candidatesExcluding(members).length)) return 'nobody'
     if (this.#plan.paused) return 'paused'
     if (!this.#views.isAutomatic) return 'ordered'
     // Those that are away now may be lost by then.
@@ -161,9 +168,9 @@ class Copies {
   }
 
   /** Returns true if the copies of a group that has a majority now leave the drained nodes. */
-  isEmptied(group: MapGroup): boolean {
+  canDrain(group: MapGroup): boolean {
     if (this.#plan.paused || this.#isOutage(group, (node) => this.isGone(node))) return false
-    return this.takersBeside(this.membersOf(group)).length > 0
+    return this.candidatesExcluding(this.membersOf(group)).length > 0
   }
 
   /**
@@ -180,6 +187,6 @@ class Copies {
   #countShardHosts(): { readonly size: number; readonly known: readonly DirId[] } {
     const shards = this.#map.groups.filter(({ group }) => group !== META_GROUP)
     const hosts = new Set(shards.flatMap((shard) => this.membersOf(shard)))
-    return { size: hosts.size, known: [...hosts].filter((node) => !this.#old.has(node)) }
+    return { size: hosts.size, known: [...hosts].filter((node) => !this.#superseded.has(node)) }
   }
 }

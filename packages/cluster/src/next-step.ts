@@ -4,7 +4,7 @@ import type { Configuration } from '@quorate/raft'
 import { ascending, sameMembers } from './members.ts'
 
 /** The knowledge of the group's leader. */
-export interface ChangeView {
+export interface MembershipChangeView {
   readonly self: number
   readonly change: MapChange
   /** The newest configuration in the log, and whether another may follow it: it and an entry of this term are committed. */
@@ -16,7 +16,7 @@ export interface ChangeView {
   readonly mayLead: (voter: number) => boolean
 }
 
-export type MembersStep =
+export type MembershipStep =
   | { readonly type: 'wait'; readonly why: 'configuration' | 'learners' }
   | { readonly type: 'configure'; readonly voters: readonly number[]; readonly learners: readonly number[] }
   /** The leader is not among the new members. It hands over to a voter that stays, so that nobody waits for an election when it leaves. */
@@ -28,7 +28,7 @@ export type MembersStep =
  * Adds the learners first, then changes the voters in one joint change when all learners are caught up, then tells the meta group. A
  * cancelled change is undone only while the joint change is not in the log; after that it is completed.
  */
-export function nextStep(view: ChangeView): MembersStep {
+export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
   const { self, change, configuration, mayChange, isCaughtUp, mayLead } = view
   const { voters, outgoing, learners } = configuration
   if (!mayChange || outgoing.length > 0) return { type: 'wait', why: 'configuration' }

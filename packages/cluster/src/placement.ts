@@ -2,13 +2,13 @@
 import { limits } from '@quorate/protocol'
 
 /** Returns a well-mixed 32-bit hash of two integers (murmur3's finaliser over both). It must stay the same on every node for ever. */
-export const score = (left: number, right: number): number => mixed(leftPart(left) ^ rightPart(right))
+export const score = (left: number, right: number): number => fmix32(hashLeft(left) ^ hashRight(right))
 
 /** The two parts of a score: whoever compares many pairs computes each once. */
-export const leftPart = (left: number): number => Math.imul(left + 0x9e3779b9, 0x85ebca6b)
-export const rightPart = (right: number): number => Math.imul(right + 0x7f4a7c15, 0xc2b2ae35)
+export const hashLeft = (left: number): number => Math.imul(left + 0x9e3779b9, 0x85ebca6b)
+export const hashRight = (right: number): number => Math.imul(right + 0x7f4a7c15, 0xc2b2ae35)
 
-export function mixed(combined: number): number {
+export function fmix32(combined: number): number {
   let hash = combined
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
@@ -37,11 +37,11 @@ export function placeSlots(shards: readonly number[]): Uint32Array {
  */
 export function placeReplicas(shards: readonly number[], nodes: number, replicas: number): number[][] {
   const count = Math.min(replicas, nodes)
-  const most = Math.ceil((shards.length * count) / nodes)
+  const maxLoad = Math.ceil((shards.length * count) / nodes)
   const load = Array.from({ length: nodes }, () => 0)
   return shards.map((shard, at) => {
     const left = shards.length - at
-    const capacityLeft = (node: number): number => most - (load[node] ?? 0)
+    const capacityLeft = (node: number): number => maxLoad - (load[node] ?? 0)
     const order = load
       .map((_, node) => node)
       .toSorted((one, other) => score(shard, other + 1) - score(shard, one + 1) || one - other)

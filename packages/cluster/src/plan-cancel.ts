@@ -5,20 +5,20 @@ import type { PlacementViews } from './placement-plan.ts'
 /**
  * Returns the next open change that cannot end, as it waits for a replica that is lost or condemned; null if there is none. One that was there
  * before keeps no change from ending as long as the others are a quorum: it may be copied for hours, and would begin anew for ever.
- * `isComing`: the change copies to that node. `hadTime`: each change gets some.
+ * `isJoining`: the change copies to that node. `isPastGracePeriod`: each change gets some.
  */
 export function planCancel(
   { groups }: ShardMap,
   { isLost, isQuarantined }: Pick<PlacementViews, 'isLost' | 'isQuarantined'>,
-  isComing: (node: DirId, change: number) => boolean,
-  hadTime: (change: number) => boolean,
+  isJoining: (node: DirId, change: number) => boolean,
+  isPastGracePeriod: (change: number) => boolean,
 ): { readonly group: GroupId; readonly change: number } | null {
   for (const { group, replicas, change } of groups) {
     if (change === null || change.cancelled) continue
     const target = replicas.filter(({ incarnation }) => change.target.includes(incarnation))
     const lost = target.filter(({ node }) => isLost(node) || isQuarantined(group, node))
-    if (lost.length === 0 || !hadTime(change.id)) continue
-    if (lost.length * 2 >= target.length || lost.some(({ node }) => isComing(node, change.id)))
+    if (lost.length === 0 || !isPastGracePeriod(change.id)) continue
+    if (lost.length * 2 >= target.length || lost.some(({ node }) => isJoining(node, change.id)))
       return { group, change: change.id }
   }
   return null

@@ -1,9 +1,9 @@
 // Plans which nodes host the meta group: three, or five once the cluster has five machines (docs/internals/shards.md, "Placement of replicas").
 import { type ClusterPlan, type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
-import { metaCopies } from './change-members.ts'
+import { desiredMetaReplicas } from './change-members.ts'
 import { spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'
-import { emptyNodes } from './plan-orders.ts'
+import { drainNodes } from './plan-orders.ts'
 import type { PlacementViews } from './placement-plan.ts'
 import { PlacementDraft } from './placement-draft.ts'
 
@@ -15,16 +15,16 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
   const group = map.groups.find((one) => one.group === META_GROUP)
   if (group === undefined || group.change !== null) return null
   const draft = new PlacementDraft(map, [group], plan, views)
-  const hosts = draft.sites.filter(({ mayHost }) => mayHost)
+  const hosts = draft.allNodes.filter(({ mayHost }) => mayHost)
   // An older node counts only nodes. As the next leader it would add the members again that this one removes.
   const machines = views.spreadOverMachines ? new Set(hosts.map(({ machine }) => machine)).size : hosts.length
-  const copies = metaCopies(hosts.length, machines)
+  const copies = desiredMetaReplicas(hosts.length, machines)
   const nobodyLeaves = removeLeaving(draft, map.leaving, copies)
   if (nobodyLeaves && !plan.paused) {
     repairShards(draft, copies)
     addCopies(draft, copies)
     removeCopies(draft, copies)
-    emptyNodes(draft)
+    drainNodes(draft)
     if (draft.shards.every(({ members }) => members.every(({ isReachable }) => isReachable)))
       spreadShards(draft)
   }
@@ -42,7 +42,7 @@ function removeLeaving(draft: PlacementDraft, leaving: readonly DirId[], copies:
     if (staying.length === meta.members.length) return true
     // Without those that leave, the lost ones may be too many to stay.
     return [staying, staying.filter(({ isReachable }) => isReachable)].some((kept) => {
-      const nodes = [...kept, ...draft.joiners(meta, kept, copies - kept.length)]
+      const nodes = [...kept, ...draft.pickNewMembers(meta, kept, copies - kept.length)]
       return nodes.length > 0 && draft.move(meta, nodes, 'drain')
     })
   })

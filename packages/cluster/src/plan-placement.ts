@@ -2,7 +2,7 @@
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { balanceNodes, spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'
-import { emptyNodes, fulfilOrders, takeOrders } from './plan-orders.ts'
+import { drainNodes, planManualMoves, acceptManualMoves } from './plan-orders.ts'
 import { PlacementDraft } from './placement-draft.ts'
 import type { PlacementPlan, PlacementViews } from './placement-plan.ts'
 
@@ -19,37 +19,37 @@ export function planPlacement(
 ): PlacementPlan {
   const groups = map.groups.filter(({ group }) => group !== META_GROUP)
   const draft = new PlacementDraft(map, groups, plan, views)
-  const outage = outageOf(draft)
+  const outage = detectOutage(draft)
   if (outage !== null) return { moves: [], waits: outage }
-  provide(draft, plan, isAutomatic)
+  planRequiredMoves(draft, plan, isAutomatic)
   if (!isAutomatic) return { moves: draft.moves, waits: draft.waits }
   const { moves, version } = draft
-  const silent = draft.sites.find(({ isReachable, load }) => !isReachable && load > 0)
-  spread(draft, plan)
+  const silent = draft.allNodes.find(({ isReachable, load }) => !isReachable && load > 0)
+  planRebalance(draft, plan)
   if (silent === undefined || version === draft.version) return { moves: draft.moves, waits: draft.waits }
   // It may be back soon, or lost: then all of this would be another plan.
   return { moves, waits: draft.waits ?? `replicas will be rebalanced when ${silent.name} is reachable again` }
 }
 
 /** Plans what shards need, and what operators want, until nothing of it is left to do. */
-function provide(draft: PlacementDraft, plan: ClusterPlan, isAutomatic: boolean): void {
+function planRequiredMoves(draft: PlacementDraft, plan: ClusterPlan, isAutomatic: boolean): void {
   let version: number
   do {
     version = draft.version
     draft.waits = null
     if (isAutomatic) repairShards(draft, plan.copies)
-    const orders = takeOrders(draft, plan)
+    const orders = acceptManualMoves(draft, plan)
     if (isAutomatic) {
       addCopies(draft, plan.copies)
       removeCopies(draft, plan.copies)
     }
-    fulfilOrders(draft, orders)
-    emptyNodes(draft)
+    planManualMoves(draft, orders)
+    drainNodes(draft)
   } while (version !== draft.version)
 }
 
 /** Balance may let labels be better still. Each round betters first the labels or then the balance, so that this ends. */
-function spread(draft: PlacementDraft, plan: ClusterPlan): void {
+function planRebalance(draft: PlacementDraft, plan: ClusterPlan): void {
   let version: number
   do {
     version = draft.version
@@ -59,8 +59,8 @@ function spread(draft: PlacementDraft, plan: ClusterPlan): void {
 }
 
 /** Tells that more than a third of the hosts are lost: then the fault is more likely a network's than the nodes'. */
-function outageOf({ sites }: PlacementDraft): string | null {
-  const hosts = sites.filter(({ load }) => load > 0)
+function detectOutage({ allNodes }: PlacementDraft): string | null {
+  const hosts = allNodes.filter(({ load }) => load > 0)
   // Where a node was wiped and is back, no network is cut.
   const lost = hosts.filter(({ isLost, isWiped }) => isLost && !isWiped).length
   return lost * 3 > hosts.length

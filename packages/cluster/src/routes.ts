@@ -6,7 +6,7 @@ import type { MapGroup, ShardMap } from '@quorate/protocol'
  * change do not count, as long as the client knows only replicas that still exist, and one of them stays. Where no change is open, true
  * means that a client sees the same in both.
  */
-export function routesAsWell(known: ShardMap, map: ShardMap): boolean {
+export function isRoutingEquivalent(known: ShardMap, map: ShardMap): boolean {
   return sameSlots(known, map) && sameNodes(known, map) && sameHosts(known, map)
 }
 
@@ -31,13 +31,13 @@ function sameHosts(known: ShardMap, map: ShardMap): boolean {
     groups.size === map.groups.length &&
     map.groups.every((group) => {
       const before = groups.get(group.group)
-      return before === group || (before !== undefined && leadsTo(before, group))
+      return before === group || (before !== undefined && stillRoutesTo(before, group))
     })
   )
 }
 
 /** Returns true if the nodes that a client takes for the group's hosts lead it to the group for as long as the change lasts, if one is open. */
-function leadsTo(known: MapGroup, { replicas, change }: MapGroup): boolean {
+function stillRoutesTo(known: MapGroup, { replicas, change }: MapGroup): boolean {
   const isKnown = ({ node }: MapGroup['replicas'][number]): boolean =>
     known.replicas.some((replica) => replica.node === node)
   if (known.replicas.some(({ node }) => replicas.every((replica) => replica.node !== node))) return false

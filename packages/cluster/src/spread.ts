@@ -3,7 +3,7 @@ import type { ClusterPlan, DirId, MapNode } from '@quorate/protocol'
 import { machinesOf } from './machines.ts'
 
 /** Where a node stands. Nodes with the same value may fail together. */
-export interface Spot {
+export interface FailureDomain {
   /** The labels `zone` and `host`. */
   readonly zone: string
   readonly host: string
@@ -15,28 +15,28 @@ export interface Spot {
  * Returns the spots of the nodes, in their order. Where nothing tells a value, the node is one of its own: its directory stands for it, with a mark
  * that keeps it apart from what people write.
  */
-export function spotsOf(nodes: readonly MapNode[], labels: ClusterPlan['labels']): Spot[] {
+export function failureDomainsOf(nodes: readonly MapNode[], labels: ClusterPlan['labels']): FailureDomain[] {
   const machines = machinesOf(nodes, labels)
   return nodes.map(({ dirId }) => {
-    const own = ownValue(dirId)
+    const own = uniqueDomain(dirId)
     const { zone = own, host = own } = labels[dirId] ?? {}
     return { zone, host, machine: machines.get(dirId) ?? own }
   })
 }
 
-const ownValue = (dirId: DirId): string => `\0${dirId}`
+const uniqueDomain = (dirId: DirId): string => `\0${dirId}`
 
 /** Numbers spots so that those with the same number are equally good for any group: values that only one node has make no difference. */
-export function kindsOf(spots: readonly Spot[]): (spot: Spot) => number {
+export function classifyDomains(domains: readonly FailureDomain[]): (domain: FailureDomain) => number {
   const fields = ['zone', 'host', 'machine'] as const
   const counts = fields.map((field) => {
     const nodes = new Map<string, number>()
-    for (const spot of spots) nodes.set(spot[field], (nodes.get(spot[field]) ?? 0) + 1)
+    for (const domain of domains) nodes.set(domain[field], (nodes.get(domain[field]) ?? 0) + 1)
     return nodes
   })
   const kinds = new Map<string, number>()
-  return (spot) => {
-    const shared = fields.map((field, at) => counts[at]?.get(spot[field]) !== 1 && spot[field])
+  return (domain) => {
+    const shared = fields.map((field, at) => counts[at]?.get(domain[field]) !== 1 && domain[field])
     if (shared.every((value) => value === false)) return 0
     const key = JSON.stringify(shared)
     const kind = kinds.get(key) ?? kinds.size + 1
@@ -60,28 +60,28 @@ export const MACHINE_PENALTY = 1
  * Where hosts lie within zones this is a sum of convex functions over nested sets. For these, a choice that no exchange of one node betters is
  * the best of all, and one that grows by the best node each time stays the best. So the planner need not look further than one exchange.
  */
-export function spreadPenalty(spots: readonly Spot[], size: number): number {
-  let mostInZone = 0
-  let mostOnMachine = 0
+export function spreadPenalty(domains: readonly FailureDomain[], size: number): number {
+  let maxInZone = 0
+  let maxOnMachine = 0
   let pairsInZone = 0
   let pairsOnHost = 0
   let pairsOnMachine = 0
-  for (let at = 0; at < spots.length; at += 1) {
-    const { zone, host, machine } = spots[at] as Spot
+  for (let at = 0; at < domains.length; at += 1) {
+    const { zone, host, machine } = domains[at] as FailureDomain
     let inZone = 1
     let onMachine = 1
     for (let before = 0; before < at; before += 1) {
-      const other = spots[before] as Spot
+      const other = domains[before] as FailureDomain
       if (other.zone === zone) inZone += 1
       if (other.host === host) pairsOnHost += 1
       if (other.machine === machine) onMachine += 1
     }
     pairsInZone += inZone - 1
     pairsOnMachine += onMachine - 1
-    if (inZone > mostInZone) mostInZone = inZone
-    if (onMachine > mostOnMachine) mostOnMachine = onMachine
+    if (inZone > maxInZone) maxInZone = inZone
+    if (onMachine > maxOnMachine) maxOnMachine = onMachine
   }
-  const bearable = Math.floor(size / 2)
-  const labelled = (Math.max(0, mostInZone - bearable) * WEIGHT + pairsOnHost) * WEIGHT + pairsInZone
-  return (labelled * WEIGHT + Math.max(0, mostOnMachine - bearable)) * WEIGHT + pairsOnMachine
+  const tolerated = Math.floor(size / 2)
+  const labelled = (Math.max(0, maxInZone - tolerated) * WEIGHT + pairsOnHost) * WEIGHT + pairsInZone
+  return (labelled * WEIGHT + Math.max(0, maxOnMachine - tolerated)) * WEIGHT + pairsOnMachine
 }

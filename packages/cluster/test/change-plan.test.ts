@@ -2,7 +2,7 @@
 import { emptyPlan, limits, parsePlan, type PlanChange, planText } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { changePlan, unfulfilledMoves } from '../src/index.ts'
+import { changePlan, pendingMoves } from '../src/index.ts'
 import { dirId, mapOf, upTo } from './placement-world.ts'
 
 const map = mapOf(40, [
@@ -51,7 +51,7 @@ describe('a change of the plan', () => {
     const moves = [1, 2, 1].map((group, at) => ({ group, nodes: nodes(at + 1) }))
     const result = change(JSON.stringify({ moves }))
     if ('code' in result) throw new Error(result.message)
-    expect(unfulfilledMoves(map, result.plan)).toEqual([
+    expect(pendingMoves(map, result.plan)).toEqual([
       { group: 1, nodes: [dirId(3)] },
       { group: 2, nodes: [dirId(2)] },
     ])

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   copiesToAwait,
-  type CopyViews,
+  type ReplicationView,
   missingCopies,
   planMetaMembers,
   type PlacementViews,
@@ -14,7 +14,7 @@ import { anyWorld } from './any-world.ts'
 import { dirId, hostsOf, mapOf, PlacementWorld } from './placement-world.ts'
 
 /** What a node knows if it hears what others hear. `gone`: nodes that are silent for so long that they are lost. */
-const viewsOf = ({ views }: PlacementWorld, change: Partial<CopyViews> = {}): CopyViews => ({
+const viewsOf = ({ views }: PlacementWorld, change: Partial<ReplicationView> = {}): ReplicationView => ({
   isPresent: views.isReachable,
   mayJoin: views.mayJoin,
   isLost: views.isLost,
@@ -33,7 +33,7 @@ interface Case {
   /** [the old directory, the new one]. */
   readonly wiped?: readonly [number, number]
   readonly plan?: Partial<ClusterPlan>
-  readonly views?: Partial<CopyViews>
+  readonly views?: Partial<ReplicationView>
 }
 
 function worldOf({
@@ -164,8 +164,8 @@ describe('a missing copy of a shard', () => {
 })
 
 describe('a node that is to stop stays for a shard', () => {
-  const awaited = (world: PlacementWorld, change: Partial<CopyViews> = {}): number[] => {
-    const membersOf: CopyViews['membersOf'] = (group) => world.underWay.get(group)?.hosts ?? null
+  const awaited = (world: PlacementWorld, change: Partial<ReplicationView> = {}): number[] => {
+    const membersOf: ReplicationView['membersOf'] = (group) => world.underWay.get(group)?.hosts ?? null
     return copiesToAwait(world.map, world.plan, viewsOf(world, { membersOf, ...change }), dirId(1))
   }
   const moving = (given: Case, nodes: readonly number[]): PlacementWorld => {

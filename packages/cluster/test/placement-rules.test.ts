@@ -2,7 +2,7 @@
 import { type Labels, META_GROUP } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { spreadPenalty, type Spot, spotsOf } from '../src/spread.ts'
+import { spreadPenalty, type FailureDomain, failureDomainsOf } from '../src/spread.ts'
 import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const worldOf = (nodes: number, ...shards: readonly (readonly number[])[]): PlacementWorld =>
@@ -190,7 +190,9 @@ describe('copies of a shard', () => {
         const hosts = shards.map((some) => [...new Set(some.map((at) => (at % nodes) + 1))])
         const world = new PlacementWorld(mapOf(nodes, hosts), { copies, labels })
         world.settle()
-        const spots = new Map(spotsOf(world.map.nodes, labels).map((spot, at) => [dirId(at + 1), spot]))
+        const spots = new Map(
+          failureDomainsOf(world.map.nodes, labels).map((spot, at) => [dirId(at + 1), spot]),
+        )
         const penalty = (some: readonly string[]): number =>
           spreadPenalty(
             some.flatMap((node) => spots.get(node) ?? []),
@@ -211,7 +213,7 @@ describe('copies of a shard', () => {
   it('leave no zone with a quorum first, then no host with two, then no zone with two', () => {
     const penalty = (...spots: readonly (readonly [string, string])[]): number =>
       spreadPenalty(
-        spots.map(([zone, host]): Spot => ({ zone, host, machine: host })),
+        spots.map(([zone, host]): FailureDomain => ({ zone, host, machine: host })),
         spots.length,
       )
     const even = penalty(['a', '1'], ['b', '2'], ['c', '3'], ['d', '4'], ['e', '5'])

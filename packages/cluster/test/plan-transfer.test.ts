@@ -48,7 +48,7 @@ function viewOf(world: World, nodes: number, self: number): LeaderView {
     others,
     rule: world.rule,
     isDrained: false,
-    mostFor: () => Infinity,
+    maxTransfersTo: () => Infinity,
     shards: () => shards,
   }
 }
@@ -202,7 +202,7 @@ describe('the plan of transfers', () => {
       }
     }
     expect(planTransfer(young([IDLE, IDLE], 5))).toBe(null)
-    expect(planTransfer(young([BUSY, IDLE], 0))).toEqual({ groups: [0], to: 'n1', relieves: true })
+    expect(planTransfer(young([BUSY, IDLE], 0))).toEqual({ groups: [0], to: 'n1', shedsLoad: true })
   })
 
   it('takes only heirs, and nobody whose count it does not know; a node that is emptied hands over everything', () => {
@@ -218,7 +218,7 @@ describe('the plan of transfers', () => {
       own,
       rule: 'even',
       isDrained: false,
-      mostFor: () => 1,
+      maxTransfersTo: () => 1,
       shards: () => shards,
     } as const
     expect(planTransfer({ ...view, others: others({ n2: 0 }) })).toBe(null)

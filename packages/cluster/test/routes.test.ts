@@ -2,7 +2,7 @@
 import { limits, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { encodeMetaCommand, type MetaCommand, MetaState, routesAsWell } from '../src/index.ts'
+import { encodeMetaCommand, type MetaCommand, MetaState, isRoutingEquivalent } from '../src/index.ts'
 
 const NODES = 6
 const SHARDS = 3
@@ -67,21 +67,21 @@ describe('a client that has an older map', () => {
     meta.assign(1, 2, 3, 4)
     const id = meta.map.epoch
     const during = meta.map
-    expect(routesAsWell(known, during)).toBe(true)
+    expect(isRoutingEquivalent(known, during)).toBe(true)
     meta.apply({ type: 'claim', group: 1, change: id, term: 1 })
-    expect(routesAsWell(known, meta.map)).toBe(true)
-    expect(routesAsWell(during, meta.map)).toBe(true)
+    expect(isRoutingEquivalent(known, meta.map)).toBe(true)
+    expect(isRoutingEquivalent(during, meta.map)).toBe(true)
     meta.settle(1)
-    expect(routesAsWell(known, meta.map)).toBe(false)
+    expect(isRoutingEquivalent(known, meta.map)).toBe(false)
     // One that connected meanwhile takes the replica that left for a host.
-    expect(routesAsWell(during, meta.map)).toBe(false)
+    expect(isRoutingEquivalent(during, meta.map)).toBe(false)
   })
 
   it('learns of the new hosts before the last one that it knows is gone', () => {
     const meta = new Meta()
     const known = meta.map
     meta.assign(1, 4, 5, 6)
-    expect(routesAsWell(known, meta.map)).toBe(false)
+    expect(isRoutingEquivalent(known, meta.map)).toBe(false)
   })
 
   it('that knows a replica which left learns of that, though the next change is open by then', () => {
@@ -90,7 +90,7 @@ describe('a client that has an older map', () => {
     meta.assign(1, 2, 3, 4)
     meta.settle(1)
     meta.assign(1, 3, 4, 5)
-    expect(routesAsWell(known, meta.map)).toBe(false)
+    expect(isRoutingEquivalent(known, meta.map)).toBe(false)
   })
 
   it.each<readonly [string, (map: ShardMap) => ShardMap, boolean]>([
@@ -116,7 +116,7 @@ describe('a client that has an older map', () => {
     ['a node is to leave', (map) => ({ ...map, leaving: [dirId(6)] }), true],
   ])('is asked about all that it uses: %s', (_, change, suffices) => {
     const { map } = new Meta()
-    expect(routesAsWell(map, { ...change(map), epoch: map.epoch + 1 })).toBe(suffices)
+    expect(isRoutingEquivalent(map, { ...change(map), epoch: map.epoch + 1 })).toBe(suffices)
   })
 
   it('sees what a new one sees, wherever no change is open and it needs no newer map', () => {
@@ -138,7 +138,7 @@ describe('a client that has an older map', () => {
           maps.push(meta.map)
         }
         for (let group = 1; group <= SHARDS; group += 1) meta.settle(group)
-        for (const map of maps) expect(routesAsWell(map, meta.map)).toBe(seen(map) === seen(meta.map))
+        for (const map of maps) expect(isRoutingEquivalent(map, meta.map)).toBe(seen(map) === seen(meta.map))
       }),
       { numRuns: 200 },
     )

@@ -10,13 +10,13 @@ import {
   type MetaCommand,
   MetaState,
   placeSlots,
-  slotMovesToBegin,
+  slotMovesToStart,
   slotMoveToUndo,
   slotsView,
   withoutDoneSlots,
 } from '../src/index.ts'
 import { plannedOwners } from '../src/slots/change-slot-plan.ts'
-import { bestPlaces } from '../src/slots/rendezvous.ts'
+import { bestShards } from '../src/slots/rendezvous.ts'
 
 const node: MapNode = { dirId: 'a'.repeat(32), name: 'n1', peerAddress: 'h:1', clientAddress: 'c:1' }
 
@@ -67,7 +67,7 @@ class SlotPlanCluster {
     const { lastShard } = plan.plan.slots
     if (Math.max(slots.lastGroup, map.groups.at(-1)?.group ?? 0) < lastShard)
       return this.apply({ type: 'openShard', nodes: [node.dirId] }) === null
-    const [move] = slotMovesToBegin(map, slots.moves, plan.plan, () => false)
+    const [move] = slotMovesToStart(map, slots.moves, plan.plan, () => false)
     if (move !== undefined) {
       expect(this.apply(move)).toBe(null)
       expect(plan.plan.slots.leaving).not.toContain(move.to)
@@ -88,7 +88,7 @@ class SlotPlanCluster {
     const { plan } = state.plan
     const undone = slotMoveToUndo(state.map, state.slots.moves, plan)
     if (undone !== null) this.apply({ type: 'undoMove', move: undone })
-    for (const move of slotMovesToBegin(state.map, state.slots.moves, plan, () => false)) this.apply(move)
+    for (const move of slotMovesToStart(state.map, state.slots.moves, plan, () => false)) this.apply(move)
   }
 
   /** Lets the newest move go on: its target takes some slots, whether they are to come back or not, and others come back. */
@@ -135,7 +135,7 @@ describe('slots', () => {
         fc.uniqueArray(fc.integer({ min: 1, max: 2_000 }), { minLength: 1, maxLength: 20 }),
         (ids) => {
           const shards = ids.toSorted((one, other) => one - other)
-          const best = bestPlaces(new Map(ids.map((shard) => [shard, 1]))).shards
+          const best = bestShards(new Map(ids.map((shard) => [shard, 1]))).shards
           expect(Buffer.compare(Buffer.from(best.buffer), Buffer.from(placeSlots(shards).buffer))).toBe(0)
         },
       ),

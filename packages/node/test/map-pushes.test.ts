@@ -1,5 +1,5 @@
 // What clients are told of the shard map while members change (docs/internals/shards.md, "The map at the clients").
-import { routesAsWell } from '@quorate/cluster'
+import { isRoutingEquivalent } from '@quorate/cluster'
 import { limits, type MapGroup, type ShardMap } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
@@ -172,5 +172,5 @@ it('a map is encoded once for all clients that read the same form', () => {
   expect(frames.push(map, 'runs')).not.toBe(one)
   expect(frames.push(map, 'packed')).toBe(one)
   expect(frames.push({ ...map, epoch: 2 }, 'packed')).not.toBe(one)
-  expect(routesAsWell(map, { ...map, epoch: 2 })).toBe(true)
+  expect(isRoutingEquivalent(map, { ...map, epoch: 2 })).toBe(true)
 })

@@ -3,7 +3,7 @@
  * (docs/internals/shards.md, "Slots after a recovery"). All states that this can lead to are looked at: the census gives the slot to a shard
  * that has the newest of the rows that are left, and leaves nobody else with it.
  */
-import { ownersFound } from '@quorate/cluster'
+import { resolveSlotOwners } from '@quorate/cluster'
 import { emptyShardMap, type GroupId, limits, type MapGroup, type ReportedSlots } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
@@ -173,7 +173,7 @@ function wrongAfterReconciliation(world: World, isMetaOld: boolean): string | nu
     const isHere = isServed || (state === 'gone' && epoch > 0)
     reported.set(id, isHere ? [{ isServed, epoch, slots: [0] }] : [])
   }
-  const [found = owner] = ownersFound(reconciliation, map, reported).keys()
+  const [found = owner] = resolveSlotOwners(reconciliation, map, reported).keys()
   const problem = (what: string): string => `${what}: ${JSON.stringify({ world, isMetaOld, found })}`
   if (ids.some((id) => id !== found && copies[id].owner.state === 'owned')) return problem('two owners')
   // Otherwise the map is right, also if a source has not deleted its rows yet.

@@ -9,7 +9,14 @@ import {
   type ShardMap,
   type SlotPlan,
 } from '@quorate/protocol'
-import { bad, integer, list, record, PlanRefusedError, formatInput } from '../given-values.ts'
+import {
+  badRequest,
+  requireInteger,
+  requireArray,
+  requireObject,
+  PlanRefusedError,
+  formatInput,
+} from '../validate-input.ts'
 import { lastGroupOf, SHARDS_MAX } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 import { SlotDraft } from './slot-draft.ts'
@@ -28,18 +35,18 @@ interface SlotPlanDraft {
 export function changeSlotPlan(
   fields: SlotFields,
   plan: SlotPlan,
-  given: unknown,
+  input: unknown,
   maxBytes: number,
 ): SlotPlan {
   const { map } = fields
-  const change = record(given, 'shards') as unknown as ShardChange
-  const taker = Object.hasOwn(takers, formatInput(change.do)) ? takers[change.do] : null
-  if (taker === null) return bad(`unknown shard operation ${formatInput(change.do)}`)
+  const change = requireObject(input, 'shards') as unknown as ShardChange
+  const handler = Object.hasOwn(changeHandlers, formatInput(change.do)) ? changeHandlers[change.do] : null
+  if (handler === null) return badRequest(`unknown shard operation ${formatInput(change.do)}`)
   const draft = draftOf(map, lastGroupOf(fields), plan)
   const before = draft.slots.weights.size
-  taker(change as never, draft)
+  handler(change as never, draft)
   const { size } = draft.slots.weights
-  if (size + draft.leaving.size > SHARDS_MAX) bad(`a cluster can have at most ${SHARDS_MAX} shards`)
+  if (size + draft.leaving.size > SHARDS_MAX) badRequest(`a cluster can have at most ${SHARDS_MAX} shards`)
   const fault = size > before ? faultOfMaxBytes(maxBytes, size) : null
   // A cluster whose shards have less already was made so on purpose.
   if (fault !== null && faultOfMaxBytes(maxBytes, before) === null)
@@ -72,7 +79,7 @@ export const areOrdersDone = ({ map, slots: { moves } }: SlotFields, { orders }:
   moves.every(({ slots }) => slots.length === 0) &&
   orders.every(({ to, slots }) => slots.every((slot) => map.slots[slot] === to))
 
-const takers: {
+const changeHandlers: {
   readonly [Name in ShardChange['do']]: (
     change: Extract<ShardChange, { do: Name }>,
     draft: SlotPlanDraft,
@@ -80,43 +87,51 @@ const takers: {
 } = {
   add: ({ count = 1, weight = 1 }, draft) => {
     const first = draft.lastShard + 1
-    draft.lastShard += integer(count, 1, SHARDS_MAX, 'count')
+    draft.lastShard += requireInteger(count, 1, SHARDS_MAX, 'count')
     const shards = Array.from({ length: count }, (_, at) => first + at)
     draft.slots.add(shards, checkedWeight(weight))
   },
   remove: ({ shard }, draft) => {
     // Asked again, as nobody knew whether it had happened.
     if (draft.leaving.has(shard)) return
-    known(shard, draft)
+    requireShard(shard, draft)
     if (draft.slots.weights.size === 1) throw new PlanRefusedError('UNSAFE', 'cannot remove the last shard')
     draft.slots.remove(shard)
     draft.leaving.add(shard)
   },
   split: ({ shard }, draft) => {
-    if (draft.slots.countOf(known(shard, draft)) < 2) bad(`shard ${shard} has too few slots to be split`)
+    if (draft.slots.countOf(requireShard(shard, draft)) < 2)
+      badRequest(`shard ${shard} has too few slots to be split`)
     draft.lastShard += 1
     draft.slots.split(shard, draft.lastShard)
   },
   merge: ({ shard, into }, draft) => {
-    if (known(shard, draft) === known(into, draft)) bad('a shard cannot be merged into itself')
+    if (requireShard(shard, draft) === requireShard(into, draft))
+      badRequest('a shard cannot be merged into itself')
     draft.slots.merge(shard, into)
     draft.leaving.add(shard)
   },
-  weight: ({ shard, weight }, draft) => draft.slots.weigh(known(shard, draft), checkedWeight(weight)),
+  weight: ({ shard, weight }, draft) =>
+    draft.slots.setWeight(requireShard(shard, draft), checkedWeight(weight)),
   move: ({ from, to, slots }, draft) => {
-    known(to, draft)
+    requireShard(to, draft)
     if (typeof slots !== 'number') {
-      for (const slot of list(slots, 'slots'))
-        draft.slots.owners[integer(slot, 0, limits.slots - 1, 'a slot')] = to
+      for (const slot of requireArray(slots, 'slots'))
+        draft.slots.owners[requireInteger(slot, 0, limits.slots - 1, 'a slot')] = to
       return
     }
     // A shard that is being removed gives its slots away by itself.
-    const giver = known(from, draft)
-    if (giver === to) bad('the source and target shard must differ')
+    const source = requireShard(from, draft)
+    if (source === to) badRequest('the source and target shard must differ')
     draft.slots.move(
-      giver,
+      source,
       to,
-      integer(slots, 1, draft.slots.countOf(giver), `the number of slots to move from shard ${giver}`),
+      requireInteger(
+        slots,
+        1,
+        draft.slots.countOf(source),
+        `the number of slots to move from shard ${source}`,
+      ),
     )
   },
 }
@@ -181,13 +196,13 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
 }
 
 /** Returns the shard if it is there, or will be, and may have slots. */
-function known(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
+function requireShard(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
   if (typeof shard === 'number' && slots.weights.has(shard)) return shard
-  if (leaving.has(shard as GroupId)) return bad(`shard ${formatInput(shard)} is being removed`)
+  if (leaving.has(shard as GroupId)) return badRequest(`shard ${formatInput(shard)} is being removed`)
   throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${formatInput(shard)}`)
 }
 
 const checkedWeight = (weight: unknown): number =>
   typeof weight === 'number' && weight >= WEIGHT_MIN && weight <= WEIGHT_MAX
     ? weight
-    : bad(`weight must be a number from ${WEIGHT_MIN} to ${WEIGHT_MAX}`)
+    : badRequest(`weight must be a number from ${WEIGHT_MIN} to ${WEIGHT_MAX}`)

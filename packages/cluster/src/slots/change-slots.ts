@@ -23,12 +23,12 @@ export function changeSlots(
   command: SlotCommand | SlotReport,
   number: number,
 ): SlotResult {
-  const waits = refusedByReconciliation(fields, command.type)
-  const result = waits === null ? executed(fields, command, number) : { refused: waits }
+  const refusal = refusedByReconciliation(fields, command.type)
+  const result = refusal === null ? executeSlotCommand(fields, command, number) : { refused: refusal }
   return 'refused' in result ? result : { ...result, slots: { ...result.slots, epoch: number } }
 }
 
-function executed(fields: SlotFields, command: SlotCommand | SlotReport, id: number): SlotResult {
+function executeSlotCommand(fields: SlotFields, command: SlotCommand | SlotReport, id: number): SlotResult {
   switch (command.type) {
     case 'openShard':
       return openShard(fields, command.nodes)
@@ -36,20 +36,20 @@ function executed(fields: SlotFields, command: SlotCommand | SlotReport, id: num
       return retireShard(fields, command.group)
     case 'moveSlots': {
       const { from, to, slots, maxPauseMs } = command
-      const refused = refusalOf(fields, command)
+      const refused = validateMove(fields, command)
       if (refused !== null) return { refused }
       return withMoves(fields, [...fields.slots.moves, { id, from, to, slots, back: false, maxPauseMs }])
     }
     case 'undoMove':
-      return onMove(fields, command.move, (move) =>
+      return withOpenMove(fields, command.move, (move) =>
         move.back || move.slots.length === 0
           ? { refused: 'NOTHING_TO_DO' }
-          : replaced(fields, { ...move, back: true }),
+          : replaceMove(fields, { ...move, back: true }),
       )
     case 'slotsMoved':
-      return onMove(fields, command.move, (move) => decided(fields, move, command))
+      return withOpenMove(fields, command.move, (move) => recordMovedSlots(fields, move, command))
     case 'moveEnded':
-      return onMove(fields, command.move, (move) =>
+      return withOpenMove(fields, command.move, (move) =>
         // Nobody would carry on with a slot that is still open, and one side would keep it frozen for ever.
         move.slots.length > 0
           ? { refused: 'MOVE_OPEN' }
@@ -67,7 +67,7 @@ function executed(fields: SlotFields, command: SlotCommand | SlotReport, id: num
 
 /** Opens a shard without slots. Its id was never used before, so that what a retired shard left behind is never taken for its own. */
 function openShard({ map, slots }: SlotFields, nodes: readonly DirId[]): SlotResult {
-  const refused = refusalOfNodes(map, nodes)
+  const refused = validateNodes(map, nodes)
   if (refused !== null) return { refused }
   if (map.groups.filter(({ group }) => group !== META_GROUP).length >= SHARDS_MAX)
     return { refused: 'TOO_MANY_SHARDS' }
@@ -82,7 +82,7 @@ function openShard({ map, slots }: SlotFields, nodes: readonly DirId[]): SlotRes
   return { map: next, slots: { ...slots, lastGroup } }
 }
 
-function refusalOfNodes(map: ShardMap, nodes: readonly DirId[]): Refusal | null {
+function validateNodes(map: ShardMap, nodes: readonly DirId[]): Refusal | null {
   if (nodes.length === 0) return 'NO_NODES'
   // While a change of members is open, a group has the replicas from before it and those from after it.
   if (nodes.length > limits.configurationReplicas / 2) return 'TOO_MANY_NODES'
@@ -107,7 +107,7 @@ function retireShard(fields: SlotFields, group: GroupId): SlotResult {
 export const lastGroupOf = ({ map, slots }: SlotFields): GroupId =>
   Math.max(slots.lastGroup, map.groups.at(-1)?.group ?? META_GROUP)
 
-function refusalOf(
+function validateMove(
   { map, slots: { moves } }: SlotFields,
   { from, to, slots }: Extract<SlotCommand, { type: 'moveSlots' }>,
 ): Refusal | null {
@@ -120,7 +120,7 @@ function refusalOf(
 }
 
 /** Notes what became of slots. Those that are not open in the move any more were reported before. */
-function decided(
+function recordMovedSlots(
   fields: SlotFields,
   move: SlotMove,
   { accepted, returned }: Extract<SlotReport, { type: 'slotsMoved' }>,
@@ -129,7 +129,7 @@ function decided(
   const coming = accepted.filter((slot) => open.has(slot))
   for (const slot of [...coming, ...returned]) open.delete(slot)
   if (open.size === move.slots.length) return { refused: 'NOTHING_TO_DO' }
-  const next = replaced(fields, { ...move, slots: move.slots.filter((slot) => open.has(slot)) })
+  const next = replaceMove(fields, { ...move, slots: move.slots.filter((slot) => open.has(slot)) })
   if (coming.length === 0) return next
   const slots = new Uint32Array(fields.map.slots)
   for (const slot of coming) slots[slot] = move.to
@@ -137,12 +137,12 @@ function decided(
 }
 
 /** Calls `then` if the move is open. Otherwise nothing happens, so that late and repeated commands are harmless. */
-function onMove({ slots }: SlotFields, id: number, then: (move: SlotMove) => SlotResult): SlotResult {
+function withOpenMove({ slots }: SlotFields, id: number, then: (move: SlotMove) => SlotResult): SlotResult {
   const move = slots.moves.find((one) => one.id === id)
   return move === undefined ? { refused: 'UNKNOWN_MOVE' } : then(move)
 }
 
-const replaced = (fields: SlotFields, move: SlotMove): SlotFields =>
+const replaceMove = (fields: SlotFields, move: SlotMove): SlotFields =>
   withMoves(
     fields,
     fields.slots.moves.map((one) => (one.id === move.id ? move : one)),

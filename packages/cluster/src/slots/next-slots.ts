@@ -9,51 +9,51 @@ import type { SlotCommand } from './slot-command.ts'
 type MoveSlots = Extract<SlotCommand, { type: 'moveSlots' }>
 
 /** Most slots of one move: a pause of the plan ends what is under way, and so much of it may still follow. */
-const SLOTS_AT_ONCE = 1_024
+const SLOTS_PER_MOVE_MAX = 1_024
 
 /**
  * Returns the moves that may begin now: at most `plan.movesAtOnce` are open in all, one from each shard and one to each, and none from a shard
- * to which one goes. `waits`: slots between these two came back lately, and are left alone for a while.
+ * to which one goes. `isBackingOff`: slots between these two came back lately, and are left alone for a while.
  */
-export function slotMovesToBegin(
+export function slotMovesToStart(
   map: ShardMap,
   open: readonly SlotMove[],
   { paused, movesAtOnce, slots: plan }: ClusterPlan,
-  waits: (from: GroupId, to: GroupId) => boolean,
+  isBackingOff: (from: GroupId, to: GroupId) => boolean,
 ): MoveSlots[] {
   if (paused) return []
-  const givers = new Set(open.flatMap(({ from, to }) => [from, to]))
-  const takers = new Set(open.map(({ to }) => to))
-  const living = new Set(map.groups.map(({ group }) => group))
-  const begun: MoveSlots[] = []
+  const sources = new Set(open.flatMap(({ from, to }) => [from, to]))
+  const targets = new Set(open.map(({ to }) => to))
+  const existing = new Set(map.groups.map(({ group }) => group))
+  const started: MoveSlots[] = []
   for (const { to, slots } of plan.orders) {
     // A shard that is still to be opened, or is gone.
-    if (!living.has(to) || takers.has(to)) continue
-    if (open.length + begun.length >= movesAtOnce) break
+    if (!existing.has(to) || targets.has(to)) continue
+    if (open.length + started.length >= movesAtOnce) break
     const left = slots.filter((slot) => map.slots[slot] !== to)
     const isFree = (shard: GroupId): boolean =>
-      shard !== META_GROUP && !givers.has(shard) && !waits(shard, to)
-    const giver = left.map((slot) => map.slots[slot] as GroupId).find(isFree)
-    if (giver === undefined) continue
-    const own = left.filter((slot) => map.slots[slot] === giver).slice(0, SLOTS_AT_ONCE)
-    givers.add(giver).add(to)
-    takers.add(to)
-    begun.push({ type: 'moveSlots', from: giver, to, slots: own, maxPauseMs: plan.maxPauseMs })
+      shard !== META_GROUP && !sources.has(shard) && !isBackingOff(shard, to)
+    const source = left.map((slot) => map.slots[slot] as GroupId).find(isFree)
+    if (source === undefined) continue
+    const own = left.filter((slot) => map.slots[slot] === source).slice(0, SLOTS_PER_MOVE_MAX)
+    sources.add(source).add(to)
+    targets.add(to)
+    started.push({ type: 'moveSlots', from: source, to, slots: own, maxPauseMs: plan.maxPauseMs })
   }
-  return begun
+  return started
 }
 
 /** Returns the first open move to a shard from which more slots could leave now, if they did not wait for its end; null if there is none. */
-export function slotMoveInTheWay(
+export function blockingSlotMove(
   map: ShardMap,
   open: readonly SlotMove[],
   { movesAtOnce, slots: { orders } }: ClusterPlan,
 ): SlotMove | null {
   if (open.length >= movesAtOnce) return null
-  const givers = new Set<number>()
+  const sources = new Set<number>()
   for (const { to, slots } of orders)
-    for (const slot of slots) if (map.slots[slot] !== to) givers.add(map.slots[slot] ?? 0)
-  return open.find(({ to }) => givers.has(to)) ?? null
+    for (const slot of slots) if (map.slots[slot] !== to) sources.add(map.slots[slot] ?? 0)
+  return open.find(({ to }) => sources.has(to)) ?? null
 }
 
 /**
@@ -86,11 +86,11 @@ export function emptiedShards(
 export function withoutDoneSlots(fields: SlotFields, plan: ClusterPlan): ClusterPlan {
   const { map } = fields
   const { orders, leaving } = plan.slots
-  const isLiving = (shard: GroupId): boolean =>
+  const exists = (shard: GroupId): boolean =>
     shard > lastGroupOf(fields) || map.groups.some(({ group }) => group === shard)
   // Orders stay until all are done: they show how far the change has come.
   const isDone = areOrdersDone(fields, plan.slots)
-  const staying = leaving.filter(isLiving)
+  const staying = leaving.filter(exists)
   if (!(isDone && orders.length > 0) && staying.length === leaving.length) return plan
   return { ...plan, slots: { ...plan.slots, orders: isDone ? [] : orders, leaving: staying } }
 }

@@ -11,10 +11,10 @@ import { oddAtMost } from '../plan-copies.ts'
 export function placeShard(map: ShardMap, plan: ClusterPlan, views: PlacementViews): DirId[] | null {
   const groups = map.groups.filter(({ group }) => group !== META_GROUP)
   const draft = new PlacementDraft(map, groups, plan, views)
-  const hosts = draft.sites.filter(({ isWiped, isLost }) => !isWiped && !isLost).length
+  const hosts = draft.allNodes.filter(({ isWiped, isLost }) => !isWiped && !isLost).length
   // Two copies are better than one: with one alone, the loss of a disk would be the loss of the data.
   const copies = hosts === 2 ? Math.min(plan.copies, 2) : oddAtMost(Math.min(plan.copies, hosts))
   const id = (map.groups.at(-1)?.group ?? META_GROUP) + 1
-  const nodes = draft.joiners({ id, members: [] }, [], copies)
+  const nodes = draft.pickNewMembers({ id, members: [] }, [], copies)
   return copies > 0 && nodes.length === copies ? nodes.map(({ dirId }) => dirId) : null
 }

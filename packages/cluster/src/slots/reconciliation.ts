@@ -44,7 +44,7 @@ export type ReconciliationReport =
  * Returns the slots that can be given to a shard now. A shard that still serves a slot is its owner. Nobody else is as long as one shard
  * has not answered, as that one may be. Then it is the one that got the slot last; and the map's if no shard has anything of it.
  */
-export function ownersFound(
+export function resolveSlotOwners(
   { shards, slots }: Pick<Reconciliation, 'shards' | 'slots'>,
   map: Pick<ShardMap, 'slots'>,
   reported: ReadonlyMap<GroupId, readonly ReportedSlots[]>,
@@ -55,11 +55,11 @@ export function ownersFound(
       const rank = isServed ? epoch + SERVED : epoch
       for (const slot of some) if (rank > (owners.get(slot)?.rank ?? 0)) owners.set(slot, { group, rank })
     }
-  const isWhole = shards.every(({ group }) => reported.has(group))
+  const isComplete = shards.every(({ group }) => reported.has(group))
   const found = new Map<GroupId, number[]>()
   for (const slot of slots) {
     const owner = owners.get(slot)
-    if (!isWhole && (owner === undefined || owner.rank < SERVED)) continue
+    if (!isComplete && (owner === undefined || owner.rank < SERVED)) continue
     const group = owner?.group ?? map.slots[slot] ?? META_GROUP
     const others = found.get(group)
     if (others === undefined) found.set(group, [slot])

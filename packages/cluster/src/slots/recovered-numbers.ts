@@ -5,31 +5,36 @@ import { lastGroupOf } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 
 /** More than can have been given in the entries that were lost. */
-const NUMBERS_LEFT_OUT = 4_294_967_296
-const INCARNATIONS_LEFT_OUT = 1_048_576
-const GROUPS_LEFT_OUT = 1_000
+const RECOVERY_NUMBER_GAP = 4_294_967_296
+const RECOVERY_INCARNATION_GAP = 1_048_576
+const RECOVERY_GROUP_GAP = 1_000
 
 /** Returns the number that the log entry `index` gives to what it makes: an epoch, a change of members, a move. */
-export const numberOf = (index: number, recoveries: number): number => index + recoveries * NUMBERS_LEFT_OUT
+export const epochOfIndex = (index: number, recoveries: number): number =>
+  index + recoveries * RECOVERY_NUMBER_GAP
 
 /** Returns how often the meta group had been recovered when it gave this number. */
-export const recoveriesBefore = (number: number): number => Math.floor(number / NUMBERS_LEFT_OUT)
+export const recoveriesBefore = (number: number): number => Math.floor(number / RECOVERY_NUMBER_GAP)
 
 /**
  * Returns what the recovered group goes on with. `index`: of the entry that says that it was recovered. `needsReconciliation`: slots may have moved, and
  * it is not known where to.
  */
-export function recovered(fields: SlotFields, index: number, needsReconciliation: boolean): SlotFields {
+export function stateAfterRecovery(
+  fields: SlotFields,
+  index: number,
+  needsReconciliation: boolean,
+): SlotFields {
   const { map, slots } = fields
   const recoveries = slots.recoveries + 1
-  const epoch = numberOf(index, recoveries)
+  const epoch = epochOfIndex(index, recoveries)
   const reconciling = needsReconciliation ? { moves: [], reconciliation: fullReconciliation(map, epoch) } : {}
   return {
-    map: { ...map, nextIncarnation: map.nextIncarnation + INCARNATIONS_LEFT_OUT },
+    map: { ...map, nextIncarnation: map.nextIncarnation + RECOVERY_INCARNATION_GAP },
     slots: {
       ...slots,
       epoch,
-      lastGroup: lastGroupOf(fields) + GROUPS_LEFT_OUT,
+      lastGroup: lastGroupOf(fields) + RECOVERY_GROUP_GAP,
       recoveries,
       ...reconciling,
     },

@@ -46,7 +46,7 @@ const kinds = {
   shardCounted: 19,
 }
 
-export function slotCommandArray(command: SlotCommand | SlotReport): unknown[] {
+export function encodeSlotCommandFields(command: SlotCommand | SlotReport): unknown[] {
   const kind = kinds[command.type]
   switch (command.type) {
     case 'openShard':
@@ -70,15 +70,15 @@ export function slotCommandArray(command: SlotCommand | SlotReport): unknown[] {
 }
 
 /** Returns null for other kinds of commands. Throws a `BadFrameError` for a command of these kinds that is none. */
-export function slotCommandOf([kind, first, second, third, fourth]: readonly unknown[]):
+export function parseSlotCommand([kind, first, second, third, fourth]: readonly unknown[]):
   | SlotCommand
   | SlotReport
   | null {
   switch (kind) {
     case kinds.openShard:
-      return { type: 'openShard', nodes: nodesOf(first) }
+      return { type: 'openShard', nodes: parseNodes(first) }
     case kinds.moveSlots: {
-      const slots = slotsOf(third)
+      const slots = parseSlots(third)
       return { type: 'moveSlots', from: u32(first), to: u32(second), slots, maxPauseMs: u32(fourth) }
     }
     case kinds.undoMove:
@@ -86,8 +86,8 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
     case kinds.retireShard:
       return { type: 'retireShard', group: u32(first) }
     case kinds.slotsMoved: {
-      const accepted = slotsOf(second)
-      const returned = slotsOf(third)
+      const accepted = parseSlots(second)
+      const returned = parseSlots(third)
       const both = new Set(accepted)
       if (returned.some((slot) => both.has(slot))) fail('a slot is both accepted and returned')
       return { type: 'slotsMoved', move: natural(first), accepted, returned }
@@ -97,7 +97,7 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
     case kinds.shardRecovered:
       return { type: 'shardRecovered', group: u32(first), recoveryId: natural(second) }
     case kinds.slotsFound:
-      return { type: 'slotsFound', move: natural(first), group: u32(second), slots: slotsOf(third) }
+      return { type: 'slotsFound', move: natural(first), group: u32(second), slots: parseSlots(third) }
     case kinds.shardCounted:
       return { type: 'shardCounted', move: natural(first), group: u32(second), recoveryId: natural(third) }
     default:
@@ -105,10 +105,10 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
   }
 }
 
-const slotsOf = (value: unknown): number[] =>
+const parseSlots = (value: unknown): number[] =>
   value instanceof Uint8Array ? decodeSlots(value) : fail('slots must be binary')
 
-function nodesOf(value: unknown): string[] {
+function parseNodes(value: unknown): string[] {
   const isList = Array.isArray(value) && value.length <= limits.configurationReplicas
   return isList && value.every((one) => typeof one === 'string') ? value : fail('invalid node list')
 }

@@ -1,7 +1,7 @@
 // Plans where slots shall be. It begins from where they are, and each change moves the fewest slots that do it: none goes from one shard to
 // another that the change is not about.
 import { type GroupId, limits } from '@quorate/protocol'
-import { bestPlaces, rankOf } from './rendezvous.ts'
+import { bestShards, rankOf } from './rendezvous.ts'
 
 export class SlotDraft {
   /** The shard of each slot. */
@@ -22,9 +22,9 @@ export class SlotDraft {
 
   /** Gives new shards their share of all slots: those that rank them the highest beside the best of the others. */
   add(shards: readonly GroupId[], weight: number): void {
-    const before = bestPlaces(this.weights)
+    const before = bestShards(this.weights)
     const coming = new Map(shards.map((shard) => [shard, weight]))
-    const after = bestPlaces(coming)
+    const after = bestShards(coming)
     for (const shard of shards) this.weights.set(shard, weight)
     const count = this.#slotQuota(weight * shards.length)
     const all = this.#slots(() => true)
@@ -54,13 +54,13 @@ export class SlotDraft {
   }
 
   /** Brings a shard to the share that the weight gives it. */
-  weigh(shard: GroupId, weight: number): void {
+  setWeight(shard: GroupId, weight: number): void {
     this.weights.set(shard, weight)
     const own = this.#slotsOf(shard)
     const others = new Map(this.weights)
     others.delete(shard)
     if (others.size === 0) return
-    const { ranks } = bestPlaces(others)
+    const { ranks } = bestShards(others)
     const value = (slot: number): number => rankOf(slot, shard, weight) / (ranks[slot] as number)
     const surplus = own.length - this.#slotQuota(weight)
     if (surplus > 0) this.#spread(ranked(own, value).slice(-surplus), others)
@@ -78,7 +78,7 @@ export class SlotDraft {
 
   /** Puts each of the slots where it ranks highest. */
   #spread(slots: readonly number[], weights: ReadonlyMap<GroupId, number> = this.weights): void {
-    const { shards } = bestPlaces(weights, slots)
+    const { shards } = bestShards(weights, slots)
     for (const slot of slots) this.owners[slot] = shards[slot] as number
   }
 

@@ -1,6 +1,6 @@
 // The replicas of this node, by group. Recovers them at the start, creates and removes them as the shard map says, and gives them their
 // messages and syncs.
-import { isOver } from '@quorate/cluster'
+import { isReplicaRemoved } from '@quorate/cluster'
 import { asError } from '@quorate/runtime'
 import {
   BadFrameError,
@@ -139,9 +139,9 @@ export class Replicas {
     if (!this.#recovered || damage !== null || store.damage !== null) return
     const groups = new Map(map.groups.map((group) => [group.group, group]))
     for (const { replica } of this.#hosted.values())
-      if (isOver(map, groups.get(replica.group), replica.incarnation)) this.#remove(replica.group)
+      if (isReplicaRemoved(map, groups.get(replica.group), replica.incarnation)) this.#remove(replica.group)
     for (const { group, incarnation } of this.#quarantined.values())
-      if (isOver(map, groups.get(group), incarnation)) this.#remove(group)
+      if (isReplicaRemoved(map, groups.get(group), incarnation)) this.#remove(group)
     for (const { group, replicas, founders } of map.groups) {
       const own = replicas.find((one) => one.node === this.#deps.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue

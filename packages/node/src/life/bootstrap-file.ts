@@ -4,7 +4,7 @@ import { BadFrameError } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
 import type { BootstrapRecord } from '../members/controller.ts'
-import { nodeArray, nodeOf } from '@quorate/cluster'
+import { encodeNodeFields, parseNodeFields } from '@quorate/cluster'
 
 /** Name of the file in the data directory. */
 const BOOTSTRAP_FILE = 'founding'
@@ -12,7 +12,7 @@ const packr = new Packr({ useRecords: false })
 
 export async function writeBootstrapRecord(storage: Storage, record: BootstrapRecord): Promise<void> {
   const { clusterId, nodes, shards, replicas, bytesMax } = record
-  const fields = [1, clusterId, nodes.map(nodeArray), shards, replicas, bytesMax]
+  const fields = [1, clusterId, nodes.map(encodeNodeFields), shards, replicas, bytesMax]
   await storage.writeFile(BOOTSTRAP_FILE, packr.pack(fields))
 }
 
@@ -33,5 +33,5 @@ export function readBootstrapRecord(storage: Storage): BootstrapRecord | null {
     typeof bytesMax !== 'number'
   )
     throw new BadFrameError('the file "founding" in the data directory has an unsupported format')
-  return { clusterId, nodes: nodes.map(nodeOf), shards, replicas, bytesMax }
+  return { clusterId, nodes: nodes.map(parseNodeFields), shards, replicas, bytesMax }
 }

@@ -124,7 +124,7 @@ export class LeaderBalancer {
       others: this.#known(now),
       rule: plan.record.plan.leaders,
       isDrained,
-      mostFor: (node) => this.#batchSizes.get(node) ?? 1,
+      maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
       shards: () => this.#shards(led, since, now),
     })
     if (transfer !== null) this.#begin(transfer, now)
@@ -213,9 +213,9 @@ export class LeaderBalancer {
     return failed
   }
 
-  #begin({ groups, to, relieves }: PlannedTransfer, now: number): void {
+  #begin({ groups, to, shedsLoad }: PlannedTransfer, now: number): void {
     this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
-    if (relieves) this.#pausedUntil = now + SHED_COOLDOWN_MS
+    if (shedsLoad) this.#pausedUntil = now + SHED_COOLDOWN_MS
     for (const group of groups) {
       const replica = this.#deps.replicas.get(group)?.replica
       const voter = this.#deps.map.incarnationAt(group, to)

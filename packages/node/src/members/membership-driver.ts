@@ -1,6 +1,6 @@
 // Carries out the open changes of members in the groups that this node leads: one step at a time, each decided from committed state alone
 // (docs/internals/shards.md, "Members of a group").
-import { CatchUp, nextStep, type MembersStep } from '@quorate/cluster'
+import { CatchUpTracker, nextMembershipStep, type MembershipStep } from '@quorate/cluster'
 import { limits, type MapChange } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
@@ -22,7 +22,7 @@ export interface DriverDeps extends Pick<NodeContext, 'now'> {
 interface ChangeProgress {
   readonly change: number
   readonly term: number
-  readonly learners: Map<number, CatchUp>
+  readonly learners: Map<number, CatchUpTracker>
   /** The step under way, and when it was last tried. */
   step: string
   actedAt: number
@@ -69,10 +69,14 @@ export class MembershipDriver {
         this.#deps.meta.report({ type: 'claim', group, change: change.id, term })
       return
     }
-    this.#execute(replica, progress, nextStep(this.#view(replica, change, progress)))
+    this.#execute(replica, progress, nextMembershipStep(this.#view(replica, change, progress)))
   }
 
-  #view(replica: Replica, change: MapChange, progress: ChangeProgress): Parameters<typeof nextStep>[0] {
+  #view(
+    replica: Replica,
+    change: MapChange,
+    progress: ChangeProgress,
+  ): Parameters<typeof nextMembershipStep>[0] {
     const { raft, group, incarnation } = replica
     return {
       self: incarnation,
@@ -80,7 +84,7 @@ export class MembershipDriver {
       configuration: raft.configuration,
       mayChange: raft.configurationIndex <= raft.commitIndex,
       isCaughtUp: (learner) => {
-        const known = progress.learners.get(learner) ?? new CatchUp()
+        const known = progress.learners.get(learner) ?? new CatchUpTracker()
         progress.learners.set(learner, known)
         return known.observe(raft.matchIndexOf(learner) ?? 0, raft.commitIndex, this.#deps.now())
       },
@@ -97,7 +101,7 @@ export class MembershipDriver {
     }
   }
 
-  #execute(replica: Replica, progress: ChangeProgress, step: MembersStep): void {
+  #execute(replica: Replica, progress: ChangeProgress, step: MembershipStep): void {
     const { group } = replica
     switch (step.type) {
       case 'wait':

@@ -1,5 +1,5 @@
 // Carries out operations at the node that leads the group they are about: the meta group, or the shard whose leadership moves.
-import { basisOf, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
+import { planFingerprint, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
 import {
   type ClusterPlan,
   type GroupId,
@@ -161,7 +161,7 @@ export class OperationExecutor {
   ): string | OperationAnswer {
     const { nodes, settings, random } = this.#deps
     const { map, plan, slots } = state
-    if (basis !== undefined && basis !== basisOf(map, plan.epoch))
+    if (basis !== undefined && basis !== planFingerprint(map, plan.epoch))
       return refusal('STALE', 'the cluster has changed since that plan was made: make a new one')
     if (!plan.isReadable)
       return refusal(

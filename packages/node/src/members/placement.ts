@@ -1,12 +1,12 @@
 // Decides which replica moves to another node next, while this node leads the meta group (docs/internals/shards.md, "Members of a group").
 // A move in this file is one of a replica; slot-placement.ts has those of slots.
 import {
-  type BegunMove,
+  type StartedMove,
   clusterView,
   type MetaCommand,
   type MetaReport,
   type MetaState,
-  movesToBegin,
+  movesToStart,
   planCancel,
   planMetaMembers,
   planPlacement,
@@ -15,7 +15,7 @@ import {
   planRemoval,
   slotsView,
   type PlannedMove,
-  unfulfilledMoves,
+  pendingMoves,
 } from '@quorate/cluster'
 import {
   type ClusterView,
@@ -49,10 +49,10 @@ export class Placement {
   /** The tick at which each open change was first met. */
   readonly #seenAt = new Map<number, number>()
   /** What this node began the changes for that are under way. */
-  readonly #started = new Map<number, BegunMove>()
+  readonly #started = new Map<number, StartedMove>()
   /** New nodes that get no copies yet, each with the tick up to which it may still tell its labels. */
   readonly #labelsDue = new Map<DirId, number>()
-  #proposed: (BegunMove & { readonly group: GroupId }) | null = null
+  #proposed: (StartedMove & { readonly group: GroupId }) | null = null
   /** Moves that are to begin now, in order. */
   #toStart: PlannedMove[] = []
   /** Moves of the newest plan that come after these. They begin when others end: to plan anew each time would take a large cluster's leader too long. */
@@ -183,7 +183,7 @@ export class Placement {
     }
     const isOverdue = (change: number): boolean =>
       replaceAfterMs > 0 && this.#isOpenFor(change, replaceAfterMs)
-    const started = movesToBegin(map, plan.plan, this.#queued, isOverdue)
+    const started = movesToStart(map, plan.plan, this.#queued, isOverdue)
     this.#queued = this.#queued.filter((move) => !started.includes(move))
     const [first, ...others] = started
     this.#toStart = others
@@ -223,7 +223,7 @@ export class Placement {
       },
       placement,
       possible: replaceAfterMs > 0 ? [] : planPlacement(map, record.plan, views, true).moves,
-      begunAs: (change) => this.#started.get(change) ?? null,
+      startedMoveOf: (change) => this.#started.get(change) ?? null,
     })
     if (record.plan.level < levels.slotMoves) return view
     const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
@@ -254,7 +254,7 @@ export class Placement {
   #cleanUp({ map, plan }: MetaState, { isLost }: PlacementViews): MetaCommand | null {
     const dirId = planRemoval(map, isLost)
     if (dirId !== null) return { type: 'removeNode', dirId }
-    const moves = unfulfilledMoves(map, plan.plan)
+    const moves = pendingMoves(map, plan.plan)
     return moves.length === plan.plan.moves.length
       ? null
       : { type: 'plan', text: planText({ ...plan.plan, moves }) }

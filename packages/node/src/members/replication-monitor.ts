@@ -1,6 +1,12 @@
 // Knows whether other copies are on their way: a node that is new waits for them before it says that it is ready, and one that stops waits for
 // those that take its place (docs/internals/shards.md, "Rolling replacement").
-import { copiesToAwait, copyHolders, type CopyViews, type MissingCopy, missingCopies } from '@quorate/cluster'
+import {
+  copiesToAwait,
+  nodesWithCopy,
+  type ReplicationView,
+  type MissingCopy,
+  missingCopies,
+} from '@quorate/cluster'
 import { type DirId, type GroupId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
@@ -29,7 +35,7 @@ export const isWaitedFor = ({ prospect }: MissingCopy): boolean =>
 
 export class ReplicationMonitor {
   readonly #deps: ReplicationMonitorDeps
-  readonly #views: CopyViews
+  readonly #views: ReplicationView
   readonly #file: StateFile
   #isFilling = false
   /** The hosts of each group by the last map in which its members did not change. */
@@ -83,7 +89,7 @@ export class ReplicationMonitor {
   isArriving(group: MapGroup): boolean {
     const { self } = this.#deps
     const isHost = group.replicas.some(({ node }) => node === self)
-    return isHost && !copyHolders(group, this.#membersOf(group.group)).includes(self)
+    return isHost && !nodesWithCopy(group, this.#membersOf(group.group)).includes(self)
   }
 
   /** Returns the groups of the cluster with too few live copies, as far as this node hears. */

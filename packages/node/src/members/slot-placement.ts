@@ -10,8 +10,8 @@ import {
   type PlacementViews,
   placeShard,
   hasExplicitLevel,
-  slotMoveInTheWay,
-  slotMovesToBegin,
+  blockingSlotMove,
+  slotMovesToStart,
   slotMoveToUndo,
   withoutDoneSlots,
 } from '@quorate/cluster'
@@ -100,7 +100,7 @@ export class SlotPlacement {
         const seconds = Math.ceil(((until - this.#ticks) * limits.heartbeatMs) / 1_000)
         return `moving slots ${pair} blocked them for too long and was rolled back: retrying in ${seconds} s`
       }
-    const first = slotMoveInTheWay(state.map, state.slots.moves, plan)
+    const first = blockingSlotMove(state.map, state.slots.moves, plan)
     return first === null
       ? null
       : `slots cannot leave shard ${first.to} until it has received those from shard ${first.from}`
@@ -117,7 +117,7 @@ export class SlotPlacement {
       const nodes = placeShard(map, plan, views)
       if (nodes !== null) return { type: 'openShard', nodes }
     }
-    const [move] = slotMovesToBegin(map, slots.moves, plan, (from, to) => this.#isPaused(from, to))
+    const [move] = slotMovesToStart(map, slots.moves, plan, (from, to) => this.#isPaused(from, to))
     if (move !== undefined) return move
     const retired = this.#emptied(state)
     if (retired !== null) return { type: 'retireShard', group: retired }

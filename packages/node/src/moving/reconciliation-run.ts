@@ -4,7 +4,7 @@ import {
   type Reconciliation,
   type ReconcilingShard,
   type MetaState,
-  ownersFound,
+  resolveSlotOwners,
   type SlotReport,
 } from '@quorate/cluster'
 import type { GroupId, ReportedSlots } from '@quorate/protocol'
@@ -66,7 +66,7 @@ export class ReconciliationRun {
         return reply?.doubt === recoveryId ? [[group, reply.slots] as const] : []
       }),
     )
-    const found = ownersFound(reconciliation, map, reported)
+    const found = resolveSlotOwners(reconciliation, map, reported)
     for (const [group, some] of found) this.#meta.report({ type: 'slotsFound', move, group, slots: some })
     // What was decided counts once the log of the meta group has it: another leader may decide otherwise.
     if (found.size > 0) return

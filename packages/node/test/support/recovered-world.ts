@@ -3,7 +3,7 @@
 import {
   type ReconcilingShard,
   noSlotRecord,
-  ownersFound,
+  resolveSlotOwners,
   type SlotCommand,
   type SlotReport,
 } from '@quorate/cluster'
@@ -11,7 +11,7 @@ import { emptyShardMap, type GroupId, limits, type MapGroup, type ReportedSlots 
 import type { SlotOwner } from '@quorate/state-machine'
 import { changeSlots } from '../../../cluster/src/slots/change-slots.ts'
 import type { SlotFields } from '../../../cluster/src/slots/slot-fields.ts'
-import { numberOf, recovered } from '../../../cluster/src/slots/recovered-numbers.ts'
+import { epochOfIndex, stateAfterRecovery } from '../../../cluster/src/slots/recovered-numbers.ts'
 import { type SlotStep, stepSlot } from '../../../state-machine/src/slots/slot-steps.ts'
 import { phaseOf } from '../../src/moving/next-task.ts'
 
@@ -156,7 +156,7 @@ export class RecoveredWorld {
   #recoverMeta(old: SlotFields): void {
     if (old !== this.#meta) this.reached.add('an old meta group')
     this.#index += 1
-    const { map, slots } = recovered(old, this.#index, true)
+    const { map, slots } = stateAfterRecovery(old, this.#index, true)
     this.#meta = {
       map,
       slots: { ...slots, reconciliation: slots.reconciliation && { ...slots.reconciliation, slots: SLOTS } },
@@ -198,7 +198,7 @@ export class RecoveredWorld {
 
   #apply(command: SlotCommand | SlotReport): void {
     this.#index += 1
-    const number = numberOf(this.#index, this.#meta.slots.recoveries)
+    const number = epochOfIndex(this.#index, this.#meta.slots.recoveries)
     const result = changeSlots(this.#meta, command, number)
     if ('refused' in result) return
     this.reached.add(command.type)
@@ -317,7 +317,7 @@ export class RecoveredWorld {
       const said = reported.get(`${reconciliation.number} ${group} ${recoveryId}`)
       return said === undefined ? [] : [[group, said] as const]
     })
-    for (const [group, slots] of ownersFound(reconciliation, view.map, new Map(current)))
+    for (const [group, slots] of resolveSlotOwners(reconciliation, view.map, new Map(current)))
       this.#reports.push({ type: 'slotsFound', move: reconciliation.number, group, slots })
   }
 

@@ -1,6 +1,6 @@
 // Sends clients the shard map when they need a newer one, and not at every step of a change (docs/internals/shards.md, "The map at the
 // clients").
-import { routesAsWell } from '@quorate/cluster'
+import { isRoutingEquivalent } from '@quorate/cluster'
 import type { ShardMap } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 
@@ -26,7 +26,7 @@ class NewMap {
   isServedBy(known: ShardMap): boolean {
     const before = this.#compared.get(known)
     if (before !== undefined) return before
-    const found = routesAsWell(known, this.map)
+    const found = isRoutingEquivalent(known, this.map)
     this.#compared.set(known, found)
     return found
   }

@@ -2,7 +2,7 @@
 import type { ClusterPlan } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { movesToBegin, type PlannedMove } from '../src/index.ts'
+import { movesToStart, type PlannedMove } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
 import { dirId, hostsOf, mapOf, PlacementWorld } from './placement-world.ts'
 
@@ -27,7 +27,7 @@ const beginOf = (
   { map, plan }: PlacementWorld,
   moves: readonly PlannedMove[],
   isOverdue = (): boolean => false,
-): number[] => movesToBegin(map, plan, moves, isOverdue).map(({ group }) => group)
+): number[] => movesToStart(map, plan, moves, isOverdue).map(({ group }) => group)
 
 describe('moves that may begin', () => {
   it('copy one replica to each node, and leave a node free for a move that waits for another one', () => {
@@ -64,7 +64,7 @@ describe('moves that may begin', () => {
       fc.property(anyWorld, fc.integer({ min: 1, max: 5 }), (world, movesAtOnce) => {
         world.plan = { ...world.plan, movesAtOnce }
         for (let { moves } = world.next(); moves.length > 0; { moves } = world.next()) {
-          const begun = movesToBegin(world.map, world.plan, moves, () => false)
+          const begun = movesToStart(world.map, world.plan, moves, () => false)
           expect(begun.length).toBeGreaterThan(0)
           expect(begun.length).toBeLessThanOrEqual(movesAtOnce)
           const coming = begun.flatMap(({ group, nodes }) => {

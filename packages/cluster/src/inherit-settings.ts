@@ -13,9 +13,9 @@ export function planForSuccessor(
   successor: Pick<MapNode, 'dirId' | 'name'>,
 ): string | null {
   if (nodes.some(({ dirId }) => dirId === successor.dirId)) return null
-  const former = nodes.find(({ name }) => name === successor.name)
-  if (former === undefined || !isReadable) return null
-  const next = handedDown(plan, former.dirId, successor.dirId)
+  const predecessor = nodes.find(({ name }) => name === successor.name)
+  if (predecessor === undefined || !isReadable) return null
+  const next = inheritSettings(plan, predecessor.dirId, successor.dirId)
   if (next === plan) return null
   // Machines that are replaced every day would let the plan grow for ever.
   const isKnown = (one: DirId): boolean => one === successor.dirId || nodes.some(({ dirId }) => dirId === one)
@@ -25,7 +25,7 @@ export function planForSuccessor(
 }
 
 /** Returns the same plan if `to` has all of it already. */
-function handedDown(plan: ClusterPlan, from: DirId, to: DirId): ClusterPlan {
+function inheritSettings(plan: ClusterPlan, from: DirId, to: DirId): ClusterPlan {
   const labels = plan.labels[from]
   const isLabelled = labels === undefined || JSON.stringify(plan.labels[to]) === JSON.stringify(labels)
   const isDrained = !plan.drained.includes(from) || plan.drained.includes(to)

@@ -1,13 +1,13 @@
 // Chooses which of the planned moves may begin, so that few replicas are copied at the same time.
 import type { ClusterPlan, DirId, GroupId, ShardMap } from '@quorate/protocol'
-import { arrivingNodes } from './arriving-nodes.ts'
+import { joiningNodes } from './joining-nodes.ts'
 import type { PlannedMove } from './placement-plan.ts'
 
 /**
  * Returns those of the moves that may begin now, in their order: at most `plan.movesAtOnce` changes are open in all, and one replica is copied
  * to each node. A move that has to wait keeps its nodes free of later ones. `isOverdue`: that open change does not count any more.
  */
-export function movesToBegin(
+export function movesToStart(
   map: ShardMap,
   plan: ClusterPlan,
   moves: readonly PlannedMove[],
@@ -23,18 +23,18 @@ export function movesToBegin(
     taken.add(group.group)
     if (isOverdue(group.change.id)) continue
     open += 1
-    for (const node of arrivingNodes(group, group.change)) busy.add(node)
+    for (const node of joiningNodes(group, group.change)) busy.add(node)
   }
   const chosen: PlannedMove[] = []
   for (const move of moves) {
     if (open + chosen.length >= plan.movesAtOnce) break
     const { replicas = [] } = groups.get(move.group) ?? {}
-    const coming = move.nodes.filter((node) => replicas.every((replica) => replica.node !== node))
+    const joining = move.nodes.filter((node) => replicas.every((replica) => replica.node !== node))
     // A group with a change that never ends must not keep nodes from others.
     if (taken.has(move.group)) continue
     taken.add(move.group)
-    if (!coming.some((node) => busy.has(node))) chosen.push(move)
-    for (const node of coming) busy.add(node)
+    if (!joining.some((node) => busy.has(node))) chosen.push(move)
+    for (const node of joining) busy.add(node)
   }
   return chosen
 }

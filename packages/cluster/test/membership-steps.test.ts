@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import {
   CATCH_UP_ROUND_MS,
-  CatchUp,
+  CatchUpTracker,
   decodeMetaReport,
   decodeMetaCommand,
   encodeMetaCommand,
@@ -14,10 +14,10 @@ import {
   type MembershipReport,
   type MetaCommand,
   MetaState,
-  nextStep,
+  nextMembershipStep,
   sameMembers,
-  type MembersStep,
-  isOver,
+  type MembershipStep,
+  isReplicaRemoved,
 } from '../src/index.ts'
 
 const dirId = (at: number): string => String(at).repeat(32).slice(0, 32)
@@ -176,7 +176,7 @@ describe('the meta group', () => {
             if (present.has(incarnation)) continue
             const found = known.groups.find((each) => each.group === Number(place.split(' ')[0]))
             // A replica that the map no longer has is over for good.
-            expect(isOver(known, found, incarnation)).toBe(true)
+            expect(isReplicaRemoved(known, found, incarnation)).toBe(true)
           }
           // Peers must accept every map.
           expect(() => state.freeze()).not.toThrow()
@@ -191,9 +191,9 @@ describe('the meta group', () => {
     const old = state.map
     apply({ type: 'assign', group: 1, nodes: [dirId(2), dirId(3), dirId(4)] })
     const minted = state.map.groups[1]?.replicas.at(-1)?.incarnation ?? 0
-    expect(isOver(old, old.groups[1], minted)).toBe(false)
-    expect(isOver({ ...old, epoch: 1_000 }, old.groups[1], minted)).toBe(false)
-    expect(isOver(state.map, state.map.groups[1], minted)).toBe(false)
+    expect(isReplicaRemoved(old, old.groups[1], minted)).toBe(false)
+    expect(isReplicaRemoved({ ...old, epoch: 1_000 }, old.groups[1], minted)).toBe(false)
+    expect(isReplicaRemoved(state.map, state.map.groups[1], minted)).toBe(false)
   })
 
   it('lets a removed directory never in again (A11)', () => {
@@ -228,7 +228,7 @@ interface Model {
   settled: readonly number[] | null
 }
 
-function take(model: Model, step: MembersStep): void {
+function take(model: Model, step: MembershipStep): void {
   if (step.type === 'settle') model.settled = step.voters
   if (step.type !== 'configure') return
   const { voters } = model.configuration
@@ -267,7 +267,7 @@ describe('a change of members', () => {
             // A group leaves its joint configuration without a command.
             if (configuration.outgoing.length > 0) model.configuration = { ...configuration, outgoing: [] }
             const leaders = model.configuration.voters
-            const step = nextStep({
+            const step = nextMembershipStep({
               self: leaders[leader % leaders.length] ?? 0,
               change: { id: 9, target, cancelled, term: 1 },
               configuration: model.configuration,
@@ -298,31 +298,33 @@ describe('a change of members', () => {
     const change = { id: 9, target: [2, 3, 4], cancelled: false, term: 1 }
     const base = { self: 2, change, mayChange: true, isCaughtUp: () => true, mayLead: () => true }
     const configuration = { voters: [1, 2, 3], outgoing: [], learners: [4], learnersNext: [] }
-    expect(nextStep({ ...base, configuration, isCaughtUp: () => false })).toEqual({
+    expect(nextMembershipStep({ ...base, configuration, isCaughtUp: () => false })).toEqual({
       type: 'wait',
       why: 'learners',
     })
-    expect(nextStep({ ...base, configuration, mayChange: false }).type).toBe('wait')
+    expect(nextMembershipStep({ ...base, configuration, mayChange: false }).type).toBe('wait')
     expect(
-      nextStep({
+      nextMembershipStep({
         ...base,
         configuration: { ...configuration, outgoing: [1, 2, 3], voters: [2, 3, 4], learners: [] },
       }).type,
     ).toBe('wait')
-    expect(nextStep({ ...base, configuration })).toEqual({
+    expect(nextMembershipStep({ ...base, configuration })).toEqual({
       type: 'configure',
       voters: [2, 3, 4],
       learners: [],
     })
     // A leader that is not among the new members hands over first, if one that stays can lead.
-    expect(nextStep({ ...base, self: 1, configuration })).toEqual({ type: 'transfer', to: 2 })
-    expect(nextStep({ ...base, self: 1, configuration, mayLead: () => false }).type).toBe('configure')
+    expect(nextMembershipStep({ ...base, self: 1, configuration })).toEqual({ type: 'transfer', to: 2 })
+    expect(nextMembershipStep({ ...base, self: 1, configuration, mayLead: () => false }).type).toBe(
+      'configure',
+    )
   })
 })
 
 describe('a learner', () => {
   it('is caught up after a round shorter than an election timeout, not after a longer one (rule 9)', () => {
-    const learner = new CatchUp()
+    const learner = new CatchUpTracker()
     expect(learner.observe(0, 100, 0)).toBe(false)
     expect(learner.observe(50, 150, 50)).toBe(false)
     // The first round took too long.
@@ -338,7 +340,7 @@ describe('a learner', () => {
   it('that falls behind for ever is never caught up', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 10, max: 200 }), { minLength: 1, maxLength: 50 }), (pauses) => {
-        const learner = new CatchUp()
+        const learner = new CatchUpTracker()
         let now = 0
         for (const pause of pauses) {
           now += pause

@@ -2,7 +2,7 @@
 import type { DirId } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { movesToBegin, placeReplicas } from '../src/index.ts'
+import { movesToStart, placeReplicas } from '../src/index.ts'
 import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const NODES = 7
@@ -28,7 +28,7 @@ const events = fc.array(
 
 function begin(world: PlacementWorld): number {
   const { map, plan } = world
-  const moves = movesToBegin(map, plan, world.next().moves, () => false)
+  const moves = movesToStart(map, plan, world.next().moves, () => false)
   for (const move of moves) world.open(move)
   const arriving = [...world.underWay.values()].flatMap(({ coming }) => coming)
   expect(new Set(arriving).size).toBe(arriving.length)

@@ -10,7 +10,7 @@ export class PlanRefusedError extends Error {
   }
 }
 
-export function bad(message: string): never {
+export function badRequest(message: string): never {
   throw new PlanRefusedError('BAD_REQUEST', message)
 }
 
@@ -18,15 +18,15 @@ export function bad(message: string): never {
 export const formatInput = (value: unknown): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : '(not a string or number)'
 
-export function integer(value: unknown, min: number, max: number, field: string): number {
+export function requireInteger(value: unknown, min: number, max: number, field: string): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max) return value
-  return bad(`${field} must be an integer from ${min} to ${max}`)
+  return badRequest(`${field} must be an integer from ${min} to ${max}`)
 }
 
-export const list = (value: unknown, field: string): readonly unknown[] =>
-  Array.isArray(value) ? value : bad(`${field} must be a list`)
+export const requireArray = (value: unknown, field: string): readonly unknown[] =>
+  Array.isArray(value) ? value : badRequest(`${field} must be a list`)
 
-export const record = (value: unknown, field: string): Record<string, unknown> =>
+export const requireObject = (value: unknown, field: string): Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as Record<string, unknown>)
-    : bad(`${field} must be an object`)
+    : badRequest(`${field} must be an object`)

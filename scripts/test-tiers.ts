@@ -96,7 +96,7 @@ export const slowUnitTests: readonly string[] = [
   'storage/test/log/crash.test.ts',
   'storage/test/log/damage.test.ts',
   'storage/test/log/reclaim.test.ts',
-  'storage/test/log/space-taken.test.ts',
+  'storage/test/log/disk-usage.test.ts',
   'storage/test/state/memory-state-store.test.ts',
   'storage/test/state/rows.test.ts',
 ]

@@ -42,7 +42,7 @@ const late = (cache: Cache): Cache => {
   })
 }
 
-const server = await startWithClients({ through: late })
+const server = await startWithClients({ withSnapshot: late })
 const { redis, other, cache } = server
 beforeEach(async () => {
   beforeRead = noWriter

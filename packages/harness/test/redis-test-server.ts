@@ -25,12 +25,12 @@ export interface ServerWithClients extends TestRedisServer {
 
 export interface TestServerOptions {
   /** Stands between the door and its client of Quorate. */
-  readonly through?: (cache: Cache) => Cache
+  readonly withSnapshot?: (cache: Cache) => Cache
   readonly maxBytes?: number
 }
 
 export async function startTestServer({
-  through = (cache) => cache,
+  withSnapshot: through = (cache) => cache,
   maxBytes,
 }: TestServerOptions = {}): Promise<TestRedisServer> {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-door-'))

@@ -10,7 +10,7 @@ import { memoryShortage, resolveMemorySizes } from '../src/life/memory-limit.ts'
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-const storage = { lowOnSpace: false, sizes: { waitingBytesMax: 256 * MIB } } as Storage
+const storage = { lowOnSpace: false, sizes: { dirtyBytesMax: 256 * MIB } } as Storage
 const container = (bytes: number | null): ProcessMemory => ({
   containerBytes: bytes,
   machineBytes: 16 * GIB,

@@ -66,16 +66,16 @@ const REFUSALS: ReadonlyMap<string, StorageRefusedError['code']> = new Map([
 const advised = new WeakSet<DiskError>()
 
 /** Errors about the names in a directory, which do not mean that the system cannot serve them. */
-const OF_NAMES: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EISDIR', 'EEXIST'])
+const PATH_ERROR_CODES: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EISDIR', 'EEXIST'])
 
 /** Root may have been there: commands of earlier releases left files of root in the directory of a service. */
-const OTHER_USER =
+const OWNERSHIP_ADVICE =
   'This user cannot access the file. If root created it, make the service user the owner of the whole data directory (chown -R)'
 
 const ADVICE: ReadonlyMap<string, string> = new Map([
   ['EDQUOT', 'The disk quota is used up'],
-  ['EACCES', OTHER_USER],
-  ['EPERM', OTHER_USER],
+  ['EACCES', OWNERSHIP_ADVICE],
+  ['EPERM', OWNERSHIP_ADVICE],
   [
     'ENOLCK',
     'File locks are required to keep other processes out: enable them for this mount, or use ext4 or XFS',
@@ -89,8 +89,8 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
 ])
 
 /** True if the disk is full. A used-up quota counts as well. */
-export function isFull(error: unknown): boolean {
-  if (error instanceof StorageRefusedError) return isFull(error.cause)
+export function isDiskFullError(error: unknown): boolean {
+  if (error instanceof StorageRefusedError) return isDiskFullError(error.cause)
   const code = failureCode(error)
   return code === 'ENOSPC' || code === 'EDQUOT'
 }
@@ -109,7 +109,7 @@ function failureCode(error: unknown): string | null {
 }
 
 /** Returns the error for the person who starts a node: a refusal, or the system's code with advice. Other errors come back unchanged. */
-export function refusalOf(error: unknown, message: string = messageOf(error)): unknown {
+export function classifyDiskError(error: unknown, message: string = messageOf(error)): unknown {
   if (error instanceof StorageRefusedError || (error instanceof DiskError && advised.has(error))) return error
   // A failed sync is an error without a code, so that it is not tried again; people learn why it failed.
   const code = failureCode(error) ?? (isError(error) ? failureCode(error.cause) : null)
@@ -118,7 +118,7 @@ export function refusalOf(error: unknown, message: string = messageOf(error)): u
   const text = advice === undefined ? message : `${message}. ${advice}`
   const refusal = REFUSALS.get(code)
   if (refusal !== undefined) return new StorageRefusedError(refusal, text, { cause: error })
-  if (OF_NAMES.has(code) || !/^(?:E[A-Z0-9]+|LEVEL_IO_ERROR)$/.test(code)) return error
+  if (PATH_ERROR_CODES.has(code) || !/^(?:E[A-Z0-9]+|LEVEL_IO_ERROR)$/.test(code)) return error
   const keep = 'Keep the data directory: this error does not mean that it is damaged'
   const failure = new DiskError(code, `${text}. ${keep}`, { cause: error })
   advised.add(failure)

@@ -32,13 +32,13 @@ export function readNodeFile(disk: Disk, file: string): NodeFile | null {
       `${file} has format ${format}, but this release supports formats up to ${FORMAT}`,
     )
   }
-  const node = parsed === null ? null : checked(parsed)
+  const node = parsed === null ? null : validateNodeFile(parsed)
   if (node === null) throw new StorageRefusedError('DAMAGED', `${file} is damaged and cannot be read`)
   return node
 }
 
 /** Throws a `StorageRefusedError` if the directory is another node's. */
-export function refuseOtherName({ name: found }: NodeFile, name: string, directory: string): void {
+export function checkNodeName({ name: found }: NodeFile, name: string, directory: string): void {
   if (found !== name)
     throw new StorageRefusedError('WRONG_IDS', `${directory} belongs to node ${found}, not ${name}`)
 }
@@ -59,10 +59,10 @@ export class NodeFileWriter {
 
   /** Changes a part of the file. The change is durable when the promise resolves. */
   change(
-    part: Partial<Pick<NodeFile, 'format' | 'boot' | 'clusterId' | 'logPosition' | 'silentSince'>>,
+    patch: Partial<Pick<NodeFile, 'format' | 'boot' | 'clusterId' | 'logPosition' | 'silentSince'>>,
   ): Promise<void> {
     const done = this.#last.then(async () => {
-      const changed = { ...this.content, ...part }
+      const changed = { ...this.content, ...patch }
       const text = JSON.stringify({ ...changed, checksum: checksumOf(changed) }, null, 2)
       await replaceFile(this.#disk, this.#file, Buffer.from(`${text}\n`))
       this.content = changed
@@ -85,7 +85,7 @@ function parse(text: string): Record<string, unknown> | null {
   }
 }
 
-function checked(parsed: Record<string, unknown>): NodeFile | null {
+function validateNodeFile(parsed: Record<string, unknown>): NodeFile | null {
   const format = directoryFormats.find((known) => known === parsed['format'])
   const { dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
   if (format === undefined || typeof dirId !== 'string' || !/^[0-9a-f]{32}$/.test(dirId)) return null

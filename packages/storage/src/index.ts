@@ -1,5 +1,5 @@
 export { openStorage } from './open-storage.ts'
-export { isFull, StorageRefusedError } from './failure.ts'
+export { isDiskFullError, StorageRefusedError } from './failure.ts'
 export { type InspectedStorage, inspectStorage } from './inspect-storage.ts'
 export {
   DamageError,
@@ -8,7 +8,7 @@ export {
   type RecoveredReplica,
   type WriteAheadLog,
 } from './log/log.ts'
-export { durationBoundsMs, DurationCounts, type Durations } from './log/duration-counts.ts'
+export { durationBoundsMs, DurationHistogram, type Durations } from './log/duration-histogram.ts'
 export type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './log/record.ts'
 export {
   createLevelStateStore,
@@ -32,6 +32,6 @@ export {
   type StateSnapshot,
   type StateStore,
   StoreFailedError,
-  type Walked,
+  type WalkResult,
 } from './state/state-store.ts'
 export type { DirectoryFormat, DirectoryIdentity, Storage, StorageOptions } from './storage.ts'

@@ -1,12 +1,12 @@
 // Reads the data directory of a stopped node as a start would find it, and changes no byte in it.
 import path from 'node:path'
 import { checkAgainstStore } from './check-stores.ts'
-import { refusalOf, StorageRefusedError } from './failure.ts'
-import { type NodeFile, readNodeFile, refuseOtherName } from './identity.ts'
+import { classifyDiskError, StorageRefusedError } from './failure.ts'
+import { type NodeFile, readNodeFile, checkNodeName } from './identity.ts'
 import { seedOf } from './log/checksum.ts'
 import type { RecoveredReplica } from './log/log.ts'
 import { closeLog, describeReplica, recoverLog } from './log/recover.ts'
-import { readSmallFile, smallFilePath, unsealFile } from './small-file.ts'
+import { readSmallFile, smallFilePath, verifyFileChecksum } from './small-file.ts'
 import type { DirectoryIdentity, StorageOptions } from './storage.ts'
 
 export interface InspectedStorage {
@@ -23,15 +23,15 @@ export async function inspectStorage(options: InspectOptions): Promise<Inspected
   try {
     const identity = readNodeFile(disk, path.join(directory, 'node.json'))
     if (identity === null) return null
-    refuseOtherName(identity, name, directory)
+    checkNodeName(identity, name, directory)
     return {
       identity,
       replicas: await readReplicas(options, identity),
       readFile: (file) =>
-        unsealFile(readSmallFile(disk, smallFilePath(directory, file)), file, identity.dirId),
+        verifyFileChecksum(readSmallFile(disk, smallFilePath(directory, file)), file, identity.dirId),
     }
   } catch (error) {
-    throw refusalOf(error)
+    throw classifyDiskError(error)
   }
 }
 
@@ -44,8 +44,13 @@ async function readReplicas(
     if (store.dirId !== dirId)
       throw new StorageRefusedError('WRONG_IDS', `the state store belongs to directory ${store.dirId}`)
     const id = Buffer.from(dirId, 'hex')
-    const claims = [logPosition, store.checkpointPosition]
-    const recovered = recoverLog(disk, path.join(directory, 'log'), { dirId: id, seed: seedOf(id) }, claims)
+    const syncedPositions = [logPosition, store.checkpointPosition]
+    const recovered = recoverLog(
+      disk,
+      path.join(directory, 'log'),
+      { dirId: id, seed: seedOf(id) },
+      syncedPositions,
+    )
     try {
       checkAgainstStore(recovered, store, await store.heads())
       return recovered.table.all().map(describeReplica)

@@ -2,14 +2,14 @@
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
 import { checkAgainstStore } from './check-stores.ts'
-import { DISK_BYTES_MIN, sizesOn } from './disk-sizes.ts'
-import { isFull, refusalOf, StorageRefusedError } from './failure.ts'
+import { DISK_BYTES_MIN, diskLimitsFor } from './disk-limits.ts'
+import { isDiskFullError, classifyDiskError, StorageRefusedError } from './failure.ts'
 import {
   NEW_DIRECTORY_FORMAT,
   type NodeFile,
   NodeFileWriter,
   readNodeFile,
-  refuseOtherName,
+  checkNodeName,
 } from './identity.ts'
 import { seedOf } from './log/checksum.ts'
 import { BALLAST_BYTES, SEGMENT_BYTES, SEGMENT_BYTES_MIN } from './log/limits.ts'
@@ -18,7 +18,7 @@ import { listSegments } from './log/segment-files.ts'
 import { startLog } from './log/start-log.ts'
 import type { SegmentedLog } from './log/write-ahead-log.ts'
 import { openedStorage } from './opened-storage.ts'
-import { releaseBallast, Space } from './space.ts'
+import { releaseBallast, DiskSpaceMonitor } from './disk-space.ts'
 import type { DirectoryLock, StateStore } from './state/state-store.ts'
 import type { Storage, StorageOptions } from './storage.ts'
 
@@ -40,10 +40,11 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     return await tryToOpen(options, segmentBytes)
   } catch (error) {
     // The end of a quota shows in no number of free bytes: only the failure tells that the ballast is needed.
-    if (!isFull(error) || !releaseBallast(options.disk, options.directory)) throw refusalOf(error)
+    if (!isDiskFullError(error) || !releaseBallast(options.disk, options.directory))
+      throw classifyDiskError(error)
   }
   return tryToOpen(options, segmentBytes).catch((error: unknown) => {
-    throw refusalOf(error)
+    throw classifyDiskError(error)
   })
 }
 
@@ -77,14 +78,14 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   const guard = (await options.openStateStore.lockDirectory?.(directory)) ?? null
   opened.guard = guard
   // The size of the disk counts, and not what is free: a large disk that is full is no small one.
-  const sizes = sizesOn(disk.totalBytes(directory))
+  const sizes = diskLimitsFor(disk.totalBytes(directory))
   const segmentBytes = Math.min(wantedBytes, sizes.segmentBytesMax)
   const { retainBytes = 2 * segmentBytes } = options
-  refuseTinyDisk(options, wantedBytes)
+  checkDiskSize(options, wantedBytes)
   // What a start writes on a full disk does not shrink with the segments.
   const ballastBytes = Math.min(BALLAST_BYTES, wantedBytes)
-  const space = new Space({ disk, clock, directory, ballastBytes, lowBytes: sizes.lowBytes })
-  space.makeRoom()
+  const space = new DiskSpaceMonitor({ disk, clock, directory, ballastBytes, lowBytes: sizes.lowBytes })
+  space.releaseBallastIfLow()
   const { lock, nodeFile, store } = await openIdentity(options, opened)
   const before = nodeFile.content
   const logDirectory = path.join(directory, 'log')
@@ -92,8 +93,8 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   await disk.syncDirectory(directory)
 
   const dirId = Buffer.from(before.dirId, 'hex')
-  const claims = [before.logPosition, store.checkpointPosition]
-  const recovered = recoverLog(disk, logDirectory, { dirId, seed: seedOf(dirId) }, claims)
+  const syncedPositions = [before.logPosition, store.checkpointPosition]
+  const recovered = recoverLog(disk, logDirectory, { dirId, seed: seedOf(dirId) }, syncedPositions)
   opened.recovered = recovered
   if (recovered.files.all.length === 0 && recovered.table.nodeDamage !== null) {
     throw new StorageRefusedError('DAMAGED', `the log is lost: ${recovered.table.nodeDamage}`)
@@ -117,20 +118,20 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
       space.recheck()
       nodeFile.change({ logPosition }).catch((error: unknown) => {
         // An older position stays in the file, which promises less. The log may be about to free the missing space.
-        if (!isFull(error)) log.fail(asError(error))
+        if (!isDiskFullError(error)) log.fail(asError(error))
       })
     },
     releaseSpace: () => space.release(),
-    shortOfSpace: () => space.recheck(),
+    onLowSpace: () => space.recheck(),
   })
   opened.log = log
   await nodeFile.change({ logPosition: log.syncedPosition })
-  await space.keepBallast(dirId)
+  await space.ensureBallast(dirId)
   return openedStorage({ disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes })
 }
 
 /** A directory that is in use goes on, and tests with tiny segments need no more. */
-function refuseTinyDisk({ disk, directory }: StorageOptions, segmentBytes: number): void {
+function checkDiskSize({ disk, directory }: StorageOptions, segmentBytes: number): void {
   const totalBytes = disk.totalBytes(directory)
   if (totalBytes >= DISK_BYTES_MIN || segmentBytes < SEGMENT_BYTES) return
   if (disk.exists(path.join(directory, 'node.json'))) return
@@ -179,7 +180,7 @@ async function openStore(
 function identityOf({ disk, directory, name, random }: StorageOptions, logDirectory: string): NodeFile {
   const found = readNodeFile(disk, path.join(directory, 'node.json'))
   if (found !== null) {
-    refuseOtherName(found, name, directory)
+    checkNodeName(found, name, directory)
     return found
   }
   const hasLog = disk.exists(logDirectory) && listSegments(disk, logDirectory).length > 0

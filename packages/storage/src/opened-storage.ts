@@ -2,12 +2,18 @@
 import type { Disk, DiskLock } from '@quorate/runtime'
 import type { NodeFile, NodeFileWriter } from './identity.ts'
 import type { RecoveredReplica } from './log/log.ts'
-import type { DiskSizes } from './disk-sizes.ts'
+import type { DiskLimits } from './disk-limits.ts'
 import { StorageRefusedError } from './failure.ts'
 import { describeReplica, type RecoveredLog } from './log/recover.ts'
 import type { SegmentedLog } from './log/write-ahead-log.ts'
-import { readSmallFile, replaceFile, sealFile, smallFilePath, unsealFile } from './small-file.ts'
-import type { Space } from './space.ts'
+import {
+  readSmallFile,
+  replaceFile,
+  addFileChecksum,
+  smallFilePath,
+  verifyFileChecksum,
+} from './small-file.ts'
+import type { DiskSpaceMonitor } from './disk-space.ts'
 import type { DirectoryLock, ReplicaHead, StateStore } from './state/state-store.ts'
 import type { DirectoryIdentity, Storage } from './storage.ts'
 
@@ -21,8 +27,8 @@ export interface OpenedStorageDeps {
   readonly log: SegmentedLog
   readonly recovered: RecoveredLog
   readonly heads: readonly ReplicaHead[]
-  readonly space: Space
-  readonly sizes: DiskSizes
+  readonly space: DiskSpaceMonitor
+  readonly sizes: DiskLimits
 }
 
 export function openedStorage(deps: OpenedStorageDeps): Storage {
@@ -45,7 +51,7 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
     store,
     replicas: recovered.table.all().map((replica) => withHead(describeReplica(replica), heads)),
     recoveredPosition: nodeFile.content.silentSince ?? recovered.readUpTo,
-    spoken: () => nodeFile.change({ silentSince: null }),
+    markPeerContact: () => nodeFile.change({ silentSince: null }),
     damage: recovered.table.nodeDamage,
     adoptCluster: async (clusterId) => {
       const known = nodeFile.content.clusterId
@@ -64,18 +70,18 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
     },
     writeFile: (name, bytes) => {
       const file = smallFilePath(directory, name)
-      const sealed = sealFile(bytes, dirId)
+      const sealed = addFileChecksum(bytes, dirId)
       // Writes come one after another: two at once would share a temporary file.
       const done = lastWrite.then(() => replaceFile(disk, file, sealed))
       lastWrite = done.catch(() => {})
       return done
     },
-    readFile: (name) => unsealFile(readSmallFile(disk, smallFilePath(directory, name)), name, dirId),
+    readFile: (name) => verifyFileChecksum(readSmallFile(disk, smallFilePath(directory, name)), name, dirId),
     get lowOnSpace(): boolean {
       return space.isLow
     },
     sizes,
-    hasRoomBeside: (bytes) => space.hasRoomBeside(bytes),
+    hasHeadroomAfter: (bytes) => space.hasHeadroomAfter(bytes),
     close: async () => {
       await lastWrite
       await log.close()
@@ -91,9 +97,9 @@ function withHead(
   log: RecoveredReplica,
   heads: readonly ReplicaHead[],
 ): { log: RecoveredReplica; head: ReplicaHead | null } {
-  const isTheirs = (head: ReplicaHead): boolean =>
+  const isSameReplica = (head: ReplicaHead): boolean =>
     head.group === log.group && head.incarnation === log.incarnation
-  return { log, head: heads.find(isTheirs) ?? null }
+  return { log, head: heads.find(isSameReplica) ?? null }
 }
 
 function identityOf({ format, dirId, clusterId, name, boot }: NodeFile): DirectoryIdentity {

@@ -51,7 +51,7 @@ export function smallFilePath(directory: string, name: string): string {
 }
 
 /** Returns the content, preceded by a checksum that starts from the directory's id. */
-export function sealFile(bytes: Uint8Array, dirId: string): Buffer {
+export function addFileChecksum(bytes: Uint8Array, dirId: string): Buffer {
   const sealed = Buffer.alloc(CHECKSUM_BYTES + bytes.byteLength)
   sealed.set(bytes, CHECKSUM_BYTES)
   sealed.writeUInt32LE(zlib.crc32(bytes, zlib.crc32(dirId)))
@@ -59,10 +59,14 @@ export function sealFile(bytes: Uint8Array, dirId: string): Buffer {
 }
 
 /** Returns the content; throws `DamageError` if it is not what was written. */
-export function unsealFile(sealed: Uint8Array | null, name: string, dirId: string): Uint8Array | null {
+export function verifyFileChecksum(
+  sealed: Uint8Array | null,
+  name: string,
+  dirId: string,
+): Uint8Array | null {
   if (sealed === null) return null
   const bytes = sealed.slice(CHECKSUM_BYTES)
-  if (sealed.byteLength < CHECKSUM_BYTES || !sealFile(bytes, dirId).equals(sealed)) {
+  if (sealed.byteLength < CHECKSUM_BYTES || !addFileChecksum(bytes, dirId).equals(sealed)) {
     throw new DamageError(`the file ${name} fails its checksum`)
   }
   return bytes

@@ -1,5 +1,5 @@
 import type { Clock, Disk, Random, Timers } from '@quorate/runtime'
-import type { DiskSizes } from './disk-sizes.ts'
+import type { DiskLimits } from './disk-limits.ts'
 import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
@@ -54,7 +54,7 @@ export interface Storage {
    */
   readonly recoveredPosition: LogPosition
   /** Notes that this process is about to speak to peers. Durable when the promise resolves. */
-  spoken(): Promise<void>
+  markPeerContact(): Promise<void>
   /** Joins a cluster: writes `clusterId` into the identity and syncs it. */
   adoptCluster(clusterId: string): Promise<void>
   /**
@@ -68,8 +68,8 @@ export interface Storage {
   /** True with less than 1 GiB free (or a part of a file system of less than 4 GiB). Checked about once a second. */
   readonly lowOnSpace: boolean
   /** Limits that follow from the size of the disk. */
-  readonly sizes: DiskSizes
+  readonly sizes: DiskLimits
   /** Returns whether a task that has written `bytes` may go on: it must leave two thirds of the space that it found to others. */
-  hasRoomBeside(bytes: number): boolean
+  hasHeadroomAfter(bytes: number): boolean
   close(): Promise<void>
 }

@@ -2,8 +2,8 @@
 import { DiskError } from '@quorate/runtime'
 import os from 'node:os'
 import { expect, test } from 'vitest'
-import { isFull, refusalOf, StorageRefusedError } from '../src/failure.ts'
-import { databaseRefusal } from '../src/state/level-database.ts'
+import { isDiskFullError, classifyDiskError, StorageRefusedError } from '../src/failure.ts'
+import { classifyDatabaseError } from '../src/state/level-database.ts'
 
 /** Makes an error as classic-level does: a code, and the text of the C library behind the path. */
 function ofLevel(code: string, text: string): Error {
@@ -39,10 +39,10 @@ test.each([
   [LOCK, 'Function not implemented', 'NO_LOCKS'],
   [LOCK, 'Input/output error', 'EIO'],
 ])('%s "%s" is %s', (code, text, expectedCode) => {
-  const refusal = databaseRefusal('the state store cannot be opened', ofLevel(code, text))
+  const refusal = classifyDatabaseError('the state store cannot be opened', ofLevel(code, text))
   expect(refusal).toMatchObject({ code: expectedCode, message: expect.stringContaining(text) })
-  expect(isFull(refusal)).toBe(expectedCode === 'NO_SPACE')
-  expect(refusalOf(refusal)).toBe(refusal)
+  expect(isDiskFullError(refusal)).toBe(expectedCode === 'NO_SPACE')
+  expect(classifyDiskError(refusal)).toBe(refusal)
   // For a failure that passes, the text says to keep the directory.
   expect(String(refusal).includes('Keep the data directory')).toBe(refusal instanceof DiskError)
 })
@@ -52,8 +52,8 @@ test('Node itself has no name for some errors: the number tells', () => {
     code: 'Unknown system error -122',
     errno: -os.constants.errno.EDQUOT,
   })
-  expect(isFull(error)).toBe(true)
-  expect(refusalOf(error)).toMatchObject({ code: 'NO_SPACE' })
+  expect(isDiskFullError(error)).toBe(true)
+  expect(classifyDiskError(error)).toMatchObject({ code: 'NO_SPACE' })
 })
 
 test('what is no failure of the system is handed on as it is', () => {
@@ -66,6 +66,6 @@ test('what is no failure of the system is handed on as it is', () => {
     Object.assign(new Error('x'), { code: 'ERR_X' }),
     'x',
   ])
-    expect(refusalOf(error)).toBe(error)
-  expect(isFull(last)).toBe(false)
+    expect(classifyDiskError(error)).toBe(error)
+  expect(isDiskFullError(last)).toBe(false)
 })

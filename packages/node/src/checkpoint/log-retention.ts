@@ -29,10 +29,10 @@ interface Follower {
 export class LogRetention {
   readonly #host: ReplicaHost
   readonly #replica: Replica
-  readonly #storage: Pick<Storage, 'hasRoomBeside'>
+  readonly #storage: Pick<Storage, 'hasHeadroomAfter'>
   readonly #followers = new Map<number, Follower>()
 
-  constructor(host: ReplicaHost, replica: Replica, storage: Pick<Storage, 'hasRoomBeside'>) {
+  constructor(host: ReplicaHost, replica: Replica, storage: Pick<Storage, 'hasHeadroomAfter'>) {
     this.#host = host
     this.#replica = replica
     this.#storage = storage
@@ -50,7 +50,7 @@ export class LogRetention {
   exceedsLimit(start: RetentionStart): boolean {
     if (this.#host.now() - start.at >= SNAPSHOT_RETENTION_MS) return true
     const held = this.#host.journal.bytesWritten - start.logBytes
-    return held >= SNAPSHOT_RETENTION_BYTES && !this.#storage.hasRoomBeside(held)
+    return held >= SNAPSHOT_RETENTION_BYTES && !this.#storage.hasHeadroomAfter(held)
   }
 
   /** Notes that the peer has installed a snapshot up to `index`, and needs the log after it. */

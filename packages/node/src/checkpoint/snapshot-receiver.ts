@@ -35,7 +35,7 @@ interface IncomingSnapshot {
 }
 
 interface ReceiverDeps {
-  readonly storage: Pick<Storage, 'lowOnSpace' | 'hasRoomBeside'>
+  readonly storage: Pick<Storage, 'lowOnSpace' | 'hasHeadroomAfter'>
   readonly checkpointer: Pick<Checkpointer, 'adopt'>
 }
 
@@ -148,7 +148,7 @@ export class SnapshotReceiver {
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
     // The new rows take space beside the old ones until they replace them. If they filled the disk, every replica of the node would suffer.
     const { storage } = this.#deps
-    if (storage.lowOnSpace && !storage.hasRoomBeside(incoming.bytes)) return 'refused'
+    if (storage.lowOnSpace && !storage.hasHeadroomAfter(incoming.bytes)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
     if (chunk.rows.length > 0) await store.stage(this.#replica.group, incoming.generation, chunk.rows)
     incoming.rows += chunk.rows.length

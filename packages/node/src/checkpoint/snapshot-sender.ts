@@ -53,7 +53,7 @@ interface OutgoingSnapshot {
 }
 
 interface SenderDeps {
-  readonly storage: Pick<Storage, 'hasRoomBeside'>
+  readonly storage: Pick<Storage, 'hasHeadroomAfter'>
   readonly checkpointer: Pick<Checkpointer, 'durableHead'>
 }
 

@@ -46,7 +46,7 @@ export class MemoryBudget {
   }
 
   get #changedBytesMax(): number {
-    return Math.min(this.#storage.sizes.waitingBytesMax, this.#sizes.changedBytesMax)
+    return Math.min(this.#storage.sizes.dirtyBytesMax, this.#sizes.changedBytesMax)
   }
 
   /** Most bytes of unchanged entries in each shard here. */

@@ -41,7 +41,7 @@ export class PeerHandshake {
     const earlierRuns = readRunIds(storage)
     const runId = Math.floor(random.next() * RUN_ID_RANGE)
     await writeRunIds(storage, [[storage.identity.boot, runId, storage.recoveredPosition], ...earlierRuns])
-    await storage.spoken()
+    await storage.markPeerContact()
     this.#runIds = { runId, earlierRuns }
   }
 

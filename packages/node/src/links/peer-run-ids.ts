@@ -1,7 +1,7 @@
 // The file of the lives in which the other members were met last. It lets this node recognise an old copy of a directory even if all nodes,
 // with that copy, were restarted at the same time (rule 10).
 import { BadFrameError, type DirId } from '@quorate/protocol'
-import { DamageError, isFull, type Storage } from '@quorate/storage'
+import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
 import type { NodeContext } from '../context.ts'
 
@@ -41,7 +41,7 @@ export class PeerRunIds {
     if (serialized === this.#written) return
     this.#written = serialized
     this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
-      if (!isFull(error)) return this.#deps.halt(error)
+      if (!isDiskFullError(error)) return this.#deps.halt(error)
       // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
       if (this.#written === serialized) this.#written = null
     })

@@ -1,5 +1,5 @@
 // Answers that wait for recalls.
-import type { DurationCounts } from '@quorate/storage'
+import type { DurationHistogram } from '@quorate/storage'
 import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 
 /** Exactly one of the two functions is called, once. */
@@ -24,11 +24,11 @@ export const ofOtherClients = (
 
 export class HeldAnswers {
   readonly #now: () => number
-  readonly #waits: DurationCounts
+  readonly #waits: DurationHistogram
   readonly #held = new Set<HeldAnswer>()
 
   /** `waits` counts how long answers have waited. */
-  constructor(now: () => number, waits: DurationCounts) {
+  constructor(now: () => number, waits: DurationHistogram) {
     this.#now = now
     this.#waits = waits
   }

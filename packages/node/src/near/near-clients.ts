@@ -1,5 +1,5 @@
 // The near caches of all clients of this node: their holders by number, and the figures that operators see of them.
-import { durationBoundsMs, DurationCounts } from '@quorate/storage'
+import { durationBoundsMs, DurationHistogram } from '@quorate/storage'
 import { RecentClients, TokenCounts } from '../client-records.ts'
 import type { NodeContext } from '../context.ts'
 import type { NearDelay, NearMeasures, NearStatus } from '../status.ts'
@@ -19,7 +19,7 @@ interface ReleasingClient {
 export class NearClients {
   readonly counts = { reads: 0, grants: 0, recalls: 0 }
   /** How long answers have waited at the gates of all shards. */
-  readonly waits: DurationCounts = new DurationCounts()
+  readonly waits: DurationHistogram = new DurationHistogram()
   /** Monotonic ms. */
   readonly now: () => number
   readonly #deps: Pick<NodeContext, 'random' | 'event'>

@@ -1,6 +1,6 @@
 // Counts what clients have asked of this node since its start, by kind and outcome. Counting allocates nothing.
 import { type ClientReply, type ClientRequest, errorCodes } from '@quorate/protocol'
-import { DurationCounts } from '@quorate/storage'
+import { DurationHistogram } from '@quorate/storage'
 import type { RequestCount, RequestDurations, RequestKind, RequestOutcome } from '../status.ts'
 
 const requestKinds: readonly RequestKind[] = ['read', 'write']
@@ -16,10 +16,10 @@ export class RequestCounts {
   }
   readonly #operations: Record<RequestKind, number> = { read: 0, write: 0 }
 
-  readonly #durations: Readonly<Record<ClientRequest['type'], DurationCounts>> = {
-    read: new DurationCounts(),
-    write: new DurationCounts(),
-    scan: new DurationCounts(),
+  readonly #durations: Readonly<Record<ClientRequest['type'], DurationHistogram>> = {
+    read: new DurationHistogram(),
+    write: new DurationHistogram(),
+    scan: new DurationHistogram(),
   }
 
   /** Called with the time from the arrival of a request to its reply, unless it was refused. */

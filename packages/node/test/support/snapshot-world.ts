@@ -196,7 +196,7 @@ export class SnapshotWorld {
       this.leader.host(this.traffic),
       this.leader.replica,
       {
-        storage: { hasRoomBeside: (bytes) => bytes <= this.roomBytes },
+        storage: { hasHeadroomAfter: (bytes) => bytes <= this.roomBytes },
         checkpointer: {
           durableHead: (): ReplicaHead => ({
             group: GROUP,
@@ -254,7 +254,7 @@ export class SnapshotWorld {
   #newReceiver(): SnapshotReceiver {
     const { follower } = this
     const deps = {
-      storage: { lowOnSpace: false, hasRoomBeside: () => true },
+      storage: { lowOnSpace: false, hasHeadroomAfter: () => true },
       checkpointer: { adopt: () => {} },
     }
     const restore = async (): Promise<ReplicatedState> => ({ clock: 0 }) as ReplicatedState

@@ -58,20 +58,20 @@ export interface BuiltBatch {
   readonly offsets: readonly number[]
 }
 
-export interface PlacedRecord {
+export interface LocatedRecord {
   readonly record: StoredRecord
   readonly offset: number
   readonly bytes: number
 }
 
-export function blocks(bytes: number): number {
+export function alignToBlock(bytes: number): number {
   return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
 }
 
 /** Returns an upper bound of the bytes that a batch of these records takes on disk. */
 export function batchBytesMax(recordCount: number, bytes: number, hardStates: number): number {
-  const first = blocks(FIXED_HEADER_BYTES + recordCount * GROUP_BYTES + bytes)
-  return hardStates === 0 ? first : first + blocks(hardStates * HARD_STATE_RECORD_BYTES)
+  const first = alignToBlock(FIXED_HEADER_BYTES + recordCount * GROUP_BYTES + bytes)
+  return hardStates === 0 ? first : first + alignToBlock(hardStates * HARD_STATE_RECORD_BYTES)
 }
 
 /** Builds batches in one buffer, again and again: in one pass, without an allocation per record. */
@@ -89,7 +89,7 @@ export class BatchBuilder {
     const hardStates = lastHardStates(records)
     let needed = FIXED_HEADER_BYTES + groups.length * GROUP_BYTES + BLOCK_BYTES * 2
     for (const record of records) needed += recordBytes(record) * (record.kind === 'hardState' ? 2 : 1)
-    if (needed > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(blocks(needed))
+    if (needed > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(alignToBlock(needed))
     const out = this.#buffer
     const offsets = records.map(() => -1)
     const put = (at: number, record: StoredRecord): number =>
@@ -109,11 +109,11 @@ export class BatchBuilder {
     })
     const sectionBytes = at - sectionStart
     if (hardStates.length > 0) {
-      out.fill(0, at, blocks(at))
-      at = blocks(at)
+      out.fill(0, at, alignToBlock(at))
+      at = alignToBlock(at)
       for (const index of hardStates) at = put(at, recordAt(records, index))
     }
-    const end = blocks(at)
+    const end = alignToBlock(at)
     out.fill(0, at, end)
     this.#writeHeader(plan, groups, hardStates.length, sectionBytes)
     return { bytes: out.subarray(0, end), offsets }
@@ -194,8 +194,8 @@ export function readHeader(
     recordBytes: recordSection,
     end:
       offset +
-      blocks(headerBytes + hardStates * HARD_STATE_RECORD_BYTES + recordSection) +
-      blocks(hardStates * HARD_STATE_RECORD_BYTES),
+      alignToBlock(headerBytes + hardStates * HARD_STATE_RECORD_BYTES + recordSection) +
+      alignToBlock(hardStates * HARD_STATE_RECORD_BYTES),
   }
 }
 
@@ -203,14 +203,14 @@ export function readHeader(
  * Reads every record of the batch at the start of `bytes`. Hard states come last: if a batch holds the end of one replica and the
  * beginning of the next in the same group, each is then known. Null unless everything is intact; one copy of a hard state is enough.
  */
-export function readBatch(bytes: Buffer, header: BatchHeader, identity: LogIdentity): PlacedRecord[] | null {
+export function readBatch(bytes: Buffer, header: BatchHeader, identity: LogIdentity): LocatedRecord[] | null {
   const start = (at: number): number => seedAt(identity.seed, header.segment, header.offset + at)
   const hardStatesAt = header.headerBytes
   const recordsAt = hardStatesAt + header.hardStates * HARD_STATE_RECORD_BYTES
   const recordsEnd = recordsAt + header.recordBytes
-  const copiesAt = blocks(recordsEnd)
+  const copiesAt = alignToBlock(recordsEnd)
   if (recordsEnd > bytes.length) return null
-  const placed: PlacedRecord[] = []
+  const placed: LocatedRecord[] = []
   for (let at = recordsAt; at < recordsEnd;) {
     const length = intactRecordBytes(bytes, at, recordsEnd, start(at))
     const record = length === 0 ? null : readRecord(bytes, at)

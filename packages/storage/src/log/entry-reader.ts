@@ -1,12 +1,12 @@
 // Reads entries of a group, from memory or from the segments.
 import { intactRecordBytes, readRecord } from './record-codec.ts'
 import { seedAt } from './checksum.ts'
-import { readable } from './readable.ts'
+import { tryRead } from './try-read.ts'
 import type { LogIdentity } from './batch.ts'
 import { DamageError } from './log.ts'
 import type { LogEntry } from './record.ts'
 import type { ReplicaLog } from './replica-log.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
 export class EntryReader {
@@ -14,8 +14,8 @@ export class EntryReader {
   readonly #files: SegmentFiles
   /** The record that was read last: a follower that lags takes one record in several pieces. */
   #lastRead: {
-    readonly run: Run
-    readonly place: Run['place']
+    readonly run: EntryRun
+    readonly location: EntryRun['location']
     readonly entries: readonly LogEntry[]
   } | null = null
 
@@ -44,30 +44,30 @@ export class EntryReader {
   }
 
   /** Reads every entry of the run's record. Entries outside of the run are no longer in the group's log. */
-  entriesOf(replica: ReplicaLog, run: Run): readonly LogEntry[] {
+  entriesOf(replica: ReplicaLog, run: EntryRun): readonly LogEntry[] {
     if (run.entries !== null) return run.entries
-    if (this.#lastRead?.run === run && this.#lastRead.place === run.place) return this.#lastRead.entries
+    if (this.#lastRead?.run === run && this.#lastRead.location === run.location) return this.#lastRead.entries
     const entries = this.#readRecord(replica, run)
-    this.#lastRead = { run, place: run.place, entries }
+    this.#lastRead = { run, location: run.location, entries }
     return entries
   }
 
-  #readRecord(replica: ReplicaLog, { place, firstIndex, lastIndex }: Run): readonly LogEntry[] {
-    const segment = place === null ? undefined : this.#files.get(place.segment)
-    if (place === null || segment === undefined)
+  #readRecord(replica: ReplicaLog, { location, firstIndex, lastIndex }: EntryRun): readonly LogEntry[] {
+    const segment = location === null ? undefined : this.#files.get(location.segment)
+    if (location === null || segment === undefined)
       throw new DamageError(`entry ${firstIndex} is not in any log segment`)
-    const where = `segment ${place.segment} offset ${place.offset}`
-    const bytes = readable(segment.file, place.offset, place.bytes)
+    const where = `segment ${location.segment} offset ${location.offset}`
+    const bytes = tryRead(segment.file, location.offset, location.bytes)
     if (bytes === null)
       throw new DamageError(
         `the disk cannot read entries from index ${firstIndex} of group ${replica.group} in ${where}`,
       )
-    const start = seedAt(this.#identity.seed, place.segment, place.offset)
-    const intact = intactRecordBytes(bytes, 0, bytes.length, start) === place.bytes
+    const start = seedAt(this.#identity.seed, location.segment, location.offset)
+    const intact = intactRecordBytes(bytes, 0, bytes.length, start) === location.bytes
     const record = intact ? readRecord(bytes, 0) : null
     const isEntries = record?.kind === 'entries' || record?.kind === 'moved'
-    const isTheirs = record?.group === replica.group && record.incarnation === replica.incarnation
-    if (!isEntries || !isTheirs || (record.entries.at(-1)?.index ?? 0) < lastIndex) {
+    const isSameReplica = record?.group === replica.group && record.incarnation === replica.incarnation
+    if (!isEntries || !isSameReplica || (record.entries.at(-1)?.index ?? 0) < lastIndex) {
       throw new DamageError(
         `entries from index ${firstIndex} of group ${replica.group} in ${where} fail their checksum`,
       )

@@ -15,7 +15,7 @@ export const ZERO_SLICE_BYTES: number = 1024 * 1024
  * Recovery reads this much at once, and more only for a longer batch. The calls cost little next to it, and it comes from the processor's
  * cache.
  */
-export const PIECE_BYTES: number = 256 * 1024
+export const READ_CHUNK_BYTES: number = 256 * 1024
 /** The size of one batch, which holds at least one record. Further records go into further batches of the same sync. */
 export const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
 /**
@@ -28,7 +28,7 @@ export const ENTRY_COST_BYTES = 120
 /** The pause after the last sync before a marker tells the next recovery of it. */
 export const IDLE_MARKER_MS = 10
 /** The part of each segment that may be spent on records written again. */
-export const REWRITE_PART = 0.25
+export const REWRITE_FRACTION = 0.25
 /** The most records that are written again at once: each is a synchronous read. */
 export const REWRITE_RUNS_MAX = 4096
 /** Records are written again only if the log is this many segments longer than it should be: compaction comes first. */

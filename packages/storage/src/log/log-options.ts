@@ -17,5 +17,5 @@ export interface LogOptions {
   /** Frees the space that was reserved for this moment; false if nothing was left. */
   readonly releaseSpace: () => boolean
   /** There is no room for the next segment, which is not needed yet. */
-  readonly shortOfSpace: () => void
+  readonly onLowSpace: () => void
 }

@@ -1,4 +1,4 @@
-import type { Durations } from './duration-counts.ts'
+import type { Durations } from './duration-histogram.ts'
 import type { HardState } from '@quorate/raft'
 import type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './record.ts'
 

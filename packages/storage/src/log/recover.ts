@@ -8,10 +8,10 @@ import type { ReplicaKey } from './record.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import { ReplicaTable } from './replica-table.ts'
 import { Replayer, type TailRecord } from './replay.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 import { SegmentFiles } from './segment-files.ts'
-import { SegmentRows } from './segment-rows.ts'
-import { findChain, surveyLog, type SurveyedSegment } from './survey.ts'
+import { SegmentPreamble } from './segment-preamble.ts'
+import { findChain, scanLog, type ScannedSegment } from './scan-log.ts'
 import { TailCache } from './tail-cache.ts'
 
 /** The log as it was read. The records in `tail` may still be lost: `startLog` writes them again. */
@@ -19,7 +19,7 @@ export interface RecoveredLog {
   readonly identity: LogIdentity
   readonly table: ReplicaTable
   readonly tailCache: TailCache
-  readonly rows: SegmentRows
+  readonly rows: SegmentPreamble
   readonly tail: readonly TailRecord[]
   /** The segments that the log consists of, up to `syncedUpTo`. */
   readonly files: SegmentFiles
@@ -27,30 +27,30 @@ export interface RecoveredLog {
   /** How far anything could be read. */
   readonly readUpTo: LogPosition
   /** Segments of earlier boots that are no part of the log: prepared and never used, or written again. */
-  readonly discarded: readonly SurveyedSegment[]
+  readonly discarded: readonly ScannedSegment[]
   /** Replicas that were condemned before. Only the others need a record of it. */
   readonly quarantinedBefore: ReadonlySet<ReplicaLog>
   readonly hasSegments: boolean
   readonly nextSegment: number
   /** Called for runs that leave a log; the log sets it when it starts. */
-  readonly droppedRuns: { onDropped: (run: Run) => void }
+  readonly droppedRuns: { onDropped: (run: EntryRun) => void }
 }
 
-/** Reads the log. `claims` are the positions up to which the log was synced according to the state store and `node.json`. */
+/** Reads the log. `syncedPositions` are the positions up to which the log was synced according to the state store and `node.json`. */
 export function recoverLog(
   disk: Disk,
   directory: string,
   identity: LogIdentity,
-  claims: readonly LogPosition[],
+  syncedPositions: readonly LogPosition[],
 ): RecoveredLog {
   const tailCache = new TailCache(TAIL_BYTES_MAX)
-  const droppedRuns = { onDropped: (_run: Run): void => {} }
+  const droppedRuns = { onDropped: (_run: EntryRun): void => {} }
   const table = new ReplicaTable(tailCache, (run) => droppedRuns.onDropped(run))
-  const rows = new SegmentRows()
-  const survey = surveyLog(disk, directory, identity, claims)
-  const chain = findChain(survey)
+  const rows = new SegmentPreamble()
+  const scan = scanLog(disk, directory, identity, syncedPositions)
+  const chain = findChain(scan)
   table.recovering = true
-  const { tail, quarantined } = new Replayer(survey, identity, table, rows).replay(chain)
+  const { tail, quarantined } = new Replayer(scan, identity, table, rows).replay(chain)
   table.recovering = false
   const quarantinedBefore = new Set(table.all().filter((replica) => replica.state === 'condemned'))
   for (const { key, reason } of quarantined) table.quarantine(key, reason)
@@ -58,11 +58,11 @@ export function recoverLog(
 
   const files = new SegmentFiles(disk, directory)
   for (const { segment, end } of chain.links) {
-    if (positionOf(segment.number, 0) >= survey.syncedUpTo) continue
-    const isNewest = segmentOf(survey.syncedUpTo) === segment.number
+    if (positionOf(segment.number, 0) >= scan.syncedUpTo) continue
+    const isNewest = segmentOf(scan.syncedUpTo) === segment.number
     const { number, file } = segment
     const bytes = file.size()
-    files.add({ number, file, bytes, end: end ?? (isNewest ? offsetOf(survey.syncedUpTo) : bytes) })
+    files.add({ number, file, bytes, end: end ?? (isNewest ? offsetOf(scan.syncedUpTo) : bytes) })
   }
   return {
     identity,
@@ -71,13 +71,12 @@ export function recoverLog(
     rows,
     tail,
     files,
-    syncedUpTo: survey.syncedUpTo,
-    readUpTo: survey.readUpTo,
-    discarded: survey.segments.filter(({ number }) => files.get(number) === undefined),
+    syncedUpTo: scan.syncedUpTo,
+    readUpTo: scan.readUpTo,
+    discarded: scan.segments.filter(({ number }) => files.get(number) === undefined),
     quarantinedBefore,
-    hasSegments: survey.segments.length > 0,
-    nextSegment:
-      Math.max(0, ...survey.segments.map(({ number }) => number), segmentOf(survey.syncedUpTo)) + 1,
+    hasSegments: scan.segments.length > 0,
+    nextSegment: Math.max(0, ...scan.segments.map(({ number }) => number), segmentOf(scan.syncedUpTo)) + 1,
     droppedRuns,
   }
 }
@@ -93,18 +92,18 @@ export function describeReplica(replica: ReplicaLog): RecoveredReplica {
   const { group, incarnation, state, reason, hardState, configuration, compacted, lastIndex } = replica
   const terms: { firstIndex: number; term: number }[] = []
   let lastStamp = 0
-  for (const { facts, firstIndex, lastIndex: last } of replica.runs) {
-    if (facts === null) continue
+  for (const { metadata, firstIndex, lastIndex: last } of replica.runs) {
+    if (metadata === null) continue
     for (let index = firstIndex; index <= last; index += 1) {
-      const term = facts.terms[index - facts.firstIndex] ?? 0
+      const term = metadata.terms[index - metadata.firstIndex] ?? 0
       if (terms.at(-1)?.term !== term) terms.push({ firstIndex: index, term })
-      lastStamp = Math.max(lastStamp, facts.stamps[index - facts.firstIndex] ?? 0)
+      lastStamp = Math.max(lastStamp, metadata.stamps[index - metadata.firstIndex] ?? 0)
     }
   }
-  const configurationEntries = replica.runs.flatMap(({ facts, firstIndex, lastIndex: last }) =>
-    (facts?.configurations ?? []).filter(({ index }) => index >= firstIndex && index <= last),
+  const configurationEntries = replica.runs.flatMap(({ metadata, firstIndex, lastIndex: last }) =>
+    (metadata?.configurations ?? []).filter(({ index }) => index >= firstIndex && index <= last),
   )
-  for (const run of replica.runs) run.facts = null
+  for (const run of replica.runs) run.metadata = null
   const found = { group, incarnation, state, reason, hardState, compacted, lastIndex }
   return { ...found, initialConfiguration: configuration, terms, configurationEntries, lastStamp }
 }

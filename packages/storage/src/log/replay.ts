@@ -1,34 +1,34 @@
 // Reads the log back: intact records are applied, synced records that are not intact are damage, and a torn tail is dropped.
-import type { BatchHeader, LogIdentity, PlacedRecord } from './batch.ts'
+import type { BatchHeader, LogIdentity, LocatedRecord } from './batch.ts'
 import { BLOCK_BYTES } from './limits.ts'
 import { offsetOf, positionOf, segmentOf } from './position.ts'
 import type { LogRecord, ReplicaKey } from './record.ts'
 import type { InternalRecord, StoredRecord } from './record-codec.ts'
 import type { ReplicaTable } from './replica-table.ts'
-import { ownEntry, type Run } from './run.ts'
+import { copyEntry, type EntryRun } from './entry-run.ts'
 import { SegmentReader } from './segment-reader.ts'
-import type { SegmentRows } from './segment-rows.ts'
-import type { Chain, Link, Survey } from './survey.ts'
+import type { SegmentPreamble } from './segment-preamble.ts'
+import type { SegmentChain, SegmentLink, LogScan } from './scan-log.ts'
 
 /** A record above the known end of the synced log: it is written again before the node says anything. */
 export interface TailRecord {
   readonly record: LogRecord | (InternalRecord & { readonly kind: 'moved' })
-  readonly run: Run | null
+  readonly run: EntryRun | null
 }
 
-export interface Replay {
+export interface ReplayResult {
   readonly tail: readonly TailRecord[]
   /** Replicas of which synced records are lost, with the reason. */
   readonly quarantined: readonly { readonly key: ReplicaKey; readonly reason: string }[]
 }
 
-type Batch = { readonly header: BatchHeader; readonly records: readonly PlacedRecord[] | null }
+type Batch = { readonly header: BatchHeader; readonly records: readonly LocatedRecord[] | null }
 
 /** Fills `table` with everything that the chain holds, and `rows` with the part that was known to be synced. */
 export class Replayer {
   readonly #identity: LogIdentity
   readonly #table: ReplicaTable
-  readonly #rows: SegmentRows
+  readonly #rows: SegmentPreamble
   readonly #syncedUpTo: number
   readonly #tail: TailRecord[] = []
   readonly #quarantined: { key: ReplicaKey; reason: string }[] = []
@@ -36,14 +36,14 @@ export class Replayer {
   /** Why a header could not be read: everything on this node up to the next segment's beginning is suspect. */
   #unreadable: string | null = null
 
-  constructor(survey: Survey, identity: LogIdentity, table: ReplicaTable, rows: SegmentRows) {
+  constructor(scan: LogScan, identity: LogIdentity, table: ReplicaTable, rows: SegmentPreamble) {
     this.#identity = identity
     this.#table = table
     this.#rows = rows
-    this.#syncedUpTo = survey.syncedUpTo
+    this.#syncedUpTo = scan.syncedUpTo
   }
 
-  replay(chain: Chain): Replay {
+  replay(chain: SegmentChain): ReplayResult {
     for (const link of chain.links) {
       this.#unreadable ??= link.gapBefore
       this.#replaySegment(link)
@@ -54,7 +54,7 @@ export class Replayer {
     return { tail: this.#tail, quarantined: this.#quarantined }
   }
 
-  #replaySegment({ segment: { number, file }, end }: Link): void {
+  #replaySegment({ segment: { number, file }, end }: SegmentLink): void {
     const reader = new SegmentReader(file, number, this.#identity)
     const claimed = segmentOf(this.#syncedUpTo) === number ? offsetOf(this.#syncedUpTo) : 0
     const required = end ?? claimed
@@ -64,7 +64,7 @@ export class Replayer {
     while (at < limit) {
       const header = reader.headerAt(at)
       const records = header === null ? null : reader.recordsOf(header)
-      if (records === null && at >= required && !reader.isRefusedAt(at, header)) return
+      if (records === null && at >= required && !reader.isUnreadableAt(at, header)) return
       if (header === null) {
         this.#unreadableAt(number, at)
         at = reader.nextHeaderAt(at + BLOCK_BYTES)
@@ -86,8 +86,9 @@ export class Replayer {
     for (const { record, offset, bytes } of records ?? []) {
       // A preamble tells the state at the beginning of its segment. It lies above the known end, but is no part of the tail.
       const isRow = record.kind === 'replica' || record.kind === 'nodeDamaged'
-      const place = { segment: header.segment, offset, bytes }
-      const refused = isTail && !isRow ? this.#replayTail(record) : this.#table.apply(record, place).refused
+      const location = { segment: header.segment, offset, bytes }
+      const refused =
+        isTail && !isRow ? this.#replayTail(record) : this.#table.apply(record, location).refused
       if (refused !== null) this.#quarantined.push({ key: record, reason: `${refused} (${where})` })
     }
     if (header.opensSegment) this.#quarantineAll()
@@ -98,7 +99,7 @@ export class Replayer {
     this.#loadRows()
     const own =
       record.kind === 'entries' || record.kind === 'moved'
-        ? { ...record, entries: record.entries.map(ownEntry) }
+        ? { ...record, entries: record.entries.map(copyEntry) }
         : record
     const applied = this.#table.apply(own, null)
     if (applied.refused !== null) return applied.refused

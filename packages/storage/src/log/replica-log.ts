@@ -2,7 +2,7 @@
 import type { HardState } from '@quorate/raft'
 import type { CompactionPoint, ReplicaKey } from './record.ts'
 import type { ReplicaRow } from './record-codec.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 
 export class ReplicaLog implements ReplicaKey {
   readonly group: number
@@ -14,7 +14,7 @@ export class ReplicaLog implements ReplicaKey {
   configuration: Uint8Array
   compacted: CompactionPoint | null = null
   /** Ascending and without overlap. There are no gaps either, except while recovery has read only a part of the log. */
-  runs: Run[] = []
+  runs: EntryRun[] = []
 
   constructor(key: ReplicaKey, configuration: Uint8Array) {
     this.group = key.group
@@ -46,7 +46,7 @@ export class ReplicaLog implements ReplicaKey {
   }
 
   /** Returns the run that holds `index`. */
-  runAt(index: number): Run | null {
+  runAt(index: number): EntryRun | null {
     let high = this.runs.length - 1
     // A run holds at least one entry, and most requests are for the newest.
     let low = Math.max(0, high - Math.max(0, this.lastIndex - index))
@@ -62,7 +62,7 @@ export class ReplicaLog implements ReplicaKey {
   }
 
   /** Drops the entries at `index` and above; returns the runs that went with them (B8, B9). */
-  truncateFrom(index: number): Run[] {
+  truncateFrom(index: number): EntryRun[] {
     let keep = this.runs.length
     while (keep > 0 && (this.runs[keep - 1]?.firstIndex ?? 0) >= index) keep -= 1
     const dropped = this.runs.splice(keep)
@@ -72,7 +72,7 @@ export class ReplicaLog implements ReplicaKey {
   }
 
   /** Drops the entries at `index` and below. */
-  truncateTo(index: number): Run[] {
+  truncateTo(index: number): EntryRun[] {
     let dropped = 0
     while (dropped < this.runs.length && (this.runs[dropped]?.lastIndex ?? 0) <= index) dropped += 1
     const first = this.runs[dropped]
@@ -81,8 +81,9 @@ export class ReplicaLog implements ReplicaKey {
   }
 
   /** Puts `run`, a record written again, in the place of the runs that cover its indexes; the others stay as they are. */
-  overlay(run: Run): Run[] {
-    const inside = (old: Run): boolean => old.firstIndex >= run.firstIndex && old.lastIndex <= run.lastIndex
+  overlay(run: EntryRun): EntryRun[] {
+    const inside = (old: EntryRun): boolean =>
+      old.firstIndex >= run.firstIndex && old.lastIndex <= run.lastIndex
     const dropped = this.runs.filter(inside)
     const kept = this.runs.filter((old) => !inside(old))
     for (const old of kept) {
@@ -95,7 +96,7 @@ export class ReplicaLog implements ReplicaKey {
     return dropped
   }
 
-  clear(): Run[] {
+  clear(): EntryRun[] {
     return this.runs.splice(0)
   }
 }

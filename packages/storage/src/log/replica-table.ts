@@ -4,13 +4,15 @@ import type { HardState } from '@quorate/raft'
 import type { LogEntry, ReplicaKey } from './record.ts'
 import type { StoredRecord } from './record-codec.ts'
 import { ReplicaLog } from './replica-log.ts'
-import { createRun, factsOf, type RecordPlace, type Run } from './run.ts'
+import { createRun, metadataOf, type RecordLocation, type EntryRun } from './entry-run.ts'
 import type { TailCache } from './tail-cache.ts'
 
 /** The result of a record: why it is refused, or the run of its entries. */
-export type Applied = { readonly refused: string } | { readonly refused: null; readonly run: Run | null }
+export type ApplyResult =
+  | { readonly refused: string }
+  | { readonly refused: null; readonly run: EntryRun | null }
 
-const DONE: Applied = { refused: null, run: null }
+const DONE: ApplyResult = { refused: null, run: null }
 
 export class ReplicaTable {
   /** Why nothing on this node can be trusted; null if all is well. */
@@ -19,10 +21,10 @@ export class ReplicaTable {
   recovering = false
   readonly #replicas = new Map<number, ReplicaLog>()
   readonly #tail: TailCache
-  readonly #dropped: (run: Run) => void
+  readonly #dropped: (run: EntryRun) => void
 
   /** `dropped` is called for every run that leaves a log. */
-  constructor(tail: TailCache, dropped: (run: Run) => void) {
+  constructor(tail: TailCache, dropped: (run: EntryRun) => void) {
     this.#tail = tail
     this.#dropped = dropped
   }
@@ -40,8 +42,8 @@ export class ReplicaTable {
     return this.#replicas.values()
   }
 
-  /** Applies a record that lies at `place` (null: still to be written). A refused record changes nothing. */
-  apply(record: StoredRecord, place: RecordPlace | null): Applied {
+  /** Applies a record that lies at `location` (null: still to be written). A refused record changes nothing. */
+  apply(record: StoredRecord, location: RecordLocation | null): ApplyResult {
     switch (record.kind) {
       case 'created':
         return this.#create(record, record.configuration)
@@ -59,7 +61,7 @@ export class ReplicaTable {
       case 'compacted':
       case 'reset':
       case 'removed':
-        return this.#applyToReplica(record, place)
+        return this.#applyToReplica(record, location)
     }
   }
 
@@ -73,7 +75,7 @@ export class ReplicaTable {
     replica.reason = reason
   }
 
-  #create(key: ReplicaKey, configuration: Uint8Array): Applied {
+  #create(key: ReplicaKey, configuration: Uint8Array): ApplyResult {
     const known = this.#replicas.get(key.group)
     if (known !== undefined) {
       if (known.incarnation >= key.incarnation)
@@ -95,7 +97,7 @@ export class ReplicaTable {
   /**
    * Applies a replica's state at the start of a segment. It is news only if recovery begins with this segment; otherwise it must agree.
    */
-  #applyRow(row: StoredRecord & { readonly kind: 'replica' }): Applied {
+  #applyRow(row: StoredRecord & { readonly kind: 'replica' }): ApplyResult {
     const known = this.#replicas.get(row.group)
     if (known !== undefined && known.incarnation > row.incarnation)
       return refused(`${name(row)} is told behind its successor`)
@@ -118,8 +120,8 @@ export class ReplicaTable {
     record: StoredRecord & {
       readonly kind: 'entries' | 'moved' | 'hardState' | 'compacted' | 'reset' | 'removed'
     },
-    place: RecordPlace | null,
-  ): Applied {
+    location: RecordLocation | null,
+  ): ApplyResult {
     const replica = this.#replicas.get(record.group)
     if (replica?.incarnation !== record.incarnation) {
       // Hard states come last in a batch: their replica may have ended in the same batch.
@@ -131,10 +133,10 @@ export class ReplicaTable {
       return record.kind === 'hardState' ? DONE : refused(`${name(record)} was removed`)
     switch (record.kind) {
       case 'entries':
-        return this.#appendEntries(replica, record.entries, place)
+        return this.#appendEntries(replica, record.entries, location)
       case 'moved': {
         if (record.entries.every((entry) => entry.index < replica.firstIndex)) return DONE
-        const run = this.#newRun(record.entries, place)
+        const run = this.#newRun(record.entries, location)
         this.#drop(replica.overlay(run))
         this.#drop(replica.truncateTo(replica.firstIndex - 1))
         return { refused: null, run }
@@ -161,7 +163,11 @@ export class ReplicaTable {
     }
   }
 
-  #appendEntries(replica: ReplicaLog, entries: readonly LogEntry[], place: RecordPlace | null): Applied {
+  #appendEntries(
+    replica: ReplicaLog,
+    entries: readonly LogEntry[],
+    location: RecordLocation | null,
+  ): ApplyResult {
     const first = entries[0]?.index
     if (first === undefined) return refused(`${name(replica)}: a record without entries`)
     if (entries.some((entry, position) => entry.index !== first + position))
@@ -173,19 +179,19 @@ export class ReplicaTable {
       return refused(`${name(replica)}: entry ${first} does not follow ${replica.lastIndex}`)
     }
     this.#drop(replica.truncateFrom(first))
-    const run = this.#newRun(entries, place)
+    const run = this.#newRun(entries, location)
     replica.runs.push(run)
     return { refused: null, run }
   }
 
-  #newRun(entries: readonly LogEntry[], place: RecordPlace | null): Run {
-    const run = createRun(entries, place)
-    if (this.recovering) run.facts = factsOf(entries)
+  #newRun(entries: readonly LogEntry[], location: RecordLocation | null): EntryRun {
+    const run = createRun(entries, location)
+    if (this.recovering) run.metadata = metadataOf(entries)
     if (run.entries !== null) this.#tail.add(run)
     return run
   }
 
-  #drop(runs: readonly Run[]): void {
+  #drop(runs: readonly EntryRun[]): void {
     for (const run of runs) {
       this.#tail.drop(run)
       this.#dropped(run)
@@ -193,7 +199,7 @@ export class ReplicaTable {
   }
 }
 
-function applyHardState(replica: ReplicaLog, next: HardState): Applied {
+function applyHardState(replica: ReplicaLog, next: HardState): ApplyResult {
   const { currentTerm, votedFor } = replica.hardState
   if (next.currentTerm < currentTerm)
     return refused(`${name(replica)}: term goes back from ${currentTerm} to ${next.currentTerm}`)
@@ -207,7 +213,7 @@ function applyHardState(replica: ReplicaLog, next: HardState): Applied {
   return DONE
 }
 
-function refused(reason: string): Applied {
+function refused(reason: string): ApplyResult {
   return { refused: reason }
 }
 

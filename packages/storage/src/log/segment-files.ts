@@ -35,7 +35,10 @@ export interface Segment {
  * Takes over the file of a segment that left the log; `rename` gives it its new number for good. Returns null if the file is
  * not wanted.
  */
-export type Reuse = (file: DiskFile, rename: (number: number) => Promise<void>) => Promise<void> | null
+export type RecycleSegment = (
+  file: DiskFile,
+  rename: (number: number) => Promise<void>,
+) => Promise<void> | null
 
 /** The segments that the log consists of, oldest first. */
 export class SegmentFiles {
@@ -65,14 +68,14 @@ export class SegmentFiles {
   }
 
   /**
-   * Removes the oldest segment from the log; its name is gone for good when the promise resolves. `reuse` may take over the file under
+   * Removes the oldest segment from the log; its name is gone for good when the promise resolves. `recycle` may take over the file under
    * another number.
    */
-  async releaseOldest(reuse: Reuse): Promise<void> {
+  async releaseOldest(recycle: RecycleSegment): Promise<void> {
     const oldest = this.#segments.shift()
     if (oldest === undefined) return
     const from = this.pathOf(oldest.number)
-    const reused = reuse(oldest.file, async (number) => {
+    const reused = recycle(oldest.file, async (number) => {
       this.#disk.rename(from, this.pathOf(number))
       await this.#disk.syncDirectory(this.directory)
     })

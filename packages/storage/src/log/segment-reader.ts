@@ -6,12 +6,12 @@ import {
   claimedHeaderBytes,
   FIXED_HEADER_BYTES,
   type LogIdentity,
-  type PlacedRecord,
+  type LocatedRecord,
   readBatch,
   readHeader,
 } from './batch.ts'
-import { BLOCK_BYTES, PIECE_BYTES } from './limits.ts'
-import { readable } from './readable.ts'
+import { BLOCK_BYTES, READ_CHUNK_BYTES } from './limits.ts'
+import { tryRead } from './try-read.ts'
 
 export class SegmentReader {
   /** The size of the file when the reader was made. */
@@ -21,10 +21,10 @@ export class SegmentReader {
   readonly #identity: LogIdentity
   readonly #memory: Uint8Array | undefined
   /** The piece that was read last, and its place. Its memory is written to again only if it was given, as records may be views of it. */
-  #piece: Buffer = Buffer.alloc(0)
-  #pieceAt = 0
+  #chunk: Buffer = Buffer.alloc(0)
+  #chunkOffset = 0
   /** Blocks that the disk could not read. */
-  readonly #refused = new Set<number>()
+  readonly #unreadableBlocks = new Set<number>()
 
   /** `memory` is for pieces of whose records nothing is kept. */
   constructor(file: DiskFile, number: number, identity: LogIdentity, memory?: Uint8Array) {
@@ -44,7 +44,7 @@ export class SegmentReader {
   }
 
   /** As `readBatch`. */
-  recordsOf(header: BatchHeader): readonly PlacedRecord[] | null {
+  recordsOf(header: BatchHeader): readonly LocatedRecord[] | null {
     const bytes = this.#bytes(header.offset, header.end - header.offset)
     return readBatch(bytes, header, this.#identity)
   }
@@ -53,10 +53,10 @@ export class SegmentReader {
    * True if the disk refused a block of the batch at `offset`, or of its header if nothing more is known of the batch. A torn write
    * cannot be the reason.
    */
-  isRefusedAt(offset: number, header: BatchHeader | null): boolean {
+  isUnreadableAt(offset: number, header: BatchHeader | null): boolean {
     const end = header?.end ?? offset + 1
     for (let block = blockOf(offset); block < end; block += BLOCK_BYTES)
-      if (this.#refused.has(block)) return true
+      if (this.#unreadableBlocks.has(block)) return true
     return false
   }
 
@@ -71,8 +71,8 @@ export class SegmentReader {
 
   /** True for a block that is known to begin with zeros, as most of a new segment does. Nothing is read for that. */
   #isBlankAt(offset: number): boolean {
-    const at = offset - this.#pieceAt
-    return at >= 0 && at + 4 <= this.#piece.length && this.#piece.readUInt32LE(at) === 0
+    const at = offset - this.#chunkOffset
+    return at >= 0 && at + 4 <= this.#chunk.length && this.#chunk.readUInt32LE(at) === 0
   }
 
   /** Returns the offset of the next readable header at or behind `from`; the segment's size if there is none. */
@@ -85,24 +85,24 @@ export class SegmentReader {
   /** Returns `length` bytes from `offset` on, fewer only at the end of the segment. */
   #bytes(offset: number, length: number): Buffer {
     const end = Math.min(offset + length, this.size)
-    if (offset < this.#pieceAt || end > this.#pieceAt + this.#piece.length) {
-      const wanted = Math.max(end - offset, PIECE_BYTES)
-      this.#piece = readable(this.#file, offset, wanted, this.#memory) ?? this.#readBlocks(offset, wanted)
-      this.#pieceAt = offset
+    if (offset < this.#chunkOffset || end > this.#chunkOffset + this.#chunk.length) {
+      const wanted = Math.max(end - offset, READ_CHUNK_BYTES)
+      this.#chunk = tryRead(this.#file, offset, wanted, this.#memory) ?? this.#readBlocks(offset, wanted)
+      this.#chunkOffset = offset
     }
-    return this.#piece.subarray(offset - this.#pieceAt, end - this.#pieceAt)
+    return this.#chunk.subarray(offset - this.#chunkOffset, end - this.#chunkOffset)
   }
 
   /** Reads block by block a piece that cannot be read as a whole. Unreadable blocks become zeros, which are no valid header or record. */
   #readBlocks(offset: number, length: number): Buffer {
     const end = Math.min(offset + length, this.size)
-    const piece = Buffer.alloc(end - offset)
+    const chunk = Buffer.alloc(end - offset)
     for (let at = offset; at < end; at = blockOf(at) + BLOCK_BYTES) {
-      const block = readable(this.#file, at, Math.min(blockOf(at) + BLOCK_BYTES, end) - at)
-      if (block === null) this.#refused.add(blockOf(at))
-      else block.copy(piece, at - offset)
+      const block = tryRead(this.#file, at, Math.min(blockOf(at) + BLOCK_BYTES, end) - at)
+      if (block === null) this.#unreadableBlocks.add(blockOf(at))
+      else block.copy(chunk, at - offset)
     }
-    return piece
+    return chunk
   }
 }
 

@@ -1,7 +1,7 @@
 // Step 3 of the recovery (docs/internals/storage.md, "Recovery"): what was read is written again, in a new segment, before anything
 // relies on it.
 import type { Disk } from '@quorate/runtime'
-import { isFull } from '../failure.ts'
+import { isDiskFullError } from '../failure.ts'
 import { BatchBuilder } from './batch.ts'
 import { EntryReader } from './entry-reader.ts'
 import { BOOT_SEGMENT_BYTES } from './limits.ts'
@@ -10,7 +10,7 @@ import { oldestNeeded } from './reclaim.ts'
 import { recordBytes, type StoredRecord } from './record-codec.ts'
 import type { RecoveredLog } from './recover.ts'
 import { segmentName } from './segment-files.ts'
-import { makeSegment, type PreparedSegment, SegmentSupply } from './segment-supply.ts'
+import { makeSegment, type PreparedSegment, SegmentPreallocator } from './segment-preallocator.ts'
 import { capacityOf, SegmentedLog } from './write-ahead-log.ts'
 
 /**
@@ -34,14 +34,14 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
   }
   if (recovered.discarded.length > 0) await disk.syncDirectory(directory)
 
-  const supply = new SegmentSupply({
+  const preallocator = new SegmentPreallocator({
     disk,
     directory,
     segmentBytes,
     firstNumber: prepared.number + 1,
     clock: options.clock,
     releaseSpace: options.releaseSpace,
-    shortOfSpace: options.shortOfSpace,
+    onLowSpace: options.onLowSpace,
     ready: () => log.segmentReady(),
     noSpace: () => log.noSpace(),
     failed: (error) => log.fail(error),
@@ -55,12 +55,12 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
     files,
     reader,
     builder,
-    supply,
+    preallocator,
     current,
     capacity,
   })
   recovered.droppedRuns.onDropped = (run) => log.runDropped(run)
-  supply.refill()
+  preallocator.refill()
   return log
 }
 
@@ -75,7 +75,7 @@ async function makeFirstSegment(
   } catch (error) {
     // The file holds only zeros. If it stayed, each further start would take more of the little space.
     removeIfPossible(disk, `${directory}/${segmentName(number)}`)
-    if (!isFull(error) || !releaseSpace()) throw error
+    if (!isDiskFullError(error) || !releaseSpace()) throw error
     return makeFirstSegment(options, number + 1, bytes)
   }
 }
@@ -96,26 +96,26 @@ async function writeOpening(
 ): Promise<number> {
   const { rows, tail, table, syncedUpTo } = recovered
   const preamble = rows.records()
-  const news = [...tail.map(({ record }) => record), ...quarantineRecords(recovered)]
+  const newRecords = [...tail.map(({ record }) => record), ...quarantineRecords(recovered)]
   const { bytes, offsets } = builder.build({
     segment: number,
     offset: 0,
     opensSegment: true,
     syncedUpTo,
     firstSegment: oldestNeeded(table.values(), number),
-    records: [...preamble, ...news],
+    records: [...preamble, ...newRecords],
   })
   file.write([bytes], 0)
   await file.datasync()
   tail.forEach(({ record, run }, index) => {
     if (run !== null)
-      run.place = {
+      run.location = {
         segment: number,
         offset: offsets[preamble.length + index] ?? 0,
         bytes: recordBytes(record),
       }
   })
-  for (const record of news) rows.note(record)
+  for (const record of newRecords) rows.apply(record)
   return bytes.length
 }
 

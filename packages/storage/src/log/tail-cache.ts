@@ -1,12 +1,12 @@
 // The newest entries of all groups in memory, up to a limit.
 import { ENTRY_COST_BYTES } from './limits.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 
 /** Runs whose entries are in memory, oldest first. The list goes through the runs themselves, so that a dropped run leaves it at once. */
 export class TailCache {
   readonly #bytesMax: number
-  #oldest: Run | null = null
-  #newest: Run | null = null
+  #oldest: EntryRun | null = null
+  #newest: EntryRun | null = null
   #count = 0
   #bytes = 0
 
@@ -23,7 +23,7 @@ export class TailCache {
   }
 
   /** Adds a run whose entries are in memory. */
-  add(run: Run): void {
+  add(run: EntryRun): void {
     this.#bytes += memoryBytes(run)
     run.older = this.#newest
     if (run.older === null) this.#oldest = run
@@ -34,7 +34,7 @@ export class TailCache {
   }
 
   /** Removes a run that left its log: its entries are not read again. */
-  drop(run: Run): void {
+  drop(run: EntryRun): void {
     if (run.entries === null) return
     this.#unlink(run)
     this.#bytes -= memoryBytes(run)
@@ -43,11 +43,11 @@ export class TailCache {
 
   /** Drops the oldest entries above the limit. Entries not yet written exist only here, and stay. */
   trim(): void {
-    while (this.#bytes > this.#bytesMax && this.#oldest !== null && this.#oldest.place !== null)
+    while (this.#bytes > this.#bytesMax && this.#oldest !== null && this.#oldest.location !== null)
       this.drop(this.#oldest)
   }
 
-  #unlink(run: Run): void {
+  #unlink(run: EntryRun): void {
     const { older, newer } = run
     if (older === null) this.#oldest = newer
     else older.newer = newer
@@ -59,7 +59,7 @@ export class TailCache {
   }
 }
 
-function memoryBytes(run: Run): number {
+function memoryBytes(run: EntryRun): number {
   let bytes = 0
   for (const entry of run.entries ?? []) bytes += ENTRY_COST_BYTES + entry.payload.byteLength
   return bytes

@@ -2,31 +2,37 @@
 import assert from 'node:assert/strict'
 import { asError, DiskError, type Timer } from '@quorate/runtime'
 import { type BatchBuilder, batchBytesMax } from './batch.ts'
-import { DurationCounts, type Durations } from './duration-counts.ts'
+import { DurationHistogram, type Durations } from './duration-histogram.ts'
 import type { EntryReader } from './entry-reader.ts'
-import { IDLE_MARKER_MS, REWRITE_AFTER_SEGMENTS, REWRITE_PART } from './limits.ts'
+import { IDLE_MARKER_MS, REWRITE_AFTER_SEGMENTS, REWRITE_FRACTION } from './limits.ts'
 import type { LogOptions } from './log-options.ts'
 import type { LogPosition, LogStats, WriteAheadLog } from './log.ts'
 import { positionOf } from './position.ts'
-import { excessUpTo, type Holder, holders, oldestNeeded, toWriteAgain } from './reclaim.ts'
+import {
+  excessUpTo,
+  type PinningGroup,
+  pinningGroups,
+  oldestNeeded,
+  selectRunsToRelocate,
+} from './reclaim.ts'
 import type { LogEntry, LogRecord } from './record.ts'
 import type { StoredRecord } from './record-codec.ts'
 import type { ReplicaTable } from './replica-table.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 import type { Segment, SegmentFiles } from './segment-files.ts'
-import type { SegmentRows } from './segment-rows.ts'
-import type { SegmentSupply } from './segment-supply.ts'
+import type { SegmentPreamble } from './segment-preamble.ts'
+import type { SegmentPreallocator } from './segment-preallocator.ts'
 import type { TailCache } from './tail-cache.ts'
 import { type QueuedRecord, WriteQueue } from './write-queue.ts'
 
 export interface LogDeps {
   readonly table: ReplicaTable
   readonly tailCache: TailCache
-  readonly rows: SegmentRows
+  readonly rows: SegmentPreamble
   readonly files: SegmentFiles
   readonly reader: EntryReader
   readonly builder: BatchBuilder
-  readonly supply: SegmentSupply
+  readonly preallocator: SegmentPreallocator
   /** The segment of this boot, opened and synced, and below how far it may be filled. */
   readonly current: Segment
   readonly capacity: number
@@ -45,14 +51,14 @@ export class SegmentedLog implements WriteAheadLog {
   #syncs = 0
   #bytesWritten = 0
   #busySince: number | null = null
-  readonly #durations = new DurationCounts()
+  readonly #durations = new DurationHistogram()
   #syncing = false
-  #flushWanted = false
+  #flushPending = false
   /**
    * The groups in segments up to `upTo`. They are asked for often, and finding them takes a walk over all runs. Old segments get no new
    * runs, so the list holds until runs are dropped or written again.
    */
-  #wanted: { readonly upTo: number; readonly of: readonly Holder[] } | null = null
+  #compactionCandidates: { readonly upTo: number; readonly of: readonly PinningGroup[] } | null = null
   /** A batch waits for the next segment. */
   #waiting = false
   #markerTimer: Timer | null = null
@@ -71,7 +77,7 @@ export class SegmentedLog implements WriteAheadLog {
   #failed = false
   #closing = false
   #closed = false
-  #whenIdle: (() => void)[] = []
+  #idleWaiters: (() => void)[] = []
 
   constructor(options: LogOptions, deps: LogDeps) {
     this.#options = options
@@ -93,7 +99,7 @@ export class SegmentedLog implements WriteAheadLog {
 
   flush(): void {
     if (this.#failed || this.#queue.isEmpty) return
-    if (this.#syncing || this.#waiting) this.#flushWanted = true
+    if (this.#syncing || this.#waiting) this.#flushPending = true
     else this.#write(() => this.#writeQueued())
   }
 
@@ -105,8 +111,9 @@ export class SegmentedLog implements WriteAheadLog {
   compactionWanted(): readonly { readonly group: number; readonly index: number }[] {
     const upTo = excessUpTo(this.#deps.files.all, this.#options.retainBytes)
     if (upTo === 0) return []
-    if (this.#wanted?.upTo !== upTo) this.#wanted = { upTo, of: holders(this.#deps.table.values(), upTo) }
-    return this.#wanted.of
+    if (this.#compactionCandidates?.upTo !== upTo)
+      this.#compactionCandidates = { upTo, of: pinningGroups(this.#deps.table.values(), upTo) }
+    return this.#compactionCandidates.of
   }
 
   get stats(): LogStats {
@@ -134,15 +141,15 @@ export class SegmentedLog implements WriteAheadLog {
     this.flush()
     await this.#idle()
     this.#closed = true
-    await this.#deps.supply.close()
+    await this.#deps.preallocator.close()
     await this.#deleting
     this.#deps.files.closeAll()
   }
 
   /** Called by the table when a run leaves a log. */
-  runDropped({ place }: Run): void {
-    this.#wanted = null
-    if (place !== null && place.segment < this.#droppedFrom) this.#droppedFrom = place.segment
+  runDropped({ location }: EntryRun): void {
+    this.#compactionCandidates = null
+    if (location !== null && location.segment < this.#droppedFrom) this.#droppedFrom = location.segment
   }
 
   segmentReady(): void {
@@ -150,7 +157,7 @@ export class SegmentedLog implements WriteAheadLog {
     if (this.#waiting) {
       this.#waiting = false
       this.#write(() => this.#writeQueued())
-    } else this.#markAgain()
+    } else this.#scheduleReclaim()
   }
 
   /** No segment can be made. Only a log that already waits for one has nowhere to write. */
@@ -170,7 +177,7 @@ export class SegmentedLog implements WriteAheadLog {
   #write(write: () => void): void {
     this.#busySince ??= this.#options.clock.monotonicMs()
     this.#markerTimer?.cancel()
-    this.#flushWanted = false
+    this.#flushPending = false
     try {
       write()
     } catch (error) {
@@ -184,7 +191,7 @@ export class SegmentedLog implements WriteAheadLog {
     while (!this.#queue.isEmpty) {
       const queued = this.#queue.peekBatch()
       if (!this.#fits(queued)) {
-        this.#flushWanted = true
+        this.#flushPending = true
         if (written) break
         if (!this.#openNextSegment()) return
       }
@@ -206,13 +213,14 @@ export class SegmentedLog implements WriteAheadLog {
     const { number, end } = this.#current
     const offsets = this.#writeBatch(queued.map(({ record }) => record))
     queued.forEach(({ ticket, record, run, bytes }, index) => {
-      this.#deps.rows.note(record)
+      this.#deps.rows.apply(record)
       this.#writtenTicket = ticket
       if (run === null) return
       // The run was dropped while it waited, and the record that dropped it may reach the disk only behind the next preamble.
-      if (run.place === null && run.entries === null) this.#droppedFrom = Math.min(this.#droppedFrom, number)
-      run.place = { segment: number, offset: offsets[index] ?? end, bytes }
-      if (run.moving) this.#wanted = null
+      if (run.location === null && run.entries === null)
+        this.#droppedFrom = Math.min(this.#droppedFrom, number)
+      run.location = { segment: number, offset: offsets[index] ?? end, bytes }
+      if (run.moving) this.#compactionCandidates = null
       run.moving = false
     })
     this.#queue.remove(queued.length)
@@ -238,8 +246,8 @@ export class SegmentedLog implements WriteAheadLog {
 
   /** Returns false if the next segment is not ready; `segmentReady` goes on then. Nothing is in flight when this is called. */
   #openNextSegment(): boolean {
-    const { files, supply, table, rows } = this.#deps
-    const prepared = supply.take()
+    const { files, preallocator, table, rows } = this.#deps
+    const prepared = preallocator.take()
     if (prepared === null) {
       this.#waiting = true
       return false
@@ -250,21 +258,21 @@ export class SegmentedLog implements WriteAheadLog {
     this.#writeBatch(rows.records(), this.#preambleFrom)
     this.#capacity = capacityOf(prepared.bytes, this.#current.end)
     this.#segmentOpened = true
-    this.#writeAgain()
+    this.#relocateOldRecords()
     return true
   }
 
   /** Writes records again that alone keep the oldest segments. Those segments leave the log with the preamble after this one. */
-  #writeAgain(): void {
+  #relocateOldRecords(): void {
     const { files, table, reader } = this.#deps
     const { retainBytes, segmentBytes } = this.#options
     const upTo = excessUpTo(files.all, retainBytes + REWRITE_AFTER_SEGMENTS * segmentBytes)
     if (upTo === 0) return
-    for (const { replica, run } of toWriteAgain(
+    for (const { replica, run } of selectRunsToRelocate(
       table.values(),
       files.all,
       upTo,
-      segmentBytes * REWRITE_PART,
+      segmentBytes * REWRITE_FRACTION,
     )) {
       const { group, incarnation, state } = replica
       let entries: readonly LogEntry[]
@@ -283,7 +291,7 @@ export class SegmentedLog implements WriteAheadLog {
 
   #writeMarker(): void {
     const fits = this.#current.end + batchBytesMax(0, 0, 0) <= this.#capacity
-    if (fits && !this.#couldGiveBack()) this.#writeBatch([])
+    if (fits && !this.#canReclaimSegments()) this.#writeBatch([])
     // A preamble says everything that a marker says.
     else if (!this.#openNextSegment()) {
       this.#waiting = false
@@ -298,15 +306,15 @@ export class SegmentedLog implements WriteAheadLog {
    * True if the log is too long and its oldest segments could go, if only a preamble said that nobody needs them. An idle log does not
    * wait for that until its segment is full: on a nearly full disk nothing more might be written before they go.
    */
-  #couldGiveBack(): boolean {
-    const { files, supply, table } = this.#deps
+  #canReclaimSegments(): boolean {
+    const { files, preallocator, table } = this.#deps
     const [oldest] = files.all
     if (oldest === undefined || oldest.number < this.#neededFrom) return false
     if (excessUpTo(files.all, this.#options.retainBytes) === 0 || this.compactionWanted().length > 0)
       return false
     if (oldestNeeded(table.values(), this.#current.number) <= oldest.number) return false
-    if (!supply.isReady) supply.need()
-    return supply.isReady
+    if (!preallocator.isReady) preallocator.demand()
+    return preallocator.isReady
   }
 
   #sync(): void {
@@ -329,7 +337,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.#neededFrom = this.#preambleFrom
     this.#deleteUnneeded()
     // No old segment became the next one, so one is made.
-    if (this.#deleting === null) this.#deps.supply.refill()
+    if (this.#deleting === null) this.#deps.preallocator.refill()
     if (!this.#closing) this.#armMarker()
     if (this.#segmentOpened) this.#options.onSegment(position)
     this.#segmentOpened = false
@@ -337,7 +345,7 @@ export class SegmentedLog implements WriteAheadLog {
       this.syncedTicket = ticket
       this.#options.onSynced(ticket, position)
     }
-    if ((this.#flushWanted || this.#closing) && !this.#syncing) this.flush()
+    if ((this.#flushPending || this.#closing) && !this.#syncing) this.flush()
     if (!this.#syncing && !this.#waiting) this.#resolveIdle()
   }
 
@@ -351,8 +359,8 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   /** Writes another preamble if segments were compacted while none could be written, so that they can be deleted now. */
-  #markAgain(): void {
-    if (this.#closing || !this.#couldGiveBack()) return
+  #scheduleReclaim(): void {
+    if (this.#closing || !this.#canReclaimSegments()) return
     this.#marked = false
     this.#armMarker()
   }
@@ -365,16 +373,16 @@ export class SegmentedLog implements WriteAheadLog {
     const oldest = this.#deps.files.all[0]
     if (this.#deleting !== null || oldest === undefined || oldest.number >= this.#neededFrom || this.#failed)
       return
-    const { files, supply } = this.#deps
+    const { files, preallocator } = this.#deps
     this.#deleting = files
-      .releaseOldest((file, rename) => supply.reuse(file, rename))
+      .releaseOldest((file, rename) => preallocator.recycle(file, rename))
       .then(
         () => {
           this.#deleting = null
           if (!this.#closing) this.#deleteUnneeded()
           if (this.#deleting !== null) return
-          supply.refill()
-          this.#markAgain()
+          preallocator.refill()
+          this.#scheduleReclaim()
         },
         (error: unknown) => {
           this.#deleting = null
@@ -385,12 +393,12 @@ export class SegmentedLog implements WriteAheadLog {
 
   #idle(): Promise<void> {
     if (this.#failed || (!this.#syncing && !this.#waiting && this.#queue.isEmpty)) return Promise.resolve()
-    return new Promise((resolve) => this.#whenIdle.push(resolve))
+    return new Promise((resolve) => this.#idleWaiters.push(resolve))
   }
 
   #resolveIdle(): void {
     if (!this.#failed && !this.#queue.isEmpty) return
-    for (const resolve of this.#whenIdle.splice(0)) resolve()
+    for (const resolve of this.#idleWaiters.splice(0)) resolve()
   }
 }
 

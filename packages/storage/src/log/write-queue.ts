@@ -1,13 +1,13 @@
 // Records on their way to the disk, in their order.
 import { BATCH_BYTES_MAX } from './limits.ts'
 import { recordBytes, type StoredRecord } from './record-codec.ts'
-import type { Run } from './run.ts'
+import type { EntryRun } from './entry-run.ts'
 
 export interface QueuedRecord {
   readonly ticket: number
   readonly record: StoredRecord
   /** The run that gets the record's place. */
-  readonly run: Run | null
+  readonly run: EntryRun | null
   readonly bytes: number
 }
 
@@ -20,7 +20,7 @@ export class WriteQueue {
     return this.#oldest === this.#records.length
   }
 
-  push(record: StoredRecord, run: Run | null): number {
+  push(record: StoredRecord, run: EntryRun | null): number {
     this.#lastTicket += 1
     this.#records.push({ ticket: this.#lastTicket, record, run, bytes: recordBytes(record) })
     return this.#lastTicket

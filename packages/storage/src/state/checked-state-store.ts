@@ -6,7 +6,7 @@ import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, rowKey, SYSTEM_GROUP } from './row-key.ts'
-import { sealValue, unsealValue } from './row-seal.ts'
+import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import { RowSnapshot } from './row-snapshot.ts'
 import { walkRows } from './row-walk.ts'
 import {
@@ -19,7 +19,7 @@ import {
   type StateSnapshot,
   type StateStore,
   StoreFailedError,
-  type Walked,
+  type WalkResult,
 } from './state-store.ts'
 import { type HeadChanges, StoredGroups } from './stored-groups.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
@@ -35,7 +35,7 @@ const SCAN_BYTES = 64 * 1024
 const KIND_MAX = 250
 const SLOT_MAX = 16_383
 
-type RowName = Pick<StateRow, 'kind' | 'slot' | 'key'>
+type RowId = Pick<StateRow, 'kind' | 'slot' | 'key'>
 
 /** What a batch changes in the store's own numbers, once it is written. */
 interface Commit extends HeadChanges {
@@ -83,7 +83,7 @@ export class CheckedStateStore implements StateStore {
 
   async heads(): Promise<readonly ReplicaHead[]> {
     this.#assertUsable()
-    const { heads, damaged } = await this.#reading(SYSTEM_GROUP, readHeads(this.#engine))
+    const { heads, damaged } = await this.#guardRead(SYSTEM_GROUP, readHeads(this.#engine))
     for (const group of damaged) this.#groups.damagedHeads.add(group)
     return heads
   }
@@ -91,16 +91,16 @@ export class CheckedStateStore implements StateStore {
   async getMany(
     group: number,
     generation: number,
-    keys: readonly RowName[],
+    keys: readonly RowId[],
   ): Promise<(Uint8Array | undefined)[]> {
     this.#assertUsable()
     if (keys.length === 0) return []
     const rawKeys = keys.map((key) => rowKey(group, generation, key))
-    const sealed = await this.#reading(group, this.#engine.getMany(rawKeys))
+    const sealed = await this.#guardRead(group, this.#engine.getMany(rawKeys))
     return rawKeys.map((key, at) => {
       const row = sealed[at]
       if (row === undefined) return undefined
-      const value = unsealValue(key, row)
+      const value = verifyChecksum(key, row)
       if (value !== null) return value
       this.#groups.damagedRows.add(group)
       throw new DamagedRowError(group, `a row of group ${group}, generation ${generation} fails its checksum`)
@@ -110,12 +110,12 @@ export class CheckedStateStore implements StateStore {
   async scan(
     group: number,
     generation: number,
-    from: RowName & { readonly limit: number },
+    from: RowId & { readonly limit: number },
   ): Promise<readonly StateRow[]> {
     this.#assertUsable()
     const { kind, slot, limit } = from
     const to = rowKey(group, generation, { kind, slot: slot + 1, key: new Uint8Array(0) })
-    return this.#through(
+    return this.#withSnapshot(
       group,
       this.#view(group, generation, rowKey(group, generation, from), to),
       async (snapshot) => {
@@ -130,18 +130,18 @@ export class CheckedStateStore implements StateStore {
     )
   }
 
-  async walk(group: number, generation: number, walk: RowWalk): Promise<Walked> {
+  async walk(group: number, generation: number, walk: RowWalk): Promise<WalkResult> {
     this.#assertUsable()
     const { kind, slots, key } = walk
     const [first, last] = [slots[0] ?? 0, slots.at(-1) ?? 0]
     const from = rowKey(group, generation, { kind, slot: first, key })
     const to = rowKey(group, generation, { kind, slot: last + 1, key: new Uint8Array(0) })
-    return this.#through(group, this.#view(group, generation, from, to), (snapshot) =>
+    return this.#withSnapshot(group, this.#view(group, generation, from, to), (snapshot) =>
       walkRows(snapshot, walk),
     )
   }
 
-  async #through<Result>(
+  async #withSnapshot<Result>(
     group: number,
     snapshot: RowSnapshot,
     read: (snapshot: RowSnapshot) => Promise<Result>,
@@ -175,7 +175,7 @@ export class CheckedStateStore implements StateStore {
           )
           replicas.forEach(({ head }, at) => {
             const key = headKey(head.group)
-            batch.put(key, sealValue(key, encoded[at] ?? new Uint8Array(0)))
+            batch.put(key, appendChecksum(key, encoded[at] ?? new Uint8Array(0)))
           })
         },
         { position, heads: replicas.map(({ head }) => head) },
@@ -214,13 +214,13 @@ export class CheckedStateStore implements StateStore {
   async stage(group: number, generation: number, rows: readonly StateRow[]): Promise<void> {
     this.#assertWritable()
     this.#assertGeneration(group, generation)
-    this.#assertUnnamed(group, generation)
+    this.#assertUnreferenced(group, generation)
     await this.#batch((batch) => this.#fill(batch, [{ group, generation, changes: rows }]), {})
   }
 
   async dropGeneration(group: number, generation: number): Promise<void> {
     this.#assertWritable()
-    this.#assertUnnamed(group, generation)
+    this.#assertUnreferenced(group, generation)
     const name = nameOf(group, generation)
     assert(!this.#dropping.has(name), `${name} is being dropped already`)
     this.#dropping.add(name)
@@ -238,7 +238,7 @@ export class CheckedStateStore implements StateStore {
       const view = this.#engine.openView(from, to)
       let rows: readonly RawRow[]
       try {
-        rows = await this.#reading(group, view.next(DROP_ROWS))
+        rows = await this.#guardRead(group, view.next(DROP_ROWS))
       } finally {
         await view.close()
       }
@@ -251,14 +251,14 @@ export class CheckedStateStore implements StateStore {
 
   async strayGenerations(): Promise<readonly { readonly group: number; readonly generation: number }[]> {
     this.#assertUsable()
-    const found = await this.#reading(SYSTEM_GROUP, readFirstRows(this.#engine))
+    const found = await this.#guardRead(SYSTEM_GROUP, readFirstRows(this.#engine))
     return found
       .filter(
         ({ group, generation }) =>
           !this.#groups.damagedHeads.has(group) && this.#groups.generationOf(group) !== generation,
       )
-      .map(({ group, generation, sound }) => {
-        if (!sound)
+      .map(({ group, generation, isIntact }) => {
+        if (!isIntact)
           throw new DamagedRowError(group, `generation ${generation} of group ${group} begins with a bad row`)
         return { group, generation }
       })
@@ -278,7 +278,7 @@ export class CheckedStateStore implements StateStore {
 
   async verifyFiles(): Promise<string | null> {
     this.#assertUsable()
-    return this.#reading(SYSTEM_GROUP, this.#engine.verifyFiles())
+    return this.#guardRead(SYSTEM_GROUP, this.#engine.verifyFiles())
   }
 
   remembers(group: number): boolean {
@@ -289,7 +289,7 @@ export class CheckedStateStore implements StateStore {
     this.#assertWritable()
     assert(this.#checkpointing?.has(group) !== true, `group ${group} is part of the checkpoint in progress`)
     assertPosition(position)
-    await this.#batch(async (batch) => batch.del(headKey(group)), { position, forgotten: group })
+    await this.#batch(async (batch) => batch.del(headKey(group)), { position, deletedGroup: group })
   }
 
   async close(): Promise<void> {
@@ -337,7 +337,7 @@ export class CheckedStateStore implements StateStore {
     this.checkpointPosition = position
     this.#lastGeneration = lastGeneration
     // Memory follows the disk and never runs ahead of it: the write could fail (G9).
-    this.#groups.adopt(commit)
+    this.#groups.apply(commit)
     return checkpointNumber
   }
 
@@ -355,7 +355,7 @@ export class CheckedStateStore implements StateStore {
         )
         const key = rowKey(group, generation, change)
         if (value === null) batch.del(key)
-        else batch.put(key, sealValue(key, value))
+        else batch.put(key, appendChecksum(key, value))
         sliceBytes += ROW_COST_BYTES + key.length + (value?.length ?? 0)
         if (sliceBytes < SLICE_BYTES) continue
         sliceBytes = 0
@@ -365,7 +365,7 @@ export class CheckedStateStore implements StateStore {
     }
   }
 
-  async #reading<Result>(group: number, read: Promise<Result>): Promise<Result> {
+  async #guardRead<Result>(group: number, read: Promise<Result>): Promise<Result> {
     try {
       return await read
     } catch (error) {
@@ -407,7 +407,7 @@ export class CheckedStateStore implements StateStore {
     assert(!this.#dropping.has(name), `${name} is being dropped`)
   }
 
-  #assertUnnamed(group: number, generation: number): void {
+  #assertUnreferenced(group: number, generation: number): void {
     const named = this.#checkpointing?.get(group) === generation
     assert(!named, `generation ${generation} of group ${group} is used by the checkpoint in progress`)
     assert(

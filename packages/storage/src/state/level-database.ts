@@ -2,7 +2,7 @@
 import { giveAllToOwner, isError } from '@quorate/runtime'
 import { Level } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
-import { refusalOf, StorageRefusedError } from '../failure.ts'
+import { classifyDiskError, StorageRefusedError } from '../failure.ts'
 
 export interface OpenedDatabase<Database> {
   readonly database: Database
@@ -28,7 +28,7 @@ export async function openDatabase<Database>(
   options: DatabaseOptions,
 ): Promise<OpenedDatabase<Database>> {
   await mkdir(directory, { recursive: true })
-  const place = await claim(directory)
+  const inodeKey = await markOpen(directory)
   const database = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -38,7 +38,7 @@ export async function openDatabase<Database>(
   try {
     await database.open()
   } catch (error) {
-    open.delete(place)
+    open.delete(inodeKey)
     throw error
   } finally {
     // The next process may be another user's, also if this one is killed: of what LevelDB makes until then, it only has to read.
@@ -49,7 +49,7 @@ export async function openDatabase<Database>(
     close: async () => {
       await database.close()
       giveAllToOwner(directory)
-      open.delete(place)
+      open.delete(inodeKey)
     },
   }
 }
@@ -59,27 +59,28 @@ const { destroy } = Level as unknown as { readonly destroy: (directory: string) 
 
 /** Deletes the files of a LevelDB in a directory, under its own lock. */
 export async function deleteDatabase(directory: string): Promise<void> {
-  const place = await claim(directory)
+  const inodeKey = await markOpen(directory)
   try {
     await destroy(directory)
   } finally {
-    open.delete(place)
+    open.delete(inodeKey)
   }
 }
 
-async function claim(directory: string): Promise<string> {
+async function markOpen(directory: string): Promise<string> {
   const { dev, ino } = await stat(directory, { bigint: true })
-  const place = `${dev}:${ino}`
-  if (open.has(place)) throw new StorageRefusedError('IN_USE', `${directory} is already open in this process`)
-  open.add(place)
-  return place
+  const inodeKey = `${dev}:${ino}`
+  if (open.has(inodeKey))
+    throw new StorageRefusedError('IN_USE', `${directory} is already open in this process`)
+  open.add(inodeKey)
+  return inodeKey
 }
 
 /** Returns the error for a database that could not be opened or deleted. It is damage only if no failure of the system explains it. */
-export function databaseRefusal(what: string, error: unknown): unknown {
+export function classifyDatabaseError(what: string, error: unknown): unknown {
   if (error instanceof StorageRefusedError) return error
   const cause = isError(error) && error.cause !== undefined ? error.cause : error
   const message = `${what}: ${String(cause)}`
-  const refusal = refusalOf(cause, message)
+  const refusal = classifyDiskError(cause, message)
   return refusal === cause ? new StorageRefusedError('DAMAGED', message, { cause }) : refusal
 }

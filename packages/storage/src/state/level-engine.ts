@@ -2,12 +2,12 @@
 // port.
 import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
-import { sizesOn } from '../disk-sizes.ts'
-import { databaseRefusal, openDatabase, type OpenedDatabase } from './level-database.ts'
-import { endOfTurn, errorCode, refuseDamaged, syncDirectory, verifyTables } from './level-files.ts'
-import { hasOneVersion, markOneVersion, type MergedDatabase, mergeVersions } from './level-versions.ts'
+import { diskLimitsFor } from '../disk-limits.ts'
+import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './level-database.ts'
+import { endOfTurn, errorCode, checkDatabaseFiles, syncDirectory, verifyTables } from './level-files.ts'
+import { hasOneVersion, markOneVersion, type CompactableDatabase, mergeVersions } from './level-versions.ts'
 import { frozenIterator, type LevelSnapshot } from './level-views.ts'
-import { ReadLimit } from './read-limit.ts'
+import { ReadSemaphore } from './read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
 import { splitRange } from './split-range.ts'
 
@@ -32,14 +32,14 @@ const OPEN_TABLES_MAX = 10_000
 /** LevelDB's own default of 2 MiB makes so many tables that a state of 20 GB would not fit the number above. */
 const TABLE_BYTES = 8 * 1024 * 1024
 /** LevelDB merges so many tables in one step when the space of deleted rows is wanted: a view that opens meanwhile keeps as many old ones. */
-const MERGED_TABLES = 4
+const TABLES_PER_COMPACTION = 4
 /** The most that one read of a view returns: it is copied and checked within one turn. */
 const VIEW_READ_BYTES = 64 * 1024
 /** The reads use libuv's threads, which the log's sync needs too (docs/internals/storage.md, "The state store"). */
 const READS_IN_FLIGHT_MAX = 4
 
 /** The part of ClassicLevel 3 in use, with views of bytes alone. */
-interface LevelDatabase extends MergedDatabase {
+interface LevelDatabase extends CompactableDatabase {
   getMany(
     keys: readonly Uint8Array[],
     options: { snapshot: LevelSnapshot },
@@ -64,10 +64,10 @@ export async function openLevelEngine(
   options: LevelEngineOptions = {},
 ): Promise<RowEngine> {
   try {
-    await refuseDamaged(directory)
+    await checkDatabaseFiles(directory)
     const isMerged = await hasOneVersion(directory)
     await mkdir(directory, { recursive: true })
-    const part = sizesOn(createRealDisk().totalBytes(directory)).tablePart
+    const part = diskLimitsFor(createRealDisk().totalBytes(directory)).tableScale
     const tableBytes = options.tableBytes ?? part * TABLE_BYTES
     const opened = await openDatabase<LevelDatabase>(directory, {
       writeBufferSize: options.writeBufferBytes ?? part * WRITE_BUFFER_BYTES,
@@ -85,7 +85,7 @@ export async function openLevelEngine(
     }
     return new LevelEngine(directory, opened, tableBytes)
   } catch (error) {
-    throw databaseRefusal(`the state store in ${directory} cannot be opened`, error)
+    throw classifyDatabaseError(`the state store in ${directory} cannot be opened`, error)
   }
 }
 
@@ -94,7 +94,7 @@ class LevelEngine implements RowEngine {
   readonly #opened: OpenedDatabase<LevelDatabase>
   readonly #database: LevelDatabase
   readonly #tableBytes: number
-  readonly #reads: ReadLimit = new ReadLimit(READS_IN_FLIGHT_MAX)
+  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
   /**
    * A snapshot of the newest state for all reads until the next write; null if none was needed since. Without it LevelDB takes one for
    * each read, on this thread and behind a lock that its compactions hold. That was a third of the event loop's time under look-ups.
@@ -115,7 +115,7 @@ class LevelEngine implements RowEngine {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     return this.#reads.run(() => {
       this.#newest ??= this.#database.snapshot()
-      return trusting(this.#database.getMany(keys, { snapshot: this.#newest }))
+      return mapCorruptionError(this.#database.getMany(keys, { snapshot: this.#newest }))
     })
   }
 
@@ -160,7 +160,7 @@ class LevelEngine implements RowEngine {
     this.#views += 1
     let isOpen = true
     return {
-      next: (rowsMax) => this.#reads.run(() => trusting(iterator.nextv(rowsMax))),
+      next: (rowsMax) => this.#reads.run(() => mapCorruptionError(iterator.nextv(rowsMax))),
       seek: (key) => iterator.seek(key),
       close: async () => {
         await iterator.close()
@@ -176,7 +176,7 @@ class LevelEngine implements RowEngine {
 
   async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void> {
     const measure = (start: Uint8Array, end: Uint8Array) => this.#database.approximateSize(start, end)
-    for (const part of await splitRange({ from, to }, MERGED_TABLES * this.#tableBytes, measure)) {
+    for (const part of await splitRange({ from, to }, TABLES_PER_COMPACTION * this.#tableBytes, measure)) {
       // The old tables would stay beside the new ones, on a disk that is full.
       if (this.#views > 0) return
       await this.#database.compactRange(part.from, part.to)
@@ -197,7 +197,7 @@ class LevelEngine implements RowEngine {
 }
 
 /** Tells damage that LevelDB found from errors that make the store unusable. */
-async function trusting<Result>(read: Promise<Result>): Promise<Result> {
+async function mapCorruptionError<Result>(read: Promise<Result>): Promise<Result> {
   try {
     return await read
   } catch (error) {

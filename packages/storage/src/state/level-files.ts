@@ -16,25 +16,25 @@ export function endOfTurn(): Promise<void> {
 
 /** Returns the name of the manifest in use; null if there is no database yet. Each time LevelDB opens the database it makes another one. */
 export async function currentManifest(directory: string): Promise<string | null> {
-  const current = await present(readFile(join(directory, 'CURRENT'), 'utf8'))
+  const current = await nullIfMissing(readFile(join(directory, 'CURRENT'), 'utf8'))
   return current?.trimEnd() ?? null
 }
 
 /** Returns the tables that the manifest names; null if there is no database yet. */
 export async function readTables(directory: string): Promise<readonly LiveTable[] | null> {
   const name = await currentManifest(directory)
-  const manifest = name !== null && (await present(readFile(join(directory, name))))
+  const manifest = name !== null && (await nullIfMissing(readFile(join(directory, name))))
   return manifest ? liveTables(manifest) : null
 }
 
 /** Checks the tables that the manifest names. Null if all is well, or if there is no database yet. */
 export async function verifyTables(directory: string): Promise<string | null> {
-  const memory = new LevelFileMemory()
+  const memory = new ReusableFileBuffer()
   for (const { number } of (await readTables(directory)) ?? []) {
     const name = String(number).padStart(6, '0')
     const file =
-      (await present(memory.read(join(directory, `${name}.ldb`)))) ??
-      (await present(memory.read(join(directory, `${name}.sst`))))
+      (await nullIfMissing(memory.read(join(directory, `${name}.ldb`)))) ??
+      (await nullIfMissing(memory.read(join(directory, `${name}.sst`))))
     const damage = file && (await tableDamage(file, endOfTurn))
     if (damage !== null) return `table ${name}: ${damage}`
   }
@@ -42,7 +42,7 @@ export async function verifyTables(directory: string): Promise<string | null> {
 }
 
 /** Returns null if the file is missing. A compaction may have removed it; otherwise LevelDB itself reports it. */
-export async function present<Found>(read: Promise<Found>): Promise<Found | null> {
+export async function nullIfMissing<Found>(read: Promise<Found>): Promise<Found | null> {
   try {
     return await read
   } catch (error) {
@@ -65,8 +65,8 @@ export async function syncDirectory(directory: string): Promise<void> {
  * Checks the files before LevelDB does. Without its CURRENT file LevelDB takes a directory for a new one and begins with nothing; and a
  * flipped byte in a table can end the process by an assertion in C++, at every start.
  */
-export async function refuseDamaged(directory: string): Promise<void> {
-  const names = (await present(readdir(directory))) ?? []
+export async function checkDatabaseFiles(directory: string): Promise<void> {
+  const names = (await nullIfMissing(readdir(directory))) ?? []
   if (!names.includes('CURRENT') && names.some((name) => TABLE_NAME.test(name) || name.endsWith('.log'))) {
     throw new StorageRefusedError('DAMAGED', `${directory} holds tables or logs but no CURRENT file`)
   }
@@ -79,7 +79,7 @@ export function errorCode(error: unknown): unknown {
 }
 
 /** Memory into which files are read one after another: new memory for each would cost more than the reading. */
-class LevelFileMemory {
+class ReusableFileBuffer {
   #memory: Buffer = Buffer.alloc(0)
 
   /** Reads the whole file. The result is a view of this memory: valid until the next file is read. */

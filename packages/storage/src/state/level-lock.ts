@@ -5,7 +5,7 @@ import { lockHolder } from '@quorate/runtime'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageRefusedError } from '../failure.ts'
-import { databaseRefusal, openDatabase, type OpenedDatabase } from './level-database.ts'
+import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './level-database.ts'
 import type { DirectoryLock } from './state-store.ts'
 
 const GUARD = 'guard'
@@ -19,17 +19,17 @@ const BUFFER_BYTES = 64 * 1024
 /** Locks the directory. If that fails, nothing has changed. */
 export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
   // This comes first, as it tells who holds the directory, and also finds another thread of this process.
-  refuseHeld(directory)
+  throwIfLocked(directory)
   const guard = join(directory, GUARD)
   try {
-    await keepLogAway(guard)
+    await disableInfoLog(guard)
     const { close } = await openGuard(guard)
     return { release: close }
   } catch (error) {
-    const refusal = databaseRefusal(`${guard} cannot be locked`, error)
+    const refusal = classifyDatabaseError(`${guard} cannot be locked`, error)
     if (!(refusal instanceof StorageRefusedError)) throw refusal
     if (refusal.code === 'IN_USE') {
-      refuseHeld(directory)
+      throwIfLocked(directory)
       throw inUse(directory, 'a process that has just started, or runs in another container or machine')
     }
     // The guard is damaged, not the data, and the error must not say so: nobody shall delete the data.
@@ -39,7 +39,7 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
   }
 }
 
-function refuseHeld(directory: string): void {
+function throwIfLocked(directory: string): void {
   const holder = lockHolder(join(directory, 'lock'))
   if (holder !== null) throw inUse(directory, `process ${holder}`)
 }
@@ -54,7 +54,7 @@ async function openGuard(guard: string): Promise<OpenedDatabase<unknown>> {
     try {
       return await openDatabase(guard, options)
     } catch (error) {
-      const refusal = databaseRefusal('', error)
+      const refusal = classifyDatabaseError('', error)
       const isTorn = refusal instanceof StorageRefusedError && refusal.code === 'DAMAGED'
       if (!isTorn || attempt === ATTEMPTS_MAX) throw error
     }
@@ -68,7 +68,7 @@ async function openGuard(guard: string): Promise<OpenedDatabase<unknown>> {
  * Puts a directory in the place of LevelDB's text log. LevelDB renames that log and begins another one before it asks for the lock, even
  * if another process holds it. It can do neither with a directory, and works without a log.
  */
-async function keepLogAway(guard: string): Promise<void> {
+async function disableInfoLog(guard: string): Promise<void> {
   await mkdir(join(guard, 'LOG'), { recursive: true })
   await writeFile(join(guard, 'LOG.old'), '', { flag: 'a' })
 }

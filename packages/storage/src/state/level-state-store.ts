@@ -3,9 +3,9 @@ import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { openCheckedStateStore } from './checked-state-store.ts'
-import { databaseRefusal, deleteDatabase } from './level-database.ts'
+import { classifyDatabaseError, deleteDatabase } from './level-database.ts'
 import { type LevelEngineOptions, openLevelEngine } from './level-engine.ts'
-import { present, syncDirectory } from './level-files.ts'
+import { nullIfMissing, syncDirectory } from './level-files.ts'
 import { lockDataDirectory } from './level-lock.ts'
 import type { OpenStateStore, StateStore } from './state-store.ts'
 
@@ -36,7 +36,7 @@ async function open(
   isFirst: boolean,
   options: LevelStateStoreOptions,
 ): Promise<StateStore> {
-  if (isFirst) await deleteRemains(directory)
+  if (isFirst) await deleteIncompleteStore(directory)
   const engine = await openLevelEngine(directory, options)
   try {
     return await openCheckedStateStore(engine, dirId)
@@ -51,13 +51,13 @@ async function open(
  * directory for ever if a power loss has left it empty. This process holds the lock of the data directory, and LevelDB deletes under its
  * own: a node of an earlier release may have the database open.
  */
-async function deleteRemains(directory: string): Promise<void> {
+async function deleteIncompleteStore(directory: string): Promise<void> {
   try {
-    if ((await present(readdir(directory))) === null) return
+    if ((await nullIfMissing(readdir(directory))) === null) return
     await deleteDatabase(directory)
     await syncDirectory(path.dirname(directory))
   } catch (error) {
-    throw databaseRefusal(
+    throw classifyDatabaseError(
       `cannot delete the files that an interrupted first start left in ${directory}`,
       error,
     )
@@ -67,7 +67,7 @@ async function deleteRemains(directory: string): Promise<void> {
 /** LevelDB never changes a table. It locks the file that a link leads to, so that a node which runs is found, also in another container. */
 const LINKED = /^LOCK$|\.(?:ldb|sst)$/
 /** LevelDB's text log. */
-const LEFT_OUT = /^LOG(?:\.old)?$/
+const SKIPPED = /^LOG(?:\.old)?$/
 
 /**
  * Opens a LevelDB without a change in its directory: in a temporary one, which has links to the tables and copies of the rest. Calls
@@ -80,11 +80,11 @@ async function openCopyOf<Opened extends { close(): Promise<void> }>(
   const copy = await mkdtemp(path.join(tmpdir(), 'quorate-look-'))
   const remove = (): Promise<void> => rm(copy, { recursive: true, force: true })
   try {
-    for (const entry of (await present(readdir(directory, { withFileTypes: true }))) ?? []) {
+    for (const entry of (await nullIfMissing(readdir(directory, { withFileTypes: true }))) ?? []) {
       const { name } = entry
       const [from, to] = [path.resolve(directory, name), path.join(copy, name)]
       if (LINKED.test(name)) await symlink(from, to)
-      else if (entry.isFile() && !LEFT_OUT.test(name)) await copyFile(from, to)
+      else if (entry.isFile() && !SKIPPED.test(name)) await copyFile(from, to)
     }
     const opened = await openAt(copy)
     const close = opened.close.bind(opened)

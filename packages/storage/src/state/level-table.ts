@@ -20,30 +20,30 @@ export async function tableDamage(file: Buffer, endOfTurn: () => Promise<void>):
   const index = footer.handle()
   const blocks = [metaIndex, index]
   for (const listing of [metaIndex, index]) {
-    if (!sound(file, listing, end)) return `bad block at ${listing?.offset}`
+    if (!isIntact(file, listing, end)) return `bad block at ${listing?.offset}`
     const handles = listing && listedHandles(file.subarray(listing.offset, listing.offset + listing.size))
     if (!handles) return `bad listing at ${listing?.offset}`
     blocks.push(...handles)
   }
   let sliceBytes = 0
   for (const block of blocks) {
-    if (!sound(file, block, end)) return `bad block at ${block?.offset}`
+    if (!isIntact(file, block, end)) return `bad block at ${block?.offset}`
     sliceBytes += block?.size ?? 0
     if (sliceBytes < SLICE_BYTES) continue
     sliceBytes = 0
     await endOfTurn()
   }
-  return tiles(blocks, end) ? null : 'blocks are missing'
+  return areContiguous(blocks, end) ? null : 'blocks are missing'
 }
 
-function sound(file: Buffer, block: BlockHandle | null, end: number): boolean {
+function isIntact(file: Buffer, block: BlockHandle | null, end: number): boolean {
   if (block === null || block.offset + block.size + TRAILER_BYTES > end) return false
   const trailer = block.offset + block.size
   return file.readUInt32LE(trailer + 1) === maskedCrc32c(file.subarray(block.offset, trailer + 1))
 }
 
 /** True if the blocks follow each other without a gap from the start of the file to its footer. */
-function tiles(blocks: readonly (BlockHandle | null)[], end: number): boolean {
+function areContiguous(blocks: readonly (BlockHandle | null)[], end: number): boolean {
   let next = 0
   for (const block of blocks.toSorted((a, b) => (a?.offset ?? 0) - (b?.offset ?? 0))) {
     if (block?.offset !== next) return false

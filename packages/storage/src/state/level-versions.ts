@@ -2,18 +2,18 @@
 // (docs/internals/storage.md, "One version of each row").
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { currentManifest, present, readTables, syncDirectory } from './level-files.ts'
+import { currentManifest, nullIfMissing, readTables, syncDirectory } from './level-files.ts'
 import type { LiveTable } from './level-manifest.ts'
-import { frozenIterator, type IteratedDatabase } from './level-views.ts'
+import { frozenIterator, type IterableDatabase } from './level-views.ts'
 
 /** Names the manifest of the last opening by a release that leaves one version of each row. Other releases leave another manifest. */
 const MARK_FILE = 'one-version'
 /** 2 GiB: the most that LevelDB needs while it merges tables, besides the tables themselves. */
-const ROOM_BYTES = 2_147_483_648
+const COMPACTION_HEADROOM_BYTES = 2_147_483_648
 /** Above all keys of rows. */
 const LAST_KEY = Buffer.alloc(64, 0xff)
 
-export interface MergedDatabase extends IteratedDatabase {
+export interface CompactableDatabase extends IterableDatabase {
   batch(): {
     put(key: Uint8Array, value: Uint8Array): unknown
     del(key: Uint8Array): unknown
@@ -25,7 +25,7 @@ export interface MergedDatabase extends IteratedDatabase {
 /** Returns true if the database in `directory`, which is not open, is new or holds one version of each row. */
 export async function hasOneVersion(directory: string): Promise<boolean> {
   const manifest = await currentManifest(directory)
-  return manifest === null || manifest === (await present(readFile(join(directory, MARK_FILE), 'utf8')))
+  return manifest === null || manifest === (await nullIfMissing(readFile(join(directory, MARK_FILE), 'utf8')))
 }
 
 /** Notes that the open database holds one version of each row. The name of its manifest must be durable. */
@@ -38,11 +38,11 @@ export async function markOneVersion(directory: string): Promise<void> {
 /**
  * Merges all tables, which takes some seconds for each gigabyte. Returns false if there is no room for that: then the next start does it.
  */
-export async function mergeVersions(directory: string, database: MergedDatabase): Promise<boolean> {
+export async function mergeVersions(directory: string, database: CompactableDatabase): Promise<boolean> {
   const tables = (await readTables(directory)) ?? []
   const tableBytes = tables.reduce((sum, { bytes }) => sum + bytes, 0)
   const { bavail, bsize } = await statfs(directory)
-  if (bavail * bsize < Math.min(tableBytes, ROOM_BYTES)) return false
+  if (bavail * bsize < Math.min(tableBytes, COMPACTION_HEADROOM_BYTES)) return false
   await rewrite(database, sharedRows(tables))
   await database.compactRange(Buffer.alloc(0), LAST_KEY)
   await syncDirectory(directory)
@@ -65,7 +65,7 @@ export function sharedRows(tables: readonly LiveTable[]): Buffer[] {
  * Writes the rows again, as they are. Their new versions go down together with all older ones; otherwise the merge could drop the mark of
  * a deletion in one table, and the next table would bring the row back.
  */
-async function rewrite(database: MergedDatabase, keys: readonly Buffer[]): Promise<void> {
+async function rewrite(database: CompactableDatabase, keys: readonly Buffer[]): Promise<void> {
   const batch = database.batch()
   for (const key of keys) {
     const row = frozenIterator(database, {

@@ -21,7 +21,7 @@ interface IteratorOptions {
 }
 
 /** The part of ClassicLevel 3 in use here. */
-export interface IteratedDatabase {
+export interface IterableDatabase {
   snapshot(): LevelSnapshot
   iterator(options: IteratorOptions & { snapshot: LevelSnapshot }): LevelIterator
 }
@@ -31,7 +31,7 @@ export interface IteratedDatabase {
  * iterator, which then holds all files and buffers that it reads. ClassicLevel would keep the snapshot for as long as the iterator, and
  * LevelDB would go on writing old versions of rows into new tables.
  */
-export function frozenIterator(database: IteratedDatabase, options: IteratorOptions): LevelIterator {
+export function frozenIterator(database: IterableDatabase, options: IteratorOptions): LevelIterator {
   const snapshot = database.snapshot()
   // The iterator counts itself in before each read, which a closed snapshot refuses.
   snapshot.ref = () => {}

@@ -6,7 +6,7 @@ import type { RawRow } from './row-engine.ts'
 export type RowOperation = readonly [key: Uint8Array, value: Uint8Array | null]
 
 /** A batch between its write and the answer. */
-interface Underway {
+interface InFlightBatch {
   readonly operations: readonly RowOperation[]
   /** The operations that undo the batch; null until the batch can be read. */
   undo: readonly RowOperation[] | null
@@ -22,30 +22,30 @@ export class MemoryDirectory {
   /** The number of writes until one fails: 1 is the next, 0 is none. */
   failWriteIn = 0
   skipNextBatch = false
-  #underway: Underway | null = null
+  #inFlight: InFlightBatch | null = null
   /** Rows as they were before the batches that the next start will not find. */
   readonly #holes = new Map<string, RowOperation>()
 
   begin(operations: readonly RowOperation[]): void {
-    this.#underway = { operations, undo: null }
+    this.#inFlight = { operations, undo: null }
   }
 
   /** Lets the batch under way reach LevelDB's log, from where it can be read. */
   becomeVisible(): void {
-    const underway = this.#underway
-    if (underway === null) return
-    underway.undo = this.#before(underway.operations)
-    for (const operation of underway.operations) this.#holes.delete(text(operation[0]))
+    const inFlight = this.#inFlight
+    if (inFlight === null) return
+    inFlight.undo = this.#before(inFlight.operations)
+    for (const operation of inFlight.operations) this.#holes.delete(text(operation[0]))
     if (this.skipNextBatch) {
       this.skipNextBatch = false
-      for (const before of underway.undo) this.#holes.set(text(before[0]), before)
+      for (const before of inFlight.undo) this.#holes.set(text(before[0]), before)
     }
-    this.#apply(underway.operations)
+    this.#apply(inFlight.operations)
   }
 
   /** Makes the batch under way durable: its caller may be told. */
   complete(): void {
-    this.#underway = null
+    this.#inFlight = null
   }
 
   /**
@@ -53,15 +53,15 @@ export class MemoryDirectory {
    * already, it is in the page cache and outlives the process, though not a power loss.
    */
   crash(powerLoss: boolean, survives: () => boolean): void {
-    const underway = this.#underway
-    this.#underway = null
+    const inFlight = this.#inFlight
+    this.#inFlight = null
     this.incarnation += 1
     this.locked = false
     this.holder = null
-    if (underway === null) return
-    if (underway.undo === null) {
-      if (survives()) this.#apply(underway.operations)
-    } else if (powerLoss && !survives()) this.#apply(underway.undo)
+    if (inFlight === null) return
+    if (inFlight.undo === null) {
+      if (survives()) this.#apply(inFlight.operations)
+    } else if (powerLoss && !survives()) this.#apply(inFlight.undo)
   }
 
   /** Loses the skipped batches, as LevelDB drops a damaged record of its log when it opens. */

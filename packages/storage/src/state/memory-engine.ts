@@ -1,7 +1,7 @@
 // LevelDB's twin in memory: the same port, with answers after a random delay and so in random order.
 import type { Random, Timers } from '@quorate/runtime'
 import type { MemoryDirectory, RowOperation } from './memory-directory.ts'
-import { ReadLimit } from './read-limit.ts'
+import { ReadSemaphore } from './read-semaphore.ts'
 import type { RawRow, RowBatch, RowEngine, RowView } from './row-engine.ts'
 
 export interface MemoryEngineOptions {
@@ -20,7 +20,7 @@ export class MemoryEngine implements RowEngine {
   readonly #options: MemoryEngineOptions
   /** A crash gives the directory a new number; an engine with an older one never answers. */
   readonly #incarnation: number
-  readonly #reads: ReadLimit = new ReadLimit(READS_IN_FLIGHT_MAX)
+  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
 
   constructor(directory: MemoryDirectory, options: MemoryEngineOptions) {
     this.#directory = directory

@@ -7,13 +7,13 @@ import {
   generationRange,
   KEY_PREFIX_BYTES,
   rowKey,
-  rowPlace,
+  parseKeyPrefix,
   SYSTEM_GROUP,
   SYSTEM_KIND,
   systemKey,
   systemRange,
 } from './row-key.ts'
-import { sealValue, unsealValue } from './row-seal.ts'
+import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import type { ReplicaHead } from './state-store.ts'
 import { type CheckpointRow, putWriteRow, readChains, type WriteRow } from './write-chain.ts'
 
@@ -47,7 +47,7 @@ export interface ReadHeads {
 export interface FirstRow {
   readonly group: number
   readonly generation: number
-  readonly sound: boolean
+  readonly isIntact: boolean
 }
 
 export async function openRows(engine: RowEngine, dirId: string): Promise<OpenedRows> {
@@ -109,12 +109,12 @@ export async function readFirstRows(engine: RowEngine): Promise<FirstRow[]> {
     for (;;) {
       const [row] = await view.next(1)
       if (row === undefined) return found
-      const place = rowPlace(row[0])
+      const place = parseKeyPrefix(row[0])
       if (place === null || !Number.isSafeInteger(place.generation + 1)) {
         throw new UnreadableRowError('malformed row key')
       }
       const { group, generation } = place
-      found.push({ group, generation, sound: unsealValue(row[0], row[1]) !== null })
+      found.push({ group, generation, isIntact: verifyChecksum(row[0], row[1]) !== null })
       view.seek(rowKey(group, generation + 1, { kind: 0, slot: 0, key: new Uint8Array(0) }))
     }
   } finally {
@@ -128,8 +128,8 @@ async function checkFirstRows(
   damagedRows: Set<number>,
 ): Promise<string | null> {
   const generations = new Map(heads.heads.map((head) => [head.group, head.generation]))
-  for (const { group, generation, sound } of await readFirstRows(engine)) {
-    if (sound || heads.damaged.has(group)) continue
+  for (const { group, generation, isIntact } of await readFirstRows(engine)) {
+    if (isIntact || heads.damaged.has(group)) continue
     // The row may belong to any group, if its key was flipped.
     if (generations.get(group) !== generation)
       return `a bad row in generation ${generation} of group ${group}, which no head names`
@@ -139,7 +139,7 @@ async function checkFirstRows(
 }
 
 function readHead(key: Uint8Array, sealed: Uint8Array): ReplicaHead | null {
-  const value = unsealValue(key, sealed)
+  const value = verifyChecksum(key, sealed)
   if (value === null) return null
   try {
     return decodeHead(value)
@@ -157,7 +157,7 @@ async function checkIdentity(engine: RowEngine, dirId: string): Promise<void> {
   const [format, owner] = await engine.getMany([FORMAT_KEY, DIR_ID_KEY])
   if (format === undefined && owner === undefined && (await isEmpty(engine)))
     return writeIdentity(engine, dirId)
-  const formatBytes = format && unsealValue(FORMAT_KEY, format)
+  const formatBytes = format && verifyChecksum(FORMAT_KEY, format)
   if (!formatBytes || formatBytes.length !== 4) {
     throw new StorageRefusedError('DAMAGED', 'the format version of the state store is missing or damaged')
   }
@@ -168,7 +168,7 @@ async function checkIdentity(engine: RowEngine, dirId: string): Promise<void> {
       `the state store has format ${version}, but this release supports formats up to ${FORMAT}`,
     )
   }
-  const ownerBytes = owner && unsealValue(DIR_ID_KEY, owner)
+  const ownerBytes = owner && verifyChecksum(DIR_ID_KEY, owner)
   if (!ownerBytes)
     throw new StorageRefusedError('DAMAGED', 'the directory id of the state store is missing or damaged')
   const found = Buffer.from(ownerBytes).toString('utf8')
@@ -181,8 +181,8 @@ async function writeIdentity(engine: RowEngine, dirId: string): Promise<void> {
   const format = Buffer.alloc(4)
   format.writeUInt32BE(FORMAT)
   const batch = engine.newBatch()
-  batch.put(FORMAT_KEY, sealValue(FORMAT_KEY, format))
-  batch.put(DIR_ID_KEY, sealValue(DIR_ID_KEY, Buffer.from(dirId, 'utf8')))
+  batch.put(FORMAT_KEY, appendChecksum(FORMAT_KEY, format))
+  batch.put(DIR_ID_KEY, appendChecksum(DIR_ID_KEY, Buffer.from(dirId, 'utf8')))
   putWriteRow(batch, { writeNumber: 1, checkpointNumber: 0, lastGeneration: 0, headCount: 0 })
   await batch.write()
 }

@@ -16,7 +16,7 @@ const KIND_MAX = 255
 const SLOT_MAX = 0xffff
 const TWO_TO_32 = 0x1_0000_0000
 
-export interface RowPlace {
+export interface RowKeyPrefix {
   readonly group: number
   readonly generation: number
   readonly kind: number
@@ -57,7 +57,7 @@ function inRange(name: string, value: number, max: number): void {
 }
 
 /** Returns the numbers of a key; null if the bytes are too short for a key. */
-export function rowPlace(key: Uint8Array): RowPlace | null {
+export function parseKeyPrefix(key: Uint8Array): RowKeyPrefix | null {
   if (key.length < KEY_PREFIX_BYTES) return null
   const bytes = asBuffer(key)
   return {

@@ -1,7 +1,7 @@
 // A frozen view of one generation, read page by page. Every row is checked.
 import { type RawRow, type RowView, UnreadableRowError } from './row-engine.ts'
-import { rowKey, rowPlace, userKey } from './row-key.ts'
-import { unsealValue } from './row-seal.ts'
+import { rowKey, parseKeyPrefix, userKey } from './row-key.ts'
+import { verifyChecksum } from './row-checksum.ts'
 import { DamagedRowError, type StateRow, type StateSnapshot } from './state-store.ts'
 
 /** Rows requested at a time; the engine also stops at its own limit of bytes. */
@@ -15,7 +15,7 @@ export class RowSnapshot implements StateSnapshot {
   readonly #generation: number
   readonly #failed: (error: unknown) => Error
   /** Rows that were read from the view and not yet returned. */
-  #waiting: StateRow[] = []
+  #buffered: StateRow[] = []
   #rowsToRead = READ_ROWS
   #previous: Uint8Array | null = null
   #ended = false
@@ -32,30 +32,30 @@ export class RowSnapshot implements StateSnapshot {
     const page: StateRow[] = []
     let bytes = 0
     for (;;) {
-      if (this.#waiting.length === 0) await this.#read()
-      const row = this.#waiting[0]
+      if (this.#buffered.length === 0) await this.#read()
+      const row = this.#buffered[0]
       if (row === undefined) return page
       bytes += row.key.length + row.value.length
       if (page.length > 0 && bytes > maxBytes) return page
       page.push(row)
-      this.#waiting.shift()
+      this.#buffered.shift()
     }
   }
 
   /** Returns the next rows without consuming them (`drop` does that); none at the end. */
-  async ready(): Promise<readonly StateRow[]> {
-    if (this.#waiting.length === 0) await this.#read()
-    return this.#waiting
+  async peek(): Promise<readonly StateRow[]> {
+    if (this.#buffered.length === 0) await this.#read()
+    return this.#buffered
   }
 
   drop(count: number): void {
-    this.#waiting = this.#waiting.slice(count)
+    this.#buffered = this.#buffered.slice(count)
   }
 
   /** Goes on at the first row at or above this place; never backwards. */
   seek(place: Pick<StateRow, 'kind' | 'slot' | 'key'>): void {
-    const near = this.#waiting.findIndex((row) => comparePlaces(row, place) >= 0)
-    this.#waiting = near < 0 ? [] : this.#waiting.slice(near)
+    const near = this.#buffered.findIndex((row) => compareRowKeys(row, place) >= 0)
+    this.#buffered = near < 0 ? [] : this.#buffered.slice(near)
     if (near >= 0 || this.#ended) return
     this.#view.seek(rowKey(this.#group, this.#generation, place))
     this.#rowsToRead = FIRST_ROWS
@@ -80,12 +80,12 @@ export class RowSnapshot implements StateSnapshot {
     }
     this.#ended = rows.length === 0
     this.#rowsToRead = READ_ROWS
-    this.#waiting = rows.map((row) => this.#check(row))
+    this.#buffered = rows.map((row) => this.#check(row))
   }
 
   #check([key, sealed]: RawRow): StateRow {
-    const place = rowPlace(key)
-    const value = unsealValue(key, sealed)
+    const place = parseKeyPrefix(key)
+    const value = verifyChecksum(key, sealed)
     const ordered = this.#previous === null || Buffer.compare(this.#previous, key) < 0
     this.#previous = key
     if (
@@ -104,7 +104,7 @@ export class RowSnapshot implements StateSnapshot {
   }
 }
 
-function comparePlaces(
+function compareRowKeys(
   left: Pick<StateRow, 'kind' | 'slot' | 'key'>,
   right: Pick<StateRow, 'kind' | 'slot' | 'key'>,
 ): number {

@@ -1,8 +1,8 @@
 // A walk through the rows of some slots whose keys begin with a prefix. It uses one view, and jumps over gaps.
 import type { RowSnapshot } from './row-snapshot.ts'
-import type { RowWalk, StateRow, Walked } from './state-store.ts'
+import type { RowWalk, StateRow, WalkResult } from './state-store.ts'
 
-export async function walkRows(snapshot: RowSnapshot, walk: RowWalk): Promise<Walked> {
+export async function walkRows(snapshot: RowSnapshot, walk: RowWalk): Promise<WalkResult> {
   const { kind, slots, key, prefix, limit, bytesMax } = walk
   const rows: StateRow[] = []
   let bytes = 0
@@ -10,7 +10,7 @@ export async function walkRows(snapshot: RowSnapshot, walk: RowWalk): Promise<Wa
     const matches = (row: StateRow): boolean =>
       row.kind === kind && row.slot === slot && startsWith(row.key, prefix)
     snapshot.seek({ kind, slot, key: at === 0 ? key : prefix })
-    for (let ready = await snapshot.ready(); ready.length > 0; ready = await snapshot.ready()) {
+    for (let ready = await snapshot.peek(); ready.length > 0; ready = await snapshot.peek()) {
       let taken = 0
       for (const row of ready) {
         if (!matches(row)) break

@@ -50,7 +50,7 @@ export interface RowWalk {
   readonly bytesMax: number
 }
 
-export interface Walked {
+export interface WalkResult {
   /** Rows in (slot, key) order. */
   readonly rows: readonly StateRow[]
   /** False if there are more rows behind the last one. */
@@ -89,7 +89,7 @@ export interface StateStore {
     from: Pick<StateRow, 'kind' | 'slot' | 'key'> & { readonly limit: number },
   ): Promise<readonly StateRow[]>
   /** Returns rows of several slots, as they are at this call. */
-  walk(group: number, generation: number, walk: RowWalk): Promise<Walked>
+  walk(group: number, generation: number, walk: RowWalk): Promise<WalkResult>
   /** Writes all changes and heads as one atomic synced batch; resolves with its number. At most one at a time. */
   checkpoint(replicas: readonly ReplicaCheckpoint[], position: LogPosition): Promise<number>
   /** Opens a frozen view of one generation, in (kind, slot, key) order; later writes do not change it. */

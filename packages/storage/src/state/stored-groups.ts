@@ -6,7 +6,7 @@ import type { ReplicaHead } from './state-store.ts'
 export interface HeadChanges {
   readonly heads?: readonly ReplicaHead[]
   /** The group whose head it deletes. */
-  readonly forgotten?: number
+  readonly deletedGroup?: number
 }
 
 export class StoredGroups {
@@ -41,25 +41,25 @@ export class StoredGroups {
   }
 
   /** Returns how many heads there are once a batch with these changes is written. */
-  headCountAfter({ heads = [], forgotten }: HeadChanges): number {
+  headCountAfter({ heads = [], deletedGroup }: HeadChanges): number {
     const groups = new Set(this.#heads)
     for (const { group } of heads) groups.add(group)
-    if (forgotten !== undefined) groups.delete(forgotten)
+    if (deletedGroup !== undefined) groups.delete(deletedGroup)
     return groups.size
   }
 
   /** Takes over what a batch has written. */
-  adopt({ heads = [], forgotten }: HeadChanges): void {
+  apply({ heads = [], deletedGroup }: HeadChanges): void {
     for (const { group, generation } of heads) {
       if (this.#generations.get(group) !== generation) this.damagedRows.delete(group)
       this.damagedHeads.delete(group)
       this.#heads.add(group)
       this.#generations.set(group, generation)
     }
-    if (forgotten === undefined) return
-    this.#heads.delete(forgotten)
-    this.#generations.delete(forgotten)
-    this.damagedHeads.delete(forgotten)
-    this.damagedRows.delete(forgotten)
+    if (deletedGroup === undefined) return
+    this.#heads.delete(deletedGroup)
+    this.#generations.delete(deletedGroup)
+    this.damagedHeads.delete(deletedGroup)
+    this.damagedRows.delete(deletedGroup)
   }
 }

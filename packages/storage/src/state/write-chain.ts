@@ -1,8 +1,8 @@
 // Numbered rows that show a missing batch. LevelDB opens without an error if a batch in the middle of its log is damaged. Each batch
 // writes one numbered row here, and numbers without a gap mean that no batch is missing below the newest.
-import { rowPlace, readUint64, SYSTEM_KIND, systemKey, systemRange, writeUint53 } from './row-key.ts'
+import { parseKeyPrefix, readUint64, SYSTEM_KIND, systemKey, systemRange, writeUint53 } from './row-key.ts'
 import type { RowBatch, RowEngine } from './row-engine.ts'
-import { sealValue, unsealValue } from './row-seal.ts'
+import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 
 /** Rows per chain: number n is in the row n mod this. LevelDB never holds so many batches unsorted in its logs. */
 export const CHAIN_ROWS = 65_536
@@ -66,7 +66,7 @@ function putNumbers(batch: RowBatch, kind: number, numbers: readonly number[]): 
   const key = systemKey(kind, number % CHAIN_ROWS)
   const value = Buffer.allocUnsafe(numbers.length * NUMBER_BYTES)
   numbers.forEach((each, at) => writeUint53(value, each, at * NUMBER_BYTES))
-  batch.put(key, sealValue(key, value))
+  batch.put(key, appendChecksum(key, value))
 }
 
 async function readChain(engine: RowEngine, kind: number, width: number): Promise<Chain> {
@@ -104,11 +104,11 @@ function gap(found: readonly number[], newest: number, name: string): string | n
 }
 
 function readNumbers(key: Uint8Array, sealed: Uint8Array, width: number): number[] | null {
-  const value = unsealValue(key, sealed)
+  const value = verifyChecksum(key, sealed)
   if (value === null || value.length !== width * NUMBER_BYTES) return null
   const bytes = Buffer.from(value)
   const numbers = Array.from({ length: width }, (_, at) => readUint64(bytes, at * NUMBER_BYTES))
   const [number = 0] = numbers
   if (number === 0 || !numbers.every(Number.isSafeInteger)) return null
-  return rowPlace(key)?.slot === number % CHAIN_ROWS ? numbers : null
+  return parseKeyPrefix(key)?.slot === number % CHAIN_ROWS ? numbers : null
 }

@@ -46,13 +46,13 @@ async function reopened(rig: Rig): Promise<Storage> {
 }
 
 /** Opens a copy of the disk that `hurt` has changed. */
-async function openHurt(
+async function openCorrupted(
   rig: Rig,
-  hurt: (world: Rig['world']) => void,
+  corrupt: (world: Rig['world']) => void,
 ): Promise<Storage | StorageRefusedError> {
   const intact = rig.world
   rig.world = intact.copy()
-  hurt(rig.world)
+  corrupt(rig.world)
   try {
     return await rig.open()
   } catch (error) {
@@ -73,7 +73,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
   expect(written.length).toBeGreaterThan(500)
   const outcomes = { refused: 0, quarantined: 0, harmless: 0 }
   for (const at of written) {
-    const storage = await openHurt(rig, (world) => world.flipBits(FIRST, at, 1 << (at % 8)))
+    const storage = await openCorrupted(rig, (world) => world.flipBits(FIRST, at, 1 << (at % 8)))
     if (storage instanceof StorageRefusedError) {
       outcomes.refused += 1
       continue
@@ -93,7 +93,7 @@ test('G2: damage in a batch condemns the replicas that its header names, and no 
   const at = rig.world
     .readFile(FIRST)
     .findIndex((_, index, all) => Buffer.from(all).toString('latin1', index, index + 4) === '3/2 ')
-  const storage = await openHurt(rig, (world) => world.flipBits(FIRST, at, 4))
+  const storage = await openCorrupted(rig, (world) => world.flipBits(FIRST, at, 4))
   if (storage instanceof StorageRefusedError) throw storage
   expect(replicaOf(storage, 1)).toMatchObject({
     state: 'condemned',
@@ -112,9 +112,12 @@ test('a hard state is written in two blocks: losing either loses nothing', async
   await rig.idle()
   rig.world.crash({ powerLoss: true })
   for (const at of [before + 64 + 12 + 30, before + BLOCK + 30]) {
-    const hurt = await openHurt(rig, (world) => world.flipBits(FIRST, at, 0xff))
-    if (hurt instanceof StorageRefusedError) throw hurt
-    expect(replicaOf(hurt, 1)).toMatchObject({ state: 'live', hardState: { currentTerm: 7, votedFor: 3 } })
+    const corrupted = await openCorrupted(rig, (world) => world.flipBits(FIRST, at, 0xff))
+    if (corrupted instanceof StorageRefusedError) throw corrupted
+    expect(replicaOf(corrupted, 1)).toMatchObject({
+      state: 'live',
+      hardState: { currentTerm: 7, votedFor: 3 },
+    })
   }
 })
 
@@ -237,12 +240,12 @@ test('a lost segment condemns, or refuses where nothing is left', async () => {
   expect(segments.length).toBeGreaterThan(3)
   const used = segments.filter((file) => rig.world.readFile(file).some((byte) => byte !== 0))
   for (const file of used) {
-    const hurt = await openHurt(rig, (world) => world.lose(file))
-    if (hurt instanceof StorageRefusedError) throw hurt
-    expect(hurt.replicas.map(({ log }) => log.state)).not.toContain('live')
-    expect(hurt.damage).not.toBeNull()
+    const corrupted = await openCorrupted(rig, (world) => world.lose(file))
+    if (corrupted instanceof StorageRefusedError) throw corrupted
+    expect(corrupted.replicas.map(({ log }) => log.state)).not.toContain('live')
+    expect(corrupted.damage).not.toBeNull()
   }
-  const refused = await openHurt(rig, (world) => segments.forEach((file) => world.lose(file)))
+  const refused = await openCorrupted(rig, (world) => segments.forEach((file) => world.lose(file)))
   expect(refused).toMatchObject({ code: 'DAMAGED' })
 })
 
@@ -253,11 +256,12 @@ test('a checkpoint that names a log position beyond what is readable is damage',
   rig.content.checkpointPosition = storage.log.syncedPosition
   rig.world.crash({ powerLoss: false })
   const at = (storage.log.syncedPosition % 2 ** 32) - BLOCK
-  const intact = await openHurt(rig, () => {})
-  const hurt = await openHurt(rig, (world) => world.flipBits(FIRST, at + 100, 1))
-  if (intact instanceof StorageRefusedError || hurt instanceof StorageRefusedError) throw new Error('refused')
+  const intact = await openCorrupted(rig, () => {})
+  const corrupted = await openCorrupted(rig, (world) => world.flipBits(FIRST, at + 100, 1))
+  if (intact instanceof StorageRefusedError || corrupted instanceof StorageRefusedError)
+    throw new Error('refused')
   expect(replicaOf(intact, 1)?.state).toBe('live')
-  expect(replicaOf(hurt, 1)?.state).toBe('condemned')
+  expect(replicaOf(corrupted, 1)?.state).toBe('condemned')
 })
 
 test('C5: a compaction point that the state store does not cover condemns', async () => {

@@ -143,7 +143,7 @@ test('A11: what a directory tells of its log does not grow by starts that speak 
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), hardState(1, 5, 1))
-  await first.spoken()
+  await first.markPeerContact()
   const reported: number[] = []
   for (let start = 0; start < 3; start += 1) {
     rig.world.crash({ powerLoss: true })
@@ -154,7 +154,7 @@ test('A11: what a directory tells of its log does not grow by starts that speak 
   expect(new Set(reported).size).toBe(1)
   expect(reported[0]).toBeGreaterThan(first.recoveredPosition)
   rig.world.crash({ powerLoss: true })
-  await (await rig.open()).spoken()
+  await (await rig.open()).markPeerContact()
   rig.world.crash({ powerLoss: true })
   expect((await rig.open()).recoveredPosition).toBeGreaterThan(reported[0] ?? Infinity)
 })

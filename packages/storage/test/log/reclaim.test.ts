@@ -1,9 +1,9 @@
 // The log never deletes an entry that is still needed (A4), and no group can keep all of the log for ever.
 import { expect, test } from 'vitest'
 import { REWRITE_RUNS_MAX } from '../../src/log/limits.ts'
-import { toWriteAgain } from '../../src/log/reclaim.ts'
+import { selectRunsToRelocate } from '../../src/log/reclaim.ts'
 import { ReplicaLog } from '../../src/log/replica-log.ts'
-import { createRun } from '../../src/log/run.ts'
+import { createRun } from '../../src/log/entry-run.ts'
 import type { Storage } from '../../src/storage.ts'
 import {
   compacted,
@@ -250,12 +250,14 @@ test('however many records keep the oldest segment, one roll of the log writes a
   }
   const file = new Rig().world.disk.create('/unused')
   const segments = [1, 2].map((number) => ({ number, file, bytes: 64 * 1024 * 1024, end: 64 * 1024 * 1024 }))
-  const chosen = toWriteAgain([replica], segments, 1, 16 * 1024 * 1024)
+  const chosen = selectRunsToRelocate([replica], segments, 1, 16 * 1024 * 1024)
   expect(chosen).toHaveLength(REWRITE_RUNS_MAX)
   expect(chosen.at(-1)?.run.firstIndex).toBe(REWRITE_RUNS_MAX)
   for (const { run } of chosen) run.moving = true
-  expect(toWriteAgain([replica], segments, 1, 16 * 1024 * 1024)[0]?.run.firstIndex).toBe(REWRITE_RUNS_MAX + 1)
+  expect(selectRunsToRelocate([replica], segments, 1, 16 * 1024 * 1024)[0]?.run.firstIndex).toBe(
+    REWRITE_RUNS_MAX + 1,
+  )
   // If all of the log is needed, nothing is copied.
   const full = segments.map((segment) => ({ ...segment, bytes: 1024 * 1024, end: 1024 * 1024 }))
-  expect(toWriteAgain([replica], full, 1, 16 * 1024 * 1024)).toEqual([])
+  expect(selectRunsToRelocate([replica], full, 1, 16 * 1024 * 1024)).toEqual([])
 })

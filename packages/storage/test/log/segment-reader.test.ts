@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BatchBuilder } from '../../src/log/batch.ts'
 import { seedOf } from '../../src/log/checksum.ts'
-import { PIECE_BYTES } from '../../src/log/limits.ts'
+import { READ_CHUNK_BYTES } from '../../src/log/limits.ts'
 import { SegmentReader } from '../../src/log/segment-reader.ts'
 import { entries } from './rig.ts'
 
@@ -34,14 +34,14 @@ function segmentOf(payloads: readonly number[]): { file: DiskFile; batches: Plac
     offset += bytes.length
     return placed
   })
-  file.write([new Uint8Array(PIECE_BYTES)], offset)
+  file.write([new Uint8Array(READ_CHUNK_BYTES)], offset)
   return { file, batches }
 }
 
 /** Returns the offset of each readable batch with the length of its payloads; null for records that are not whole. */
 function readAll(file: DiskFile): [offset: number, payloadBytes: number | null][] {
   const found = readWith(file)
-  expect(readWith(file, Buffer.alloc(PIECE_BYTES)), 'in memory that is used again').toEqual(found)
+  expect(readWith(file, Buffer.alloc(READ_CHUNK_BYTES)), 'in memory that is used again').toEqual(found)
   return found
 }
 
@@ -56,7 +56,7 @@ function readWith(file: DiskFile, memory?: Uint8Array): ReturnType<typeof readAl
 
 /** Payloads from much less than a piece to more than two of them. */
 const payloads = fc.array(
-  fc.oneof(fc.integer({ min: 1, max: 3 * BLOCK }), fc.integer({ min: 1, max: 2.5 * PIECE_BYTES })),
+  fc.oneof(fc.integer({ min: 1, max: 3 * BLOCK }), fc.integer({ min: 1, max: 2.5 * READ_CHUNK_BYTES })),
   { minLength: 1, maxLength: 8 },
 )
 
@@ -76,13 +76,13 @@ test('a flipped byte anywhere in a batch is found, and only that batch is lost',
   fc.assert(
     fc.property(payloads, fc.nat(), fc.nat(), (sizes, which, where) => {
       const { file, batches } = segmentOf(sizes)
-      const hurt = batches[which % batches.length]
-      if (hurt === undefined) return
-      const position = hurt.offset + (where % hurt.bytes)
+      const corrupted = batches[which % batches.length]
+      if (corrupted === undefined) return
+      const position = corrupted.offset + (where % corrupted.bytes)
       file.write([Uint8Array.of((file.read(position, 1)[0] ?? 0) ^ 0x10)], position)
       const whole = readAll(file).filter(([, payload]) => payload !== null)
       const others = batches.flatMap(({ offset }, at) =>
-        offset === hurt.offset ? [] : [[offset, sizes[at]]],
+        offset === corrupted.offset ? [] : [[offset, sizes[at]]],
       )
       expect(whole).toEqual(others)
     }),

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { createRun, type Run } from '../../src/log/run.ts'
+import { createRun, type EntryRun } from '../../src/log/entry-run.ts'
 import { TailCache } from '../../src/log/tail-cache.ts'
 import { entry } from './rig.ts'
 
-function written(index: number): Run {
+function written(index: number): EntryRun {
   const run = createRun([entry(index, 1, 80)], null)
-  run.place = { segment: 1, offset: index * 4096, bytes: 200 }
+  run.location = { segment: 1, offset: index * 4096, bytes: 200 }
   return run
 }
 

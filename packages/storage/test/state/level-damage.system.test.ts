@@ -109,19 +109,19 @@ describe('LevelDB with damaged files', () => {
       for (let sample = 0; sample < Math.min(SAMPLES_PER_FILE, bytes.length); sample += 1) {
         const at = Math.floor(random.next() * bytes.length)
         const bit = Math.floor(random.next() * 8)
-        const hurt = join(root, 'hurt')
-        mkdirSync(hurt)
+        const corrupted = join(root, 'hurt')
+        mkdirSync(corrupted)
         for (const each of readdirSync(join(root, 'state')))
-          copyFileSync(join(root, 'state', each), join(hurt, each))
+          copyFileSync(join(root, 'state', each), join(corrupted, each))
         const changed = Buffer.from(bytes)
         changed[at] = (changed[at] ?? 0) ^ (1 << bit)
-        writeFileSync(join(hurt, name), changed)
-        const verdict = await judge(hurt).catch((error: unknown) => {
+        writeFileSync(join(corrupted, name), changed)
+        const verdict = await judge(corrupted).catch((error: unknown) => {
           throw new Error(`seed ${seed}, ${name}, byte ${at}, bit ${bit}: ${String(error)}`, { cause: error })
         })
         const kind = `${name.replace(/[0-9-]/g, '')} ${verdict}`
         counts.set(kind, (counts.get(kind) ?? 0) + 1)
-        rmSync(hurt, { recursive: true })
+        rmSync(corrupted, { recursive: true })
       }
     }
     // If no flip had hit, the test would prove nothing.
@@ -135,14 +135,14 @@ describe('LevelDB with damaged files', () => {
     for (const name of readdirSync(join(root, 'state')).filter((each) => /[.](?:ldb|log)$/.test(each))) {
       const bytes = readFileSync(join(root, 'state', name))
       for (let sector = 0; sector * 512 < bytes.length; sector += 5) {
-        const hurt = join(root, 'hurt')
-        cpSync(join(root, 'state'), hurt, { recursive: true })
+        const corrupted = join(root, 'hurt')
+        cpSync(join(root, 'state'), corrupted, { recursive: true })
         writeFileSync(
-          join(hurt, name),
+          join(corrupted, name),
           Buffer.from(bytes).fill(0, sector * 512, Math.min(bytes.length, (sector + 1) * 512)),
         )
-        expect(await judge(hurt), `${name}, sector ${sector}`).not.toBe('sound')
-        rmSync(hurt, { recursive: true })
+        expect(await judge(corrupted), `${name}, sector ${sector}`).not.toBe('sound')
+        rmSync(corrupted, { recursive: true })
       }
     }
   })
@@ -184,10 +184,10 @@ describe('LevelDB with damaged files', () => {
     await prepare(join(root, 'state'))
     const table = readdirSync(join(root, 'state')).find((name) => name.endsWith('.ldb')) ?? ''
     for (const name of ['CURRENT', table]) {
-      const hurt = join(root, `without ${name}`)
-      cpSync(join(root, 'state'), hurt, { recursive: true })
-      unlinkSync(join(hurt, name))
-      await expect(openLevelStateStore(hurt, 'd')).rejects.toMatchObject({ code: 'DAMAGED' })
+      const corrupted = join(root, `without ${name}`)
+      cpSync(join(root, 'state'), corrupted, { recursive: true })
+      unlinkSync(join(corrupted, name))
+      await expect(openLevelStateStore(corrupted, 'd')).rejects.toMatchObject({ code: 'DAMAGED' })
     }
   })
 

@@ -9,7 +9,7 @@ import {
 } from '../../src/index.ts'
 import { contents, head, row, valueOf } from '../../src/state/conformance/world.ts'
 import { headKey } from '../../src/state/open-rows.ts'
-import { rowPlace } from '../../src/state/row-key.ts'
+import { parseKeyPrefix } from '../../src/state/row-key.ts'
 
 function newWorld(seed: number): MemoryStateWorld {
   return createMemoryStateWorld({
@@ -112,8 +112,8 @@ describe('memory twin of the state store', () => {
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
     await store.checkpoint([{ head: head(1, generation, 1), changes: [row('a', '1')] }], 1)
-    expect(world.flipBit('node', (key) => rowPlace(key)?.group === 9)).toBe(false)
-    expect(world.flipBit('node', (key) => rowPlace(key)?.group === 1)).toBe(true)
+    expect(world.flipBit('node', (key) => parseKeyPrefix(key)?.group === 9)).toBe(false)
+    expect(world.flipBit('node', (key) => parseKeyPrefix(key)?.group === 1)).toBe(true)
     await expect(valueOf(store, 1, generation, 'a')).rejects.toThrow(DamagedRowError)
     expect(store.damagedGroups).toEqual([1])
   })

@@ -11,12 +11,12 @@ import { OrderedRows } from '../../src/state/ordered-rows.ts'
 import {
   generationRange,
   rowKey,
-  rowPlace,
+  parseKeyPrefix,
   SYSTEM_KIND,
   systemKey,
   userKey,
 } from '../../src/state/row-key.ts'
-import { sealValue, unsealValue } from '../../src/state/row-seal.ts'
+import { appendChecksum, verifyChecksum } from '../../src/state/row-checksum.ts'
 import type { RowBatch } from '../../src/state/row-engine.ts'
 import { CHAIN_ROWS, putCheckpointRow, putWriteRow, readChains } from '../../src/state/write-chain.ts'
 
@@ -34,7 +34,7 @@ describe('row keys', () => {
       fc.property(place, place, (one, other) => {
         const key = rowKey(one.group, one.generation, one)
         const { group, generation, kind, slot } = one
-        expect(rowPlace(key)).toEqual({ group, generation, kind, slot })
+        expect(parseKeyPrefix(key)).toEqual({ group, generation, kind, slot })
         expect(userKey(key)).toEqual(one.key)
         const { from, to } = generationRange(other.group, other.generation)
         const inside = Buffer.compare(key, from) >= 0 && Buffer.compare(key, to) < 0
@@ -58,12 +58,12 @@ describe('seals', () => {
     fc.assert(
       fc.property(place, fc.uint8Array({ maxLength: 60 }), fc.nat(), (at, value, draw) => {
         const key = rowKey(at.group, at.generation, at)
-        const sealed = sealValue(key, value)
-        expect(unsealValue(key, sealed)).toEqual(value)
+        const sealed = appendChecksum(key, value)
+        expect(verifyChecksum(key, sealed)).toEqual(value)
         const whole = Buffer.concat([key, sealed])
         const bit = draw % (whole.length * 8)
         whole[bit >>> 3] = (whole[bit >>> 3] ?? 0) ^ (1 << (bit & 7))
-        expect(unsealValue(whole.subarray(0, key.length), whole.subarray(key.length))).toBeNull()
+        expect(verifyChecksum(whole.subarray(0, key.length), whole.subarray(key.length))).toBeNull()
       }),
     )
   })
@@ -160,10 +160,10 @@ describe('chains of numbers', () => {
     putCheckpointRow(collect, { checkpointNumber: number, position: number * 3 })
   }
 
-  async function damageAfter(hurt: (directory: MemoryDirectory) => void): Promise<string | null> {
+  async function damageAfter(corrupt: (directory: MemoryDirectory) => void): Promise<string | null> {
     const directory = new MemoryDirectory()
     for (const [key, value] of operations) directory.rows.set(key, value ?? new Uint8Array(0))
-    hurt(directory)
+    corrupt(directory)
     const engine = new MemoryEngine(directory, {
       timers: new VirtualTime().runByItself().timers,
       random: createSeededRandom(1),

@@ -12,15 +12,15 @@ export function crashTests(create: CreateStateStoreWorld): void {
       let store = await world.open()
       const generation = await store.nextGeneration()
       let acknowledged = 0
-      let begun = 0
+      let started = 0
       for (let round = 0; round < ROUNDS; round += 1) {
         for (let at = 0; at < 3; at += 1) {
-          begun += 1
-          await writeAll(store, generation, begun)
-          acknowledged = begun
+          started += 1
+          await writeAll(store, generation, started)
+          acknowledged = started
         }
-        begun += 1
-        const dying = writeAll(store, generation, begun)
+        started += 1
+        const dying = writeAll(store, generation, started)
         dying.catch(() => {})
         // The process dies after a different number of turns in each round: early, late and in between.
         for (let turn = 0; turn < round; turn += 1) await contents(store, 1, generation).then(() => {})
@@ -30,13 +30,13 @@ export function crashTests(create: CreateStateStoreWorld): void {
         const heads = await store.heads()
         const found = heads[0]?.appliedIndex ?? 0
         expect(heads.map((each) => each.appliedIndex)).toEqual([found, found])
-        expect([acknowledged, begun]).toContain(found)
+        expect([acknowledged, started]).toContain(found)
         expect(store.checkpointNumber).toBe(found)
         expect(store.checkpointPosition).toBe(found)
         for (const group of [1, 2]) {
           expect(await contents(store, group, generation)).toEqual(expectedRows(found))
         }
-        begun = found
+        started = found
       }
       await store.close()
     }))

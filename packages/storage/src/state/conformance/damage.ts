@@ -1,7 +1,7 @@
 // A row that was changed behind the store's back is never served (rule 16, G2).
 import { expect, it } from 'vitest'
 import { SYSTEM_KIND } from '../row-key.ts'
-import { sealValue } from '../row-seal.ts'
+import { appendChecksum } from '../row-checksum.ts'
 import { headKey } from '../open-rows.ts'
 import { DamagedRowError, StoreFailedError } from '../state-store.ts'
 import {
@@ -95,8 +95,8 @@ export function gapTests(create: CreateStateStoreWorld): void {
         [SYSTEM_KIND.write, 4],
       ] as const) {
         const [key, sealed] = await storedSystemRow(world, kind, number)
-        for (const hurt of [null, flipped(sealed, 3)]) {
-          await world.tamper(key, hurt)
+        for (const corrupted of [null, flipped(sealed, 3)]) {
+          await world.tamper(key, corrupted)
           const store = await world.open()
           expect(store.damage, `kind ${kind}, number ${number}`).not.toBeNull()
           expect(await contents(store, 1, generation)).toEqual(['a=5'])
@@ -135,10 +135,10 @@ export function refusalTests(create: CreateStateStoreWorld): void {
       await store.close()
       await expect(world.open('other')).rejects.toMatchObject({ code: 'WRONG_IDS' })
       const [key, sealed] = await storedSystemRow(world, SYSTEM_KIND.identity, 0)
-      await world.tamper(key, sealValue(key, new Uint8Array([0, 0, 0, 2])))
+      await world.tamper(key, appendChecksum(key, new Uint8Array([0, 0, 0, 2])))
       await expect(world.open('mine')).rejects.toMatchObject({ code: 'NEWER_FORMAT' })
-      for (const hurt of [null, flipped(sealed, 1)]) {
-        await world.tamper(key, hurt)
+      for (const corrupted of [null, flipped(sealed, 1)]) {
+        await world.tamper(key, corrupted)
         await expect(world.open('mine')).rejects.toMatchObject({ code: 'DAMAGED' })
       }
       await world.tamper(key, sealed)

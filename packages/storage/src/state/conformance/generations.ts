@@ -45,7 +45,7 @@ export function generationTests(create: CreateStateStoreWorld): void {
     }))
 }
 
-export function strayTests(create: CreateStateStoreWorld): void {
+export function orphanTests(create: CreateStateStoreWorld): void {
   it('a flip makes the new generation visible with its applied index and leaves the old one stray', () =>
     inWorld(create, 22, async (world) => {
       const store = await world.open()

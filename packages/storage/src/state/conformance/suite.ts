@@ -2,7 +2,7 @@
 import { describe } from 'vitest'
 import { crashTests, interleavingTests } from './crashes.ts'
 import { damageTests, gapTests, headDamageTests, refusalTests } from './damage.ts'
-import { generationNumberTests, generationTests, ruleTests, strayTests } from './generations.ts'
+import { generationNumberTests, generationTests, ruleTests, orphanTests } from './generations.ts'
 import { abandonTests, randomTests, scanTests, semanticTests, snapshotTests } from './semantics.ts'
 import { longWalkTests, walkTests } from './walks.ts'
 import type { CreateStateStoreWorld } from './world.ts'
@@ -16,7 +16,7 @@ const TEST_GROUPS = [
   randomTests,
   abandonTests,
   generationTests,
-  strayTests,
+  orphanTests,
   generationNumberTests,
   ruleTests,
   crashTests,

@@ -1,6 +1,6 @@
 // What a conformance test needs from an implementation: a disk that outlives the store, and ways to damage it.
 import type { RawRow } from '../row-engine.ts'
-import { KEY_PREFIX_BYTES, rowPlace, SYSTEM_GROUP } from '../row-key.ts'
+import { KEY_PREFIX_BYTES, parseKeyPrefix, SYSTEM_GROUP } from '../row-key.ts'
 import type { DirectoryLock, ReplicaHead, StateChange, StateRow, StateStore } from '../state-store.ts'
 
 /** One directory, and what may happen to it. */
@@ -88,14 +88,15 @@ export async function valueOf(
 export async function storedRow(world: StateStoreWorld, group: number, key: string): Promise<RawRow> {
   return findRow(
     world,
-    (raw) => rowPlace(raw)?.group === group && Buffer.from(raw).subarray(KEY_PREFIX_BYTES).toString() === key,
+    (raw) =>
+      parseKeyPrefix(raw)?.group === group && Buffer.from(raw).subarray(KEY_PREFIX_BYTES).toString() === key,
   )
 }
 
 /** Returns the store's own row of a kind whose slot is `slot`. */
 export async function storedSystemRow(world: StateStoreWorld, kind: number, slot: number): Promise<RawRow> {
   return findRow(world, (raw) => {
-    const place = rowPlace(raw)
+    const place = parseKeyPrefix(raw)
     return place?.group === SYSTEM_GROUP && place.kind === kind && place.slot === slot
   })
 }

@@ -2,24 +2,24 @@
 import assert from 'node:assert/strict'
 import type { Disk, DiskFile } from '@quorate/runtime'
 import type { BatchHeader, LogIdentity } from './batch.ts'
-import { PIECE_BYTES } from './limits.ts'
+import { READ_CHUNK_BYTES } from './limits.ts'
 import type { LogPosition } from './log.ts'
 import { offsetOf, positionOf, segmentOf } from './position.ts'
 import { listSegments, segmentName } from './segment-files.ts'
 import { SegmentReader } from './segment-reader.ts'
 
-export interface SurveyedSegment {
+export interface ScannedSegment {
   readonly number: number
   readonly file: DiskFile
   /** The header of the first batch; null if it cannot be read. */
   readonly opening: BatchHeader | null
   readonly openingIntact: boolean
   /** The disk cannot read the segment's beginning, and there is something behind it. */
-  readonly openingRefused: boolean
+  readonly openingUnreadable: boolean
 }
 
-export interface Survey {
-  readonly segments: readonly SurveyedSegment[]
+export interface LogScan {
+  readonly segments: readonly ScannedSegment[]
   /** The highest position up to which anything claims that the log was synced. */
   readonly syncedUpTo: LogPosition
   /**
@@ -30,33 +30,33 @@ export interface Survey {
 }
 
 /** One segment of the log's chain. */
-export interface Link {
-  readonly segment: SurveyedSegment
+export interface SegmentLink {
+  readonly segment: ScannedSegment
   /** The segment's end according to the next one; null for the newest, and if the next one cannot be read. */
   readonly end: number | null
   /** Why something before this segment is missing. */
   readonly gapBefore: string | null
 }
 
-export interface Chain {
+export interface SegmentChain {
   /** Oldest first. */
-  readonly links: readonly Link[]
+  readonly links: readonly SegmentLink[]
   /** Why something behind the newest segment is missing. */
   readonly gapAtEnd: string | null
 }
 
-/** Surveys a log. `claims` are positions up to which the log was synced according to other files. */
-export function surveyLog(
+/** Surveys a log. `syncedPositions` are positions up to which the log was synced according to other files. */
+export function scanLog(
   disk: Disk,
   directory: string,
   identity: LogIdentity,
-  claims: readonly LogPosition[],
-): Survey {
-  let syncedUpTo = Math.max(0, ...claims)
+  syncedPositions: readonly LogPosition[],
+): LogScan {
+  let syncedUpTo = Math.max(0, ...syncedPositions)
   let readUpTo = 0
   const opened: DiskFile[] = []
-  const memory = Buffer.allocUnsafeSlow(PIECE_BYTES)
-  const survey = (number: number): SurveyedSegment => {
+  const memory = Buffer.allocUnsafeSlow(READ_CHUNK_BYTES)
+  const scan = (number: number): ScannedSegment => {
     const file = disk.open(`${directory}/${segmentName(number)}`)
     opened.push(file)
     const reader = new SegmentReader(file, number, identity, memory)
@@ -69,11 +69,11 @@ export function surveyLog(
       syncedUpTo = Math.max(syncedUpTo, header.syncedUpTo)
       readUpTo = Math.max(readUpTo, positionOf(number, header.end))
     }
-    const openingRefused = !openingIntact && written && reader.isRefusedAt(0, first)
-    return { number, file, opening, openingIntact, openingRefused }
+    const openingUnreadable = !openingIntact && written && reader.isUnreadableAt(0, first)
+    return { number, file, opening, openingIntact, openingUnreadable }
   }
   try {
-    const segments = listSegments(disk, directory).map(survey)
+    const segments = listSegments(disk, directory).map(scan)
     return { segments, syncedUpTo, readUpTo }
   } catch (error) {
     for (const file of opened) file.close()
@@ -85,15 +85,16 @@ export function surveyLog(
  * Follows the segments from the newest back to the oldest that it needs. A segment with a torn beginning, which nothing claims to be
  * synced, never became a part of the log.
  */
-export function findChain(survey: Survey): Chain {
-  const { segments, syncedUpTo } = survey
+export function findChain(scan: LogScan): SegmentChain {
+  const { segments, syncedUpTo } = scan
   const claimed = segmentOf(syncedUpTo)
   const newest = segments.findLast(
-    ({ number, openingIntact, openingRefused }) => openingIntact || openingRefused || number === claimed,
+    ({ number, openingIntact, openingUnreadable }) =>
+      openingIntact || openingUnreadable || number === claimed,
   )
   const gapAtEnd = claimed > (newest?.number ?? 0) ? `segment ${claimed} is missing` : null
   if (newest === undefined) return { links: [], gapAtEnd }
-  const links: Link[] = []
+  const links: SegmentLink[] = []
   let oldestNeeded = newest.opening?.firstSegment ?? 1
   let current = newest
   let end: number | null = null
@@ -114,9 +115,9 @@ export function findChain(survey: Survey): Chain {
 
 /** Returns the segment that `segment` names as the one before it, else the nearest older one that can be read. */
 function predecessor(
-  segments: readonly SurveyedSegment[],
-  segment: SurveyedSegment,
-): SurveyedSegment | undefined {
+  segments: readonly ScannedSegment[],
+  segment: ScannedSegment,
+): ScannedSegment | undefined {
   const named = segment.opening === null ? 0 : segmentOf(segment.opening.syncedUpTo)
   return (
     segments.find(({ number }) => number === named) ??
@@ -124,7 +125,7 @@ function predecessor(
   )
 }
 
-function gapBefore({ number, opening }: SurveyedSegment): string {
+function gapBefore({ number, opening }: ScannedSegment): string {
   if (opening === null) return `the beginning of segment ${number} cannot be read`
   return `segment ${segmentOf(opening.syncedUpTo)} is missing`
 }

@@ -1,6 +1,6 @@
 // Limits the number of reads at a time; the others wait in the order of their arrival.
 
-export class ReadLimit {
+export class ReadSemaphore {
   #free: number
   readonly #waiting: (() => void)[] = []
 

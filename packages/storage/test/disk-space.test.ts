@@ -2,9 +2,9 @@
 import { createMemoryDisk, type MemoryDisk } from '@quorate/runtime'
 import zlib from 'node:zlib'
 import { expect, test } from 'vitest'
-import { DISK_BYTES_MIN, sizesOn } from '../src/disk-sizes.ts'
+import { DISK_BYTES_MIN, diskLimitsFor } from '../src/disk-limits.ts'
 import { LOW_SPACE_BYTES, SPACE_CHECK_MS } from '../src/log/limits.ts'
-import { Space } from '../src/space.ts'
+import { DiskSpaceMonitor } from '../src/disk-space.ts'
 
 const SEGMENT_BYTES = 64 * 1024
 const MIB = 1024 * 1024
@@ -12,7 +12,7 @@ const DIR_ID = Buffer.alloc(16, 7)
 
 interface World {
   readonly disk: MemoryDisk
-  readonly space: Space
+  readonly space: DiskSpaceMonitor
   /** Returns whether space is low with that many bytes free, asked after the pause between two checks. */
   readonly isLowWith: (freeBytes: number) => boolean
   readonly checkNow: (freeBytes: number) => boolean
@@ -23,8 +23,8 @@ function worldOf(capacityBytes: number): World {
   disk.disk.makeDirectory('/data')
   let now = 0
   const clock = { monotonicMs: () => now, wallMs: () => 0 }
-  const { lowBytes } = sizesOn(capacityBytes)
-  const space = new Space({
+  const { lowBytes } = diskLimitsFor(capacityBytes)
+  const space = new DiskSpaceMonitor({
     disk: disk.disk,
     clock,
     directory: '/data',
@@ -54,8 +54,14 @@ test('G10: a disk that is nearly full when the node starts is no small image', (
   disk.disk.makeDirectory('/data')
   const clock = { monotonicMs: () => 0, wallMs: () => 0 }
   const full = { ...disk.disk, freeBytes: () => LOW_SPACE_BYTES - 1 }
-  const { lowBytes } = sizesOn(full.totalBytes('/data'))
-  const space = new Space({ disk: full, clock, directory: '/data', ballastBytes: SEGMENT_BYTES, lowBytes })
+  const { lowBytes } = diskLimitsFor(full.totalBytes('/data'))
+  const space = new DiskSpaceMonitor({
+    disk: full,
+    clock,
+    directory: '/data',
+    ballastBytes: SEGMENT_BYTES,
+    lowBytes,
+  })
   expect(space.isLow).toBe(true)
 })
 
@@ -67,18 +73,18 @@ test('G10: a small disk is full when less than three eighths of it are free', ()
 
 test('what may be written after that fits into it, whatever the size: a checkpoint twice, merged tables, two segments', () => {
   for (let totalBytes = DISK_BYTES_MIN; totalBytes < 2 ** 44; totalBytes *= 1.1) {
-    const { lowBytes, waitingBytesMax, tablePart, segmentBytesMax } = sizesOn(totalBytes)
+    const { lowBytes, dirtyBytesMax, tableScale, segmentBytesMax } = diskLimitsFor(totalBytes)
     const segmentBytes = Math.min(segmentBytesMax, 64 * MIB)
     // A table and the dozen below it; or four tables of the first level and all of the next one.
-    const merged = Math.max(12 * 8 * MIB * tablePart, 4 * 16 * MIB * tablePart + 10 * MIB)
-    expect(2 * waitingBytesMax + merged + 2 * segmentBytes).toBeLessThanOrEqual(lowBytes)
+    const merged = Math.max(12 * 8 * MIB * tableScale, 4 * 16 * MIB * tableScale + 10 * MIB)
+    expect(2 * dirtyBytesMax + merged + 2 * segmentBytes).toBeLessThanOrEqual(lowBytes)
   }
 })
 
 test('G10: what takes space may have a third of it', () => {
   const { disk, space } = worldOf(4 * LOW_SPACE_BYTES)
   disk.capacityBytes = disk.usedBytes + 3_000
-  expect([space.hasRoomBeside(1_500), space.hasRoomBeside(1_501)]).toEqual([true, false])
+  expect([space.hasHeadroomAfter(1_500), space.hasHeadroomAfter(1_501)]).toEqual([true, false])
 })
 
 test('the file system is asked once a second', () => {
@@ -90,7 +96,7 @@ test('the file system is asked once a second', () => {
 
 test('the ballast is given back as soon as less than it is free', async () => {
   const { disk, space, isLowWith } = worldOf(20 * SEGMENT_BYTES)
-  await space.keepBallast(DIR_ID)
+  await space.ensureBallast(DIR_ID)
   expect(disk.paths()).toEqual(['/data/ballast'])
   expect(isLowWith(SEGMENT_BYTES)).toBe(true)
   expect(disk.paths()).toEqual(['/data/ballast'])
@@ -103,7 +109,7 @@ test('the ballast holds its space also where a file system compresses, and share
   const contents = await Promise.all(
     [DIR_ID, Buffer.alloc(16, 8)].map(async (dirId) => {
       const { disk, space } = worldOf(20 * SEGMENT_BYTES)
-      await space.keepBallast(dirId)
+      await space.ensureBallast(dirId)
       return Buffer.from(disk.readFile('/data/ballast'))
     }),
   )
@@ -127,7 +133,7 @@ test('a ballast of zeros, as earlier releases made it, or half of one is replace
     disk.onBoundary = (operation) => {
       if (operation === 'write') written += SEGMENT_BYTES
     }
-    await space.keepBallast(DIR_ID)
+    await space.ensureBallast(DIR_ID)
     expect([disk.paths(), written]).toEqual([['/data/ballast'], bytes])
     expect(disk.readFile('/data/ballast').some((byte) => byte !== 0)).toBe(true)
   }
@@ -143,19 +149,19 @@ test('a crash at any moment of laying the ballast leaves the old one or the new 
       boundaries += 1
       if (boundaries === crashAt) disk.crash({ powerLoss: true })
     }
-    void space.keepBallast(DIR_ID).catch(() => {})
+    void space.ensureBallast(DIR_ID).catch(() => {})
     for (let turn = 0; turn < 20; turn += 1) await Promise.resolve()
     disk.onBoundary = null
     expect(disk.paths()).toContain('/data/ballast')
     const clock = { monotonicMs: () => 0, wallMs: () => 0 }
-    const next = new Space({
+    const next = new DiskSpaceMonitor({
       disk: disk.disk,
       clock,
       directory: '/data',
       ballastBytes: SEGMENT_BYTES,
       lowBytes: 0,
     })
-    await next.keepBallast(DIR_ID)
+    await next.ensureBallast(DIR_ID)
     expect(disk.paths()).toEqual(['/data/ballast'])
   }
 })

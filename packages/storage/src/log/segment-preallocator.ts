@@ -1,6 +1,6 @@
 // Prepares the next segment before the log needs it: an old segment under a new name, or else a new file of zeros.
 import { asError, type Clock, type Disk, type DiskFile } from '@quorate/runtime'
-import { isFull, StorageRefusedError } from '../failure.ts'
+import { isDiskFullError, StorageRefusedError } from '../failure.ts'
 import { BOOT_SEGMENT_BYTES, SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './limits.ts'
 import { SEGMENT_MAX } from './position.ts'
 import { segmentName } from './segment-files.ts'
@@ -11,7 +11,7 @@ export interface PreparedSegment {
   readonly bytes: number
 }
 
-export interface SegmentSupplyOptions {
+export interface SegmentPreallocatorOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly directory: string
@@ -20,7 +20,7 @@ export interface SegmentSupplyOptions {
   /** Space ran out while a segment was made: frees what was reserved, and returns whether there was anything. */
   readonly releaseSpace: () => boolean
   /** There is no room to prepare a segment. */
-  readonly shortOfSpace: () => void
+  readonly onLowSpace: () => void
   readonly ready: () => void
   /** There is no space for a segment that the log needs; `refill` tries again. */
   readonly noSpace: () => void
@@ -34,8 +34,8 @@ export interface SegmentSupplyOptions {
  * On a nearly full disk the state store comes first, as its checkpoints free the log: a segment is prepared only if another whole one
  * would fit beside it. If that is impossible, the prepared one is shorter, or there is none until the log needs it.
  */
-export class SegmentSupply {
-  readonly #options: SegmentSupplyOptions
+export class SegmentPreallocator {
+  readonly #options: SegmentPreallocatorOptions
   #next: number
   /** Size of the next segment: twice the last one's, up to a whole segment, so that a boot writes few zeros before it has much to log. */
   #bytes: number
@@ -47,7 +47,7 @@ export class SegmentSupply {
   #fullAt: number = Number.NEGATIVE_INFINITY
   #closed = false
 
-  constructor(options: SegmentSupplyOptions) {
+  constructor(options: SegmentPreallocatorOptions) {
     this.#options = options
     this.#next = options.firstNumber
     this.#bytes = Math.min(options.segmentBytes, 2 * BOOT_SEGMENT_BYTES)
@@ -58,11 +58,11 @@ export class SegmentSupply {
     return this.#prepared !== null
   }
 
-  /** Takes the prepared segment; null if it is not ready (`ready` is called then). `reuse` or `refill` provide the next one. */
+  /** Takes the prepared segment; null if it is not ready (`ready` is called then). `recycle` or `refill` provide the next one. */
   take(): PreparedSegment | null {
     const taken = this.#prepared
     this.#prepared = null
-    if (taken === null) this.need()
+    if (taken === null) this.demand()
     return taken
   }
 
@@ -71,7 +71,7 @@ export class SegmentSupply {
    * another number and are not valid here (batch.ts). `rename` gives the file its new number for good. Returns null if no segment is
    * wanted, or not this one.
    */
-  reuse(file: DiskFile, rename: (number: number) => Promise<void>): Promise<void> | null {
+  recycle(file: DiskFile, rename: (number: number) => Promise<void>): Promise<void> | null {
     const { segmentBytes, ready } = this.#options
     if (this.#closed || this.#prepared !== null || this.#working !== null) return null
     if (file.size() !== segmentBytes || this.#next > SEGMENT_MAX) return null
@@ -88,7 +88,7 @@ export class SegmentSupply {
   }
 
   /** As `refill`, and uses the space that is kept free for others if it has to. */
-  need(): void {
+  demand(): void {
     this.#isNeeded = true
     this.refill()
   }
@@ -128,12 +128,12 @@ export class SegmentSupply {
 
   /** Returns null if there is no space for the segment, or none that may be used before the log needs it. */
   async #prepare(): Promise<PreparedSegment | null> {
-    const { disk, clock, directory, segmentBytes, releaseSpace, shortOfSpace } = this.#options
+    const { disk, clock, directory, segmentBytes, releaseSpace, onLowSpace } = this.#options
     for (;;) {
-      const bytes = this.#affordable()
+      const bytes = this.#nextSegmentBytes()
       if (bytes === 0) {
         if (this.#isNeeded && releaseSpace()) continue
-        shortOfSpace()
+        onLowSpace()
         return null
       }
       const number = this.#next
@@ -144,21 +144,21 @@ export class SegmentSupply {
         return made
       } catch (error) {
         // Nothing was promised about this file yet, so a new file is no retry of a failed write. A failed sync is final.
-        if (!isFull(error)) throw error
+        if (!isDiskFullError(error)) throw error
         const file = `${directory}/${segmentName(number)}`
         if (disk.exists(file)) disk.unlink(file)
         this.#fullAt = clock.monotonicMs()
         this.#bytes = Math.min(this.#bytes, BOOT_SEGMENT_BYTES)
         // The ballast is only for a segment that the log needs.
         if (this.#isNeeded && releaseSpace()) continue
-        if (!this.#isNeeded) shortOfSpace()
+        if (!this.#isNeeded) onLowSpace()
         return null
       }
     }
   }
 
   /** Returns the size of the next segment, halved until it leaves enough room; 0 if not even a short one may be made. */
-  #affordable(): number {
+  #nextSegmentBytes(): number {
     const { disk, clock, directory, segmentBytes } = this.#options
     if (!this.#isNeeded && clock.monotonicMs() - this.#fullAt < SPACE_CHECK_MS) return 0
     const free = disk.freeBytes(directory) - (this.#isNeeded ? 0 : segmentBytes)

@@ -2,7 +2,7 @@
 import { DiskError, type DiskFile } from '@quorate/runtime'
 
 /** As `file.read`; null if the disk reports that it cannot read all of it. */
-export function readable(
+export function tryRead(
   file: DiskFile,
   position: number,
   length: number,

@@ -11,14 +11,14 @@ export interface Durations {
   readonly sumMs: number
 }
 
-export class DurationCounts {
+export class DurationHistogram {
   readonly #counts = new Float64Array(durationBoundsMs.length + 1)
   #sumMs = 0
 
   add(durationMs: number): void {
-    let place = 0
-    while (durationMs > (durationBoundsMs[place] ?? Infinity)) place += 1
-    this.#counts[place] = (this.#counts[place] ?? 0) + 1
+    let bucket = 0
+    while (durationMs > (durationBoundsMs[bucket] ?? Infinity)) bucket += 1
+    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1
     this.#sumMs += durationMs
   }
 

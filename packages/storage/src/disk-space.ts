@@ -2,10 +2,10 @@
 import { createCipheriv } from 'node:crypto'
 import path from 'node:path'
 import type { Clock, Disk, DiskFile } from '@quorate/runtime'
-import { isFull } from './failure.ts'
+import { isDiskFullError } from './failure.ts'
 import { SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './log/limits.ts'
 
-export interface SpaceOptions {
+export interface DiskSpaceMonitorOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly directory: string
@@ -29,12 +29,12 @@ export function releaseBallast(disk: Disk, directory: string): boolean {
   return files.length > 0
 }
 
-export class Space {
-  readonly #options: SpaceOptions
+export class DiskSpaceMonitor {
+  readonly #options: DiskSpaceMonitorOptions
   #low = false
   #checkedAt: number = Number.NEGATIVE_INFINITY
 
-  constructor(options: SpaceOptions) {
+  constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options
   }
 
@@ -56,12 +56,12 @@ export class Space {
   }
 
   /** Returns false if a task that has written `bytes` took more than a third of the space that it found. */
-  hasRoomBeside(bytes: number): boolean {
+  hasHeadroomAfter(bytes: number): boolean {
     return 2 * bytes <= this.#options.disk.freeBytes(this.#options.directory)
   }
 
   /** Deletes the ballast at a start if space is short, before anything is written. */
-  makeRoom(): void {
+  releaseBallastIfLow(): void {
     if (this.#options.disk.freeBytes(this.#options.directory) < this.#options.ballastBytes) this.release()
   }
 
@@ -76,11 +76,11 @@ export class Space {
    * Makes the ballast if there is room for it. Its bytes are zeros encrypted with the directory's id: plain zeros, or the same bytes in
    * many directories, take no space on file systems that compress (btrfs, ZFS) or share equal blocks.
    */
-  async keepBallast(dirId: Uint8Array): Promise<void> {
+  async ensureBallast(dirId: Uint8Array): Promise<void> {
     const { disk, directory, lowBytes } = this.#options
     const [ballast, unfinished] = [path.join(directory, BALLAST), path.join(directory, UNFINISHED)]
     if (disk.exists(unfinished)) disk.unlink(unfinished)
-    if (disk.exists(ballast) && this.#holdsSpace(ballast)) return
+    if (disk.exists(ballast) && this.#isValidBallast(ballast)) return
     if (disk.freeBytes(directory) < lowBytes + this.#options.ballastBytes) return
     try {
       const file = disk.create(unfinished)
@@ -91,7 +91,7 @@ export class Space {
       }
     } catch (error) {
       // A quota leaves no room for the ballast. Existing files stay.
-      if (!isFull(error)) throw error
+      if (!isDiskFullError(error)) throw error
       if (disk.exists(unfinished)) disk.unlink(unfinished)
       return
     }
@@ -111,7 +111,7 @@ export class Space {
   }
 
   /** False for a ballast that was cut short, and for one of zeros, as earlier releases made it. */
-  #holdsSpace(ballast: string): boolean {
+  #isValidBallast(ballast: string): boolean {
     const file = this.#options.disk.open(ballast)
     try {
       return (

@@ -17,7 +17,7 @@ const NEW_ROW: ReplicaRow = { state: 'live', reason: null, configuration: new Ui
  * Follows the written records, while the table already knows the queued ones: a preamble that ran ahead of the records behind it would
  * contradict them after a crash. Without a preamble, deleting a segment would delete the term and the vote of a quiet group (A4).
  */
-export class SegmentRows {
+export class SegmentPreamble {
   readonly #rows = new Map<number, Row>()
   #nodeDamage: string | null = null
 
@@ -30,7 +30,7 @@ export class SegmentRows {
   }
 
   /** Notes a record that was written. */
-  note(record: StoredRecord): void {
+  apply(record: StoredRecord): void {
     switch (record.kind) {
       case 'entries':
       case 'moved':

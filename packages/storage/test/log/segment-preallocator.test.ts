@@ -2,14 +2,14 @@
 import { createMemoryDisk, type Disk } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { SEGMENT_MAX } from '../../src/log/position.ts'
-import { makeSegment, SegmentSupply } from '../../src/log/segment-supply.ts'
+import { makeSegment, SegmentPreallocator } from '../../src/log/segment-preallocator.ts'
 
 const MIB = 1024 * 1024
 /** No space can be freed, and no time passes. */
 const surroundings = {
   clock: { monotonicMs: () => 0, wallMs: () => 0 },
   releaseSpace: () => false,
-  shortOfSpace: () => {},
+  onLowSpace: () => {},
 }
 
 /** Makes a disk that keeps only the lengths of what is written. */
@@ -31,7 +31,7 @@ function measuringDisk(): Disk {
 test('segments behind the first one of a boot double until they are whole, so that a restart writes few zeros', async () => {
   const made: number[] = []
   const ready: (() => void)[] = []
-  const supply = new SegmentSupply({
+  const supply = new SegmentPreallocator({
     disk: measuringDisk(),
     directory: '/log',
     segmentBytes: 40 * MIB,
@@ -71,7 +71,7 @@ test('a segment that comes to be needed while there was none to spare for a stoc
       reported.push(what)
       resolve()
     }
-    const supply = new SegmentSupply({
+    const supply = new SegmentPreallocator({
       disk,
       directory: '/log',
       segmentBytes: 16 * MIB,

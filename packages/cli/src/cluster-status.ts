@@ -1,7 +1,7 @@
 // Lists what the nodes of a cluster report of themselves, and sums it up for each shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { judgeGroups } from '@quorate/protocol'
+import { assessGroups } from '@quorate/protocol'
 
 /** Stands in the list for a node that did not answer. */
 export interface UnreachableNode {
@@ -69,7 +69,7 @@ export function summariseShards(
   nodes: readonly ListedNode[],
   map: Pick<ShardMap, 'groups'> = { groups: [] },
 ): ShardSummary[] {
-  return judgeGroups<ShardStatus>(nodes, map).map(({ group, leader, replicas }) => {
+  return assessGroups<ShardStatus>(nodes, map).map(({ group, leader, replicas }) => {
     const commitIndex = Math.max(0, ...replicas.map((replica) => replica.commitIndex))
     return {
       group,

@@ -2,9 +2,9 @@
 import {
   type ClusterPlan,
   type DirId,
-  faultOfMaxBytes,
+  validateMaxBytes,
   type Labels,
-  leaderRules,
+  leaderPolicies,
   LEVEL,
   levels,
   limits,
@@ -88,7 +88,7 @@ function applyPlanChange(
   const fault =
     change.maxBytes === undefined
       ? null
-      : faultOfMaxBytes(maxBytes, plannedShards(fields, slots), shardBytesMin)
+      : validateMaxBytes(maxBytes, plannedShards(fields, slots), shardBytesMin)
   if (fault !== null) throw new PlanRefusedError('UNSAFE', fault)
   return { ...result, level, drained, labels: pruneLabels(map, result.labels), slots }
 }
@@ -135,9 +135,9 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
     return { bytesPerSecond: requireInteger(bytes, 0, Number.MAX_SAFE_INTEGER, 'bytesPerSecond') }
   },
   leaders: (input) => {
-    const leaders = leaderRules.find((rule) => rule === input)
+    const leaders = leaderPolicies.find((rule) => rule === input)
     return leaders === undefined
-      ? badRequest(`leaders must be one of ${leaderRules.join(', ')}`)
+      ? badRequest(`leaders must be one of ${leaderPolicies.join(', ')}`)
       : { leaders }
   },
   maxBytes: (input, { level }) => ({

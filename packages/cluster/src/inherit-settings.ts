@@ -1,5 +1,5 @@
 // Hands down what operators have said of a node whose disk was lost: its labels, and that it is to be empty.
-import { type ClusterPlan, type DirId, type MapNode, planText, type ShardMap } from '@quorate/protocol'
+import { type ClusterPlan, type DirId, type MapNode, serializePlan, type ShardMap } from '@quorate/protocol'
 import { isPlanText, type PlanRecord } from './plan-record.ts'
 
 /**
@@ -20,7 +20,7 @@ export function planForSuccessor(
   // Machines that are replaced every day would let the plan grow for ever.
   const isKnown = (one: DirId): boolean => one === successor.dirId || nodes.some(({ dirId }) => dirId === one)
   const labels = Object.fromEntries(Object.entries(next.labels).filter(([dirId]) => isKnown(dirId)))
-  const text = planText({ ...next, labels, drained: next.drained.filter(isKnown) })
+  const text = serializePlan({ ...next, labels, drained: next.drained.filter(isKnown) })
   return isPlanText(text) ? text : null
 }
 

@@ -6,7 +6,7 @@ import {
   decodeShardMap,
   emptyShardMap,
   encodeShardMap,
-  faultOfShardMap,
+  validateShardMap,
   limits,
   type MapGroup,
   META_GROUP,
@@ -363,7 +363,7 @@ export class MetaState implements ReplicatedState {
       .map((other) => (other.name === node.name ? { ...other, name: supersededName(other) } : other))
     // A map that could not be sent to anybody is not taken: a name is in it twice, or it does not fit a frame.
     const map = { ...this.#fields.map, nodes: [...others, node], epoch: index }
-    if (faultOfShardMap(map) === null) this.#fields.map = map
+    if (validateShardMap(map) === null) this.#fields.map = map
   }
 
   #allocateIncarnation(): number {

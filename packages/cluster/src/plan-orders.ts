@@ -1,5 +1,5 @@
 // Plans what operators have asked for: moves that they ordered, and nodes that they drain.
-import { type ClusterPlan, type GroupId, limits, type OrderedMove } from '@quorate/protocol'
+import { type ClusterPlan, type GroupId, limits, type RequestedMove } from '@quorate/protocol'
 import {
   withoutPredecessorsOf,
   type PlacementDraft,
@@ -17,7 +17,7 @@ export interface ManualMove {
  * has ordered while the order stands. The last order for a shard counts.
  */
 export function acceptManualMoves(draft: PlacementDraft, { moves }: ClusterPlan): ManualMove[] {
-  const last = new Map<GroupId, OrderedMove>(moves.map((move) => [move.group, move]))
+  const last = new Map<GroupId, RequestedMove>(moves.map((move) => [move.group, move]))
   const shards = new Map(draft.shards.map((shard) => [shard.id, shard]))
   const orders: ManualMove[] = []
   for (const move of moves) {

@@ -1,12 +1,12 @@
 // Plans which leaderships a node hands over: leaders go together while there is time, and are spread when a node has none left.
-import type { DirId, LeaderRule, NodeTime } from '@quorate/protocol'
+import type { DirId, LeaderPolicy, NodeUtilization } from '@quorate/protocol'
 
 /** What a node says of itself. */
 export interface NodeLoad {
   /** Number of shards that it leads. */
   readonly leads: number
   /** Null for a node that does not say. */
-  readonly time: NodeTime | null
+  readonly time: NodeUtilization | null
   /** The machine on which it runs. */
   readonly host: string
 }
@@ -17,7 +17,7 @@ export interface LeaderView {
   readonly own: NodeLoad
   /** What each other node said lately. A node that said nothing takes part in no transfer. */
   readonly others: ReadonlyMap<DirId, NodeLoad>
-  readonly rule: LeaderRule
+  readonly rule: LeaderPolicy
   /** True if this node is to lead nothing. */
   readonly isDrained: boolean
   /** Returns how many leaderships may go to the node at once. */

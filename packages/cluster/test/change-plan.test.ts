@@ -1,5 +1,5 @@
 // What operators ask for comes from outside: whatever it is, it becomes a plan that every node can read, or is refused.
-import { emptyPlan, limits, parsePlan, type PlanChange, planText } from '@quorate/protocol'
+import { emptyPlan, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changePlan, pendingMoves } from '../src/index.ts'
@@ -70,7 +70,7 @@ describe('a change of the plan', () => {
       fc.property(fc.dictionary(field, value), (given) => {
         const result = change(JSON.stringify(given))
         const plan = 'plan' in result ? result.plan : emptyPlan
-        expect(parsePlan(planText(plan))).toEqual(plan)
+        expect(parsePlan(serializePlan(plan))).toEqual(plan)
       }),
       { numRuns: 200 },
     )

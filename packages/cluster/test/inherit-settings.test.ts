@@ -1,11 +1,11 @@
-import { type ClusterPlan, emptyPlan, parsePlan, planText } from '@quorate/protocol'
+import { type ClusterPlan, emptyPlan, parsePlan, serializePlan } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { planForSuccessor, planRecord } from '../src/index.ts'
 import { dirId, mapOf } from './placement-world.ts'
 
 const map = mapOf(3, [[1, 2, 3]])
 const successor = { dirId: 'f'.repeat(32), name: 'n2' }
-const record = (plan: Partial<ClusterPlan>) => planRecord(7, planText({ ...emptyPlan, ...plan }))
+const record = (plan: Partial<ClusterPlan>) => planRecord(7, serializePlan({ ...emptyPlan, ...plan }))
 
 it('the directory that takes over a name has its labels and its drain, once', () => {
   const plan = record({ labels: { [dirId(2)]: { zone: 'b' } }, drained: [dirId(2)] })

@@ -1,5 +1,5 @@
 // Transfers converge and are never handed back, whatever the rule. Spread leaders end within one of each other if every node hosts every shard.
-import type { LeaderRule, NodeTime } from '@quorate/protocol'
+import type { LeaderPolicy, NodeUtilization } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
@@ -9,15 +9,15 @@ import { type LedShard, type LeaderView, type NodeLoad, planTransfer } from '../
 interface World {
   readonly hosts: readonly (readonly number[])[]
   readonly leader: number[]
-  readonly rule: LeaderRule
-  readonly times: readonly (NodeTime | null)[]
+  readonly rule: LeaderPolicy
+  readonly times: readonly (NodeUtilization | null)[]
   /** The machine of each node. */
   readonly machines: readonly string[]
 }
 
-const IDLE: NodeTime = { busyPercent: 2, freeCpuPercent: 150 }
-const BUSY: NodeTime = { busyPercent: 90, freeCpuPercent: 150 }
-const CROWDED: NodeTime = { busyPercent: 95, freeCpuPercent: 0 }
+const IDLE: NodeUtilization = { busyPercent: 2, freeCpuPercent: 150 }
+const BUSY: NodeUtilization = { busyPercent: 90, freeCpuPercent: 150 }
+const CROWDED: NodeUtilization = { busyPercent: 95, freeCpuPercent: 0 }
 
 const name = (node: number): string => `n${node}`
 const count = ({ leader }: World, node: number): number => leader.filter((one) => one === node).length
@@ -73,7 +73,7 @@ const isStill = (world: World, nodes: number): boolean =>
 const time = fc.record({ busyPercent: fc.nat(100), freeCpuPercent: fc.nat(400) })
 
 const worldsWith = (
-  rules: fc.Arbitrary<LeaderRule>,
+  rules: fc.Arbitrary<LeaderPolicy>,
 ): fc.Arbitrary<{ nodes: number; everywhere: boolean; world: World }> =>
   fc
     .record({
@@ -191,7 +191,7 @@ describe('the plan of transfers', () => {
 
   it('leaves a leader alone that has just come, unless its node has no time', () => {
     const world = { hosts: [[0, 1]], leader: [0], rule: 'auto', machines: [] } as const
-    const young = (times: readonly NodeTime[], leads: number): LeaderView => {
+    const young = (times: readonly NodeUtilization[], leads: number): LeaderView => {
       const view = viewOf({ ...world, leader: [0], times }, 2, 0)
       const others = new Map([['n1', { leads, time: times[1] ?? null, host: 'n1' }]])
       return {

@@ -1,5 +1,5 @@
 // Where slots are to be after a change of shards: the fewest that do it move, nothing else does, and it is carried out to the end.
-import { limits, type MapNode, planText, type ShardChange, type ShardMap } from '@quorate/protocol'
+import { limits, type MapNode, serializePlan, type ShardChange, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
@@ -47,8 +47,8 @@ class SlotPlanCluster {
     const result = changePlan(map, plan.plan, change, slots)
     if ('code' in result) return result.code
     const again = changePlan(map, plan.plan, change, slots)
-    expect('plan' in again && planText(again.plan)).toBe(planText(result.plan))
-    this.apply({ type: 'plan', text: planText(result.plan) })
+    expect('plan' in again && serializePlan(again.plan)).toBe(serializePlan(result.plan))
+    this.apply({ type: 'plan', text: serializePlan(result.plan) })
     return null
   }
 
@@ -79,7 +79,7 @@ class SlotPlanCluster {
     if (empty !== undefined) return this.apply({ type: 'retireShard', group: empty }) === null
     const tidied = withoutDoneSlots(this.state, plan.plan)
     if (tidied === plan.plan) return false
-    return this.apply({ type: 'plan', text: planText(tidied) }) === null
+    return this.apply({ type: 'plan', text: serializePlan(tidied) }) === null
   }
 
   /** Begins what may begin, and undoes what must not go on, without waiting for any of it. */

@@ -1,11 +1,11 @@
 // Pub/sub and keyspace notifications between real nodes, in a simulated world (docs/internals/pubsub.md).
-import { type MessageClient, parseKeyspaceEvents, type TopicKind } from '@quorate/protocol'
+import { type PubSubClient, parseKeyspaceEvents, type TopicKind } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { healthyProfile } from '../src/simulation/network-conditions.ts'
 import { NearWorld } from './near-world.ts'
 
 interface Peer {
-  readonly client: MessageClient
+  readonly client: PubSubClient
   /** The payloads so far. */
   readonly received: string[]
 }

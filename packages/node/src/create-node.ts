@@ -3,10 +3,10 @@ import {
   type AdminRequest,
   type MapNode,
   type CommandFlow,
-  type MessageClient,
-  type MessageListener,
+  type PubSubClient,
+  type PubSubListener,
   defaultShards,
-  faultOfMaxBytes,
+  validateMaxBytes,
   type Operation,
   type OperationAnswer,
   type Right,
@@ -98,7 +98,7 @@ class Node implements QuorateNode {
     )
     this.#tokenUses = new TokenUses(() => options.runtime.clock.monotonicMs())
     const { maxBytes = 0, shards = defaultShards(maxBytes) } = options
-    const fault = faultOfMaxBytes(maxBytes, shards, this.#settings.shardBytesMin)
+    const fault = validateMaxBytes(maxBytes, shards, this.#settings.shardBytesMin)
     if (fault !== null) throw new RangeError(fault)
     this.#size = { shards, bytesMax: maxBytes }
     const { runtime, peerNetwork } = options
@@ -234,7 +234,7 @@ class Node implements QuorateNode {
     return caller.rights.has(right) && caller.prefixes === null
   }
 
-  openMessages(token: string | undefined, listener: MessageListener): MessageClient {
+  openMessages(token: string | undefined, listener: PubSubListener): PubSubClient {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 

@@ -1,8 +1,8 @@
 import type {
   Labels,
   CommandFlow,
-  MessageClient,
-  MessageListener,
+  PubSubClient,
+  PubSubListener,
   Operation,
   OperationAnswer,
   Right,
@@ -165,7 +165,7 @@ export interface QuorateNode {
    * Opens pub/sub for one connection of the port for Redis clients. Throws if the node is not started.
    * @internal
    */
-  openMessages(token: string | undefined, listener: MessageListener): MessageClient
+  openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
   /**
    * Opens the share of one connection of the port for Redis clients. Returns null while the node has not started.
    * @internal

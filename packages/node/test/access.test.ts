@@ -4,7 +4,7 @@ import {
   type Command,
   emptyPlan,
   encodeSection,
-  planText,
+  serializePlan,
   type SessionGrant,
   tokenHash,
 } from '@quorate/protocol'
@@ -23,10 +23,10 @@ const elsewhere = '10.0.0.9:5000'
 function accessWith(options: Partial<AccessOptions>, tokens: readonly string[] | null = []): AccessControl {
   const plan = (): PlanRecord =>
     tokens === null
-      ? planRecord(0, planText(emptyPlan))
+      ? planRecord(0, serializePlan(emptyPlan))
       : planRecord(
           1,
-          planText({
+          serializePlan({
             ...emptyPlan,
             tokens: tokens.map((secret) => ({
               name: secret,
@@ -198,7 +198,7 @@ describe('a session', () => {
       rights: ['write' as const],
       prefixes: [],
     }))
-    const plan = planRecord(1, planText({ ...emptyPlan, tokens, sessionSecret }))
+    const plan = planRecord(1, serializePlan({ ...emptyPlan, tokens, sessionSecret }))
     const access = new AccessControl({ isRequired: false, adminToken: null, allowAdmin: false }, () => plan)
     const found = access.callerOf({ remote: here, token: secret })
     if ('code' in found) throw new Error(found.message)

@@ -25,7 +25,7 @@ it('rows of a slot are all deleted before the next checkpoint, and read about on
     replica.append(commandsEntry(1, { kind: 'commands', group, session, ackedUpTo: first, commands }))
   }
   replica.checkpoint()
-  const common = { group, move: 11, slots, seals: [], lastVersion: 0, clock: 0 }
+  const common = { group, move: 11, slots, digests: [], lastVersion: 0, clock: 0 }
   replica.append(commandsEntry(1, { kind: 'move', step: 'freeze', ...common }))
 
   let read = 0

@@ -27,7 +27,7 @@ it('a shard takes no part in moves before it has the slots that it is founded wi
     step: 'expect',
     move: 7,
     slots: [limits.slots - 1],
-    seals: [],
+    digests: [],
     lastVersion: 0,
     clock: 0,
   }

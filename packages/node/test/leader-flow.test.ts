@@ -1,6 +1,6 @@
 // Where the leaders of many shards go, how fast, and by which ways: real balancers over replicas that only know who leads them.
 import { noPlan } from '@quorate/cluster'
-import type { LeaderRule } from '@quorate/protocol'
+import type { LeaderPolicy } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { Replica } from '../src/group/replica.ts'
@@ -14,7 +14,7 @@ const TICK_MS = 50
 interface WorldOptions {
   readonly nodes: number
   readonly shards: number
-  readonly rule: LeaderRule
+  readonly rule: LeaderPolicy
   /** The node that leads a shard at first. */
   readonly first: (shard: number) => number
   /** The work of all leaders together, in threads. */

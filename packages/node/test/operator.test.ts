@@ -8,7 +8,7 @@ import {
   limits,
   type OperationAnswer,
   type PlanChange,
-  planText,
+  serializePlan,
 } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
@@ -21,7 +21,7 @@ import { defaultSettings } from '../src/settings.ts'
 
 const MIB = 1_048_576
 
-const planOf = (epoch: number, paused: boolean) => planRecord(epoch, planText({ ...emptyPlan, paused }))
+const planOf = (epoch: number, paused: boolean) => planRecord(epoch, serializePlan({ ...emptyPlan, paused }))
 
 /** Returns what was proposed, and the refusal, where nodes 2 and 3 know these levels; null: the node is away. */
 async function changed(
@@ -100,7 +100,7 @@ describe('a change of what the cluster keeps', () => {
   })
 
   it('is taken if that is more than before, though entries of evict: false have more than their part', async () => {
-    const before = planRecord(7, planText({ ...emptyPlan, level: LEVEL, maxBytes: 13 * MIB }))
+    const before = planRecord(7, serializePlan({ ...emptyPlan, level: LEVEL, maxBytes: 13 * MIB }))
     const codeOf = async (maxBytes: number): Promise<string> =>
       (await changed([LEVEL, LEVEL], before, { maxBytes })).code
     expect([await codeOf(12 * MIB), await codeOf(14 * MIB)]).toEqual(['UNSAFE', 'ok'])
@@ -133,7 +133,7 @@ describe('the plan that a node knows', () => {
     'is on disk from level %i on: a node that starts while nobody tells it goes on taking what needs that',
     (level) => {
       const file = noFile()
-      const record = planRecord(5, planText({ ...emptyPlan, level }))
+      const record = planRecord(5, serializePlan({ ...emptyPlan, level }))
       holderOf(file).offer(record)
       expect(holderOf(file).record).toEqual(record)
     },
@@ -145,7 +145,7 @@ describe('the plan that a node knows', () => {
     first.offer(planOf(5, false))
     expect(file.bytes).toBe(null)
     const token = { name: 'one', hash: 'a', rights: ['read' as const], prefixes: [] }
-    const withToken = planRecord(6, planText({ ...emptyPlan, tokens: [token] }))
+    const withToken = planRecord(6, serializePlan({ ...emptyPlan, tokens: [token] }))
     first.offer(withToken)
     const again = holderOf(file)
     expect(again.record).toEqual(withToken)
@@ -168,7 +168,7 @@ describe('the plan that a node knows', () => {
     expect(holder.neededLevel).toBe(LEVEL_MIN)
     for (const epoch of [5, 4, 5, 9]) holder.offer(planOf(epoch, epoch === 9))
     expect(holder.neededLevel).toBe(LEVEL_MIN)
-    holder.offer(planRecord(10, planText({ ...emptyPlan, paused: true, level: LEVEL })))
+    holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL })))
     expect(holder.neededLevel).toBe(LEVEL)
     expect(heard).toEqual([5, 9, 10])
     expect(holder.record.plan.paused).toBe(true)

@@ -1,6 +1,13 @@
 // What the leader of the meta group does next: whom it takes for lost, which changes it gives up, and how long an order stands.
 import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
-import { type ClusterPlan, type DirId, emptyPlan, limits, planText, type ShardMap } from '@quorate/protocol'
+import {
+  type ClusterPlan,
+  type DirId,
+  emptyPlan,
+  limits,
+  serializePlan,
+  type ShardMap,
+} from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf, PlacementWorld } from '../../cluster/test/placement-world.ts'
 import { REPORT_INTERVAL_TICKS } from '../src/members/failure-report-table.ts'
@@ -62,7 +69,7 @@ class Leader {
 
   get #state(): MetaState {
     const { map, plan } = this.world
-    return { map, plan: planRecord(1, planText(plan)) } as MetaState
+    return { map, plan: planRecord(1, serializePlan(plan)) } as MetaState
   }
 
   #misses(at: number): DirId[] {
@@ -189,7 +196,7 @@ describe('an ordered move', () => {
     leader.world.finish(1)
     expect(leader.pass(2_000)).toContainEqual({
       type: 'plan',
-      text: planText({ ...emptyPlan, movesAtOnce: 4 }),
+      text: serializePlan({ ...emptyPlan, movesAtOnce: 4 }),
     })
   })
 })

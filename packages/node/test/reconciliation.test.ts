@@ -29,7 +29,7 @@ const fenceOf = (group: GroupId, move: number): Section => ({
   step: 'fence',
   move,
   slots: all,
-  seals: [],
+  digests: [],
   lastVersion: 0,
   clock: 0,
 })

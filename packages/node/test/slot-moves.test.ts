@@ -297,7 +297,7 @@ describe('slots that move between shards', () => {
 })
 
 const noKey = new Uint8Array(0)
-const expected = { kind: 'move', group: 2, step: 'expect', seals: [], lastVersion: 0, clock: 0 } as const
+const expected = { kind: 'move', group: 2, step: 'expect', digests: [], lastVersion: 0, clock: 0 } as const
 
 /** Lets the second shard expect the key's slot in that move, and copy a row there that the source does not have. */
 function stageStray(world: MovingWorld, move: number, key: Uint8Array): void {

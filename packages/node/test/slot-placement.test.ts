@@ -1,6 +1,13 @@
 // What the leader of the meta group does about shards and slots, while leaders come and go.
 import { encodeMetaCommand, type MetaCommand, MetaState, type PlacementViews } from '@quorate/cluster'
-import { type ClusterPlan, emptyPlan, limits, type MapNode, planText, type SlotPlan } from '@quorate/protocol'
+import {
+  type ClusterPlan,
+  emptyPlan,
+  limits,
+  type MapNode,
+  serializePlan,
+  type SlotPlan,
+} from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SlotPlacement } from '../src/members/slot-placement.ts'
@@ -38,7 +45,7 @@ class Cluster {
   say(plan: Partial<ClusterPlan>): void {
     this.apply({
       type: 'plan',
-      text: planText({ ...this.state.plan.plan, level: 2, ...plan }),
+      text: serializePlan({ ...this.state.plan.plan, level: 2, ...plan }),
     })
   }
 
@@ -85,13 +92,13 @@ describe('the leader of the meta group', () => {
   it('does nothing about slots before the plan says that all nodes know them', () => {
     const cluster = new Cluster({ lastShard: 4, orders: [{ to: 1, slots: [0, 1, 2, 3, 4, 5] }] })
     cluster.say({ level: 1 })
-    cluster.apply({ type: 'plan', text: planText({ ...cluster.state.plan.plan, level: 1 }) })
+    cluster.apply({ type: 'plan', text: serializePlan({ ...cluster.state.plan.plan, level: 1 }) })
     expect(cluster.pass(5_000)).toEqual([])
   })
 
   it('tells nodes of 02fa112 that slots may move, where one of them has let transactions in', () => {
     const cluster = new Cluster({})
-    const { level: _, ...rest } = JSON.parse(planText({ ...emptyPlan, level: 3 })) as ClusterPlan
+    const { level: _, ...rest } = JSON.parse(serializePlan({ ...emptyPlan, level: 3 })) as ClusterPlan
     cluster.apply({ type: 'plan', text: JSON.stringify({ level: 1, ...rest }) })
     const [reported, ...others] = cluster.pass(5_000)
     expect([reported?.type, others]).toEqual(['plan', []])

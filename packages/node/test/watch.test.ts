@@ -205,7 +205,7 @@ test('the window outlives its last watcher by five minutes, and then the shard p
 test('a recovery is a gap, and so is a position that the leader has not reached', async () => {
   const leader = await Leader.watched()
   const slots = [0]
-  leader.append({ kind: 'move', group, step: 'fence', move: 9, slots, seals: [], lastVersion: 0, clock: 0 })
+  leader.append({ kind: 'move', group, step: 'fence', move: 9, slots, digests: [], lastVersion: 0, clock: 0 })
   expect([await leader.heard(), await leader.sendRequest()]).toEqual([['gap'], ['gap']])
   leader.origin = { type: 'after', version: leader.state.lastVersion + 1, index: 1 }
   expect(await leader.sendRequest()).toEqual(['gap'])

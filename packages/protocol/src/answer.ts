@@ -5,11 +5,11 @@ import { ByteWriter } from './bytes/byte-writer.ts'
 import type { Answer, Position, RefusalCode, Result } from './command.ts'
 import { pageBytesMax, readPage, writePage } from './scan-codec.ts'
 import {
-  readSeal,
+  readDigest,
   readSlots,
-  sealsBytes,
+  digestsBytes,
   slotsBytes,
-  writeSeal,
+  writeDigest,
   writeSlots,
 } from './section/slot-sections.ts'
 import { readValue, type Value, valueLength, writeValue } from './value.ts'
@@ -97,7 +97,7 @@ export function answerBytesMax(answer: Answer): number {
     case 'page':
       return fixed + pageBytesMax(result.entries)
     case 'slots':
-      return fixed + slotsBytes(result.holds) + sealsBytes(result.seals)
+      return fixed + slotsBytes(result.holds) + digestsBytes(result.digests)
     default:
       return unreachable(result)
   }
@@ -211,11 +211,11 @@ function writeResult(writer: ByteWriter, result: Result): void {
     case 'slots':
       writeSlots(writer, result.holds, 0)
       assert.ok(
-        result.seals.length === 0 || result.seals.length === result.holds.length,
+        result.digests.length === 0 || result.digests.length === result.holds.length,
         'expected one seal per slot',
       )
-      writer.u16(result.seals.length, 'seals')
-      for (const seal of result.seals) writeSeal(writer, seal)
+      writer.u16(result.digests.length, 'seals')
+      for (const digest of result.digests) writeDigest(writer, digest)
       return
     case 'deleted':
     case 'notANumber':
@@ -233,7 +233,7 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
     case WRITTEN:
       return { type: 'written', version: reader.natural() }
     case LOST:
-      return readLost(reader)
+      return readConditionFailed(reader)
     case NOT_DELETED:
     case DELETED:
       return { type: 'deleted', existed: type === DELETED }
@@ -275,10 +275,10 @@ function readHeldSlots(reader: ByteReader): Result {
   const holds = readSlots(reader, 0)
   const count = reader.u16()
   if (count !== 0 && count !== holds.length) reader.fail('seal count does not match slot count')
-  return { type: 'slots', holds, seals: holds.slice(0, count).map(() => readSeal(reader)) }
+  return { type: 'slots', holds, digests: holds.slice(0, count).map(() => readDigest(reader)) }
 }
 
-function readLost(reader: ByteReader): Result {
+function readConditionFailed(reader: ByteReader): Result {
   const version = reader.natural()
   const flags = reader.u8()
   if (flags > LOST_VALUE_OMITTED) reader.fail('unknown flags in a failed-condition result')

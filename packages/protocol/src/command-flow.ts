@@ -12,9 +12,9 @@ const REDIS_COMMAND_COST = 3
 export const requestCost = (operations: number, bytes: number): number =>
   REQUEST_COST + operations + Math.floor(bytes / BYTES_PER_UNIT)
 
-/** `words` counts the name and the arguments. `bytes` are those of the command, and those that its reply is expected to have. */
-export const redisCommandCost = (words: number, bytes: number): number =>
-  REDIS_COMMAND_COST + Math.floor(words / 2) + Math.floor(bytes / BYTES_PER_UNIT)
+/** `argCount` counts the name and the arguments. `bytes` are those of the command, and those that its reply is expected to have. */
+export const redisCommandCost = (argCount: number, bytes: number): number =>
+  REDIS_COMMAND_COST + Math.floor(argCount / 2) + Math.floor(bytes / BYTES_PER_UNIT)
 
 /** The share of one connection. */
 export interface CommandFlow {

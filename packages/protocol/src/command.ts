@@ -128,8 +128,8 @@ export type Section =
   | MoveSection
   | StageSection
   | PurgeSection
-  | RaiseSection
-  | MarkSection
+  | RaiseVersionSection
+  | TrackingMarkSection
   | LockSection
   | WatchedSection
 
@@ -182,7 +182,7 @@ export interface TickSection {
  * A shard whose newest writes may be lost goes on with higher versions, so that none of them is ever given to another value. Only a
  * recovery without a quorum puts it into the log.
  */
-export interface RaiseSection {
+export interface RaiseVersionSection {
   readonly kind: 'raise'
   readonly group: GroupId
   readonly versions: number
@@ -192,7 +192,7 @@ export interface RaiseSection {
  * The shard's leader sets the mark before it lets a client remember a key, and clears it when no client remembers one. A new leader that
  * finds the mark waits for the near caches of the leaders before it (docs/internals/near-cache.md). Travels in a log entry of its own.
  */
-export interface MarkSection {
+export interface TrackingMarkSection {
   readonly kind: 'mark'
   readonly group: GroupId
   readonly isTracked: boolean
@@ -267,14 +267,14 @@ export interface MoveSection {
   /** Ascending, at least one. */
   readonly slots: readonly number[]
   /** An `accept` has one for each slot, as the source's `freeze` answered; every other step has none. */
-  readonly seals: readonly SlotSeal[]
+  readonly digests: readonly SlotDigest[]
   /** An `accept` has those of the source, as its `freeze` answered; an `own` may have a version; every other step has 0. */
   readonly lastVersion: number
   readonly clock: number
 }
 
 /** Number and hash of a slot's entries: two copies with the same seal are equal. */
-export interface SlotSeal {
+export interface SlotDigest {
   readonly count: number
   /** The two halves of the hash, 32 bits each. */
   readonly low: number
@@ -371,7 +371,7 @@ export type Result =
    * Result of `move` and `purge`: the slots for which the step holds now, and after a `freeze` the seal of each. The position has the
    * shard's version counter and log clock.
    */
-  | { readonly type: 'slots'; readonly holds: readonly number[]; readonly seals: readonly SlotSeal[] }
+  | { readonly type: 'slots'; readonly holds: readonly number[]; readonly digests: readonly SlotDigest[] }
   /** Results of a read: a hit (`expiresAt` 0 = never) and a miss. */
   | { readonly type: 'entry'; readonly version: number; readonly value: Value; readonly expiresAt: number }
   | { readonly type: 'absent' }

@@ -1,6 +1,6 @@
 // Keys that Quorate's features store on behalf of another key, the main key. Tokens and the filters of backups treat such a key as its main
 // key (docs/operations/security.md, "Keys that a prefix covers"). Released clients and adapters rely on these names.
-import { textOf, utf8 } from './bytes/text.ts'
+import { decodeUtf8, utf8 } from './bytes/text.ts'
 import { startsWith } from './scan-codec.ts'
 
 /** `getOrSet` puts this before a key for the lease of a load in the background. */
@@ -12,7 +12,7 @@ export const DATABASE_PREFIXES: readonly Uint8Array[] = Array.from({ length: 15 
   utf8(`\0db${at + 1}\0`),
 )
 
-const HEADS = [...DATABASE_PREFIXES, FILL_LEASE_PREFIX, ENDED_SESSION_PREFIX]
+const COMPANION_PREFIXES = [...DATABASE_PREFIXES, FILL_LEASE_PREFIX, ENDED_SESSION_PREFIX]
 const SLASH = 0x2f
 const KEYV_MARK = /\/(?:generation\/|apart\/(\d{1,4})\/)/
 
@@ -28,7 +28,7 @@ export interface KeyvCompanion {
 
 export function keyvCompanionOf(key: Uint8Array): KeyvCompanion | null {
   // Keys of Redis databases and leases begin with a zero, and may contain anything behind it.
-  const text = key[0] !== 0 && key.includes(SLASH) ? textOf(key) : null
+  const text = key[0] !== 0 && key.includes(SLASH) ? decodeUtf8(key) : null
   const mark = text === null ? null : KEYV_MARK.exec(text)
   if (text === null || mark === null) return null
   const prefix = text.slice(0, mark.index)
@@ -44,7 +44,7 @@ export function keyvCompanionOf(key: Uint8Array): KeyvCompanion | null {
  * generation clears all of it. Their main key is the prefix of the namespace's entries.
  */
 export function mainKeyOf(key: Uint8Array): Uint8Array | null {
-  const head = HEADS.find((one) => startsWith(key, one))
+  const head = COMPANION_PREFIXES.find((one) => startsWith(key, one))
   if (head !== undefined) return key.subarray(head.length)
   const keyv = keyvCompanionOf(key)
   if (keyv === null) return null
@@ -53,7 +53,7 @@ export function mainKeyOf(key: Uint8Array): Uint8Array | null {
 
 /** Returns a prefix of the main keys of all keys that begin with `prefix`; null if some of these may be no companions. */
 export function mainPrefixOf(prefix: Uint8Array): Uint8Array | null {
-  const keyv = HEADS.some((one) => startsWith(prefix, one)) ? null : keyvCompanionOf(prefix)
+  const keyv = COMPANION_PREFIXES.some((one) => startsWith(prefix, one)) ? null : keyvCompanionOf(prefix)
   // The namespace may go on: the prefix `keyv/generation/user` also finds the generation of `users`.
   return keyv?.type === 'generation' ? utf8(`${keyv.prefix}:${keyv.namespace}`) : mainKeyOf(prefix)
 }

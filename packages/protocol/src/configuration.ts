@@ -9,8 +9,8 @@ const CONFIGURATION_VERSION = 1
 
 /** Encodes a configuration; asserts that it is well formed. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
-  const fault = faultOf(configuration)
-  if (fault !== null) assert.fail(`${fault}: ${JSON.stringify(configuration)}`)
+  const problem = validateConfiguration(configuration)
+  if (problem !== null) assert.fail(`${problem}: ${JSON.stringify(configuration)}`)
   const { voters, outgoing, learners, learnersNext } = configuration
   const lists = [voters, outgoing, learners, learnersNext]
   const writer = new ByteWriter(lists.reduce((length, list) => length + 1 + list.length * 8, 1))
@@ -35,8 +35,8 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const learnersNext = readList(reader)
   reader.end()
   const configuration: Configuration = { voters, outgoing, learners, learnersNext }
-  const fault = faultOf(configuration)
-  if (fault !== null) reader.fail(fault)
+  const problem = validateConfiguration(configuration)
+  if (problem !== null) reader.fail(problem)
   return configuration
 }
 
@@ -48,7 +48,7 @@ function readList(reader: ByteReader): ReplicaId[] {
 }
 
 /** Says what is wrong with a configuration; null if nothing is. */
-function faultOf({ voters, outgoing, learners, learnersNext }: Configuration): string | null {
+function validateConfiguration({ voters, outgoing, learners, learnersNext }: Configuration): string | null {
   for (const list of [voters, outgoing, learners, learnersNext]) {
     if (list.length > limits.configurationReplicas) return 'too many replicas in a list'
     if (!isAscending(list)) return 'replica list is not strictly ascending'

@@ -18,7 +18,7 @@ export type ShardCopyRequest =
   | { readonly type: 'raise'; readonly group: GroupId; readonly ahead: number }
 
 export type CopyAnswer =
-  | BegunCopy
+  | StartedCopy
   /** In the order of slots and, within one, of the bytes of their keys. Nothing follows the last page. */
   | { readonly type: 'entries'; readonly entries: readonly CopiedEntry[]; readonly isLast: boolean }
   | { readonly type: 'ended' }
@@ -32,7 +32,7 @@ export type CopyAnswer =
       readonly message: string
     }
 
-export interface BegunCopy {
+export interface StartedCopy {
   readonly type: 'begun'
   /** Names the copy on this connection. */
   readonly copy: number

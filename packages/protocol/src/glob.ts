@@ -9,7 +9,7 @@ const anyByte = new Uint8Array(SET_BYTES).fill(0xff)
 export class Glob {
   readonly #tokens: GlobToken[] = []
   /** Bytes of the shortest text that matches. */
-  readonly #shortest: number
+  readonly #minLength: number
 
   constructor(pattern: Uint8Array) {
     const tokens = this.#tokens
@@ -22,11 +22,11 @@ export class Glob {
       // Several stars are one.
       else if (tokens.at(-1) !== null) tokens.push(null)
     }
-    this.#shortest = tokens.filter((token) => token !== null).length
+    this.#minLength = tokens.filter((token) => token !== null).length
   }
 
   /** The bytes with which every matching text begins. */
-  get head(): Uint8Array {
+  get literalPrefix(): Uint8Array {
     const end = this.#tokens.findIndex((token) => typeof token !== 'number')
     return Uint8Array.from(this.#tokens.slice(0, end === -1 ? undefined : end), Number)
   }
@@ -36,7 +36,7 @@ export class Glob {
    * of the text's length in steps, and never exponential time.
    */
   matches(text: Uint8Array): boolean {
-    if (text.length < this.#shortest) return false
+    if (text.length < this.#minLength) return false
     const tokens = this.#tokens
     let [at, next, star, taken] = [0, 0, -1, 0]
     while (at < text.length) {
@@ -45,7 +45,7 @@ export class Glob {
         star = next
         taken = at
         next += 1
-      } else if (token !== undefined && fits(token, text[at] ?? 0)) {
+      } else if (token !== undefined && matchesByte(token, text[at] ?? 0)) {
         at += 1
         next += 1
       } else if (star === -1) return false
@@ -59,17 +59,17 @@ export class Glob {
   }
 }
 
-const fits = (token: number | Uint8Array, byte: number): boolean =>
+const matchesByte = (token: number | Uint8Array, byte: number): boolean =>
   typeof token === 'number' ? token === byte : ((token[byte >> 3] ?? 0) & (1 << (byte & 7))) !== 0
 
 const byteOf = (character = ''): number => character.charCodeAt(0)
 
-function setOf(members: string, isNot: boolean): Uint8Array {
+function setOf(members: string, isNegated: boolean): Uint8Array {
   const set = new Uint8Array(SET_BYTES)
   for (const [, a, b, c, d] of members.matchAll(/(?:\\([^])|([^]))(?:-(?:\\([^])|([^])))?/g)) {
     const [one, other] = [byteOf(a ?? b), byteOf(c ?? d ?? a ?? b)]
     for (let byte = Math.min(one, other); byte <= Math.max(one, other); byte += 1)
       set[byte >> 3] = (set[byte >> 3] ?? 0) | (1 << (byte & 7))
   }
-  return isNot ? set.map((bits) => ~bits) : set
+  return isNegated ? set.map((bits) => ~bits) : set
 }

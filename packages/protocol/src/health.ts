@@ -49,7 +49,7 @@ export const healthCheck = (name: string, ok: boolean, detail: string): HealthCh
  * Judges every group that a node reports, in the order of their numbers. With a `map` it also judges the map's groups that no node
  * reports, as they are not formed yet or all their nodes are down.
  */
-export function judgeGroups<Replica extends ReplicaStatus>(
+export function assessGroups<Replica extends ReplicaStatus>(
   nodes: readonly NodeReplicas<Replica>[],
   map: MapOfGroups = { groups: [] },
 ): GroupHealth<Replica>[] {
@@ -67,7 +67,7 @@ export function judgeGroups<Replica extends ReplicaStatus>(
 
 /** Returns the groups that nobody serves, of the map, of the nodes' reports, and the meta group: none if all is well. */
 export function unservedGroups(nodes: readonly NodeReplicas[], map: MapOfGroups): GroupId[] {
-  return judgeGroups(nodes, { groups: [{ group: META_GROUP }, ...map.groups] })
+  return assessGroups(nodes, { groups: [{ group: META_GROUP }, ...map.groups] })
     .filter(({ leader }) => leader === null)
     .map(({ group }) => group)
 }
@@ -89,7 +89,7 @@ export function isServingLeader({ state, role, servesReads }: ReplicaStatus): bo
 }
 
 /** What a replica knows of itself and of its leader. */
-export interface ReplicaStanding extends Pick<ReplicaStatus, 'state' | 'role' | 'servesReads'> {
+export interface ReplicaReadiness extends Pick<ReplicaStatus, 'state' | 'role' | 'servesReads'> {
   /** Why the replica is not live. */
   readonly reason: string | null
   /** The leader's name or replica id; null if the replica hears none. */
@@ -97,7 +97,7 @@ export interface ReplicaStanding extends Pick<ReplicaStatus, 'state' | 'role' | 
 }
 
 /** Checks whether a node's replica of `group` does its part. `replica` is undefined if the node has not brought it up. */
-export function replicaCheck(group: GroupId, replica: ReplicaStanding | undefined): HealthCheck {
+export function replicaCheck(group: GroupId, replica: ReplicaReadiness | undefined): HealthCheck {
   const name = group === META_GROUP ? 'meta group' : `shard ${group}`
   if (replica === undefined) return healthCheck(name, false, 'not up yet')
   const { state, reason, role, leader, servesReads } = replica

@@ -43,7 +43,12 @@ export {
   validateSection,
   validateSections,
 } from './section/decode-section.ts'
-export { claimedCommands, CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
+export {
+  declaredCommandCount,
+  CommandCursor,
+  commandCondition,
+  isCommandSection,
+} from './section/command-cursor.ts'
 export {
   commandDraftBytes,
   type Draft,
@@ -82,7 +87,7 @@ export {
   REQUESTS_HEADER_BYTES,
 } from './client/client-frame-codec.ts'
 export {
-  type NamedDraft,
+  type SequencedDraft,
   REQUEST_HEAD_BYTES_MAX,
   RequestsWriter,
   SCAN_REQUEST_BYTES_MAX,
@@ -101,7 +106,7 @@ export { peerFrameTypes } from './frame-types.ts'
 export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
 export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'
-export { channelOf, channels, travelsOn } from './peer/channel.ts'
+export { channelOf, channels, isAllowedOnChannel } from './peer/channel.ts'
 export type * from './slot-request.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 
@@ -115,9 +120,9 @@ export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pub
 
 // The shard map: which group has a slot, and which nodes host a group.
 export type * from './shard-map.ts'
-export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotForm } from './map/shard-map-codec.ts'
-export { faultOfShardMap } from './map/check-shard-map.ts'
-export { defaultShards, faultOfMaxBytes } from './shard-count.ts'
+export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotEncoding } from './map/shard-map-codec.ts'
+export { validateShardMap } from './map/check-shard-map.ts'
+export { defaultShards, validateMaxBytes } from './shard-count.ts'
 
 // What operators ask for, and what the meta group keeps of it: the plan, tokens, moves of slots.
 export type * from './operator/operation.ts'
@@ -139,9 +144,9 @@ export {
   healthCheck,
   type GroupHealth,
   isServingLeader,
-  judgeGroups,
+  assessGroups,
   replicaCheck,
-  type ReplicaStanding,
+  type ReplicaReadiness,
   type ReplicaStatus,
   servingLeader,
   unservedGroups,
@@ -149,7 +154,7 @@ export {
 
 // Versions, feature bits and levels, with which releases work beside each other.
 export {
-  agreeProtocol,
+  negotiateProtocol,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
   FEATURE_LOCKS,
@@ -164,7 +169,7 @@ export {
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
-  offersOnlyOtherVersions,
+  isIncompatibleHello,
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -175,12 +180,12 @@ export {
   isLockTtl,
   type LockAnswer,
   type LockAcquisitionInfo,
-  lockClaimIn,
+  decodeLockValue,
   type LockOutcome,
   type LockRequest,
   type LockRequestBody,
 } from './lock.ts'
-export { directoryFormatOf, LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
+export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFeatures } from './levels.ts'
 
 // Copies of decoded bytes, for those who keep them.
-export { ownBytes, ownCopy, passingCopy } from './bytes/own-bytes.ts'
+export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'

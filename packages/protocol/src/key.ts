@@ -44,9 +44,9 @@ export function quotedKey(key: Uint8Array): string {
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
 }
 
-const lent = new Uint8Array(limits.keyBytes)
-/** Views of the beginning of `lent`, by their length. */
-const lentOf: Uint8Array[] = []
+const scratch = new Uint8Array(limits.keyBytes)
+/** Views of the beginning of `scratch`, by their length. */
+const scratchViews: Uint8Array[] = []
 
 /** Encodes an ASCII key, as most are, with a loop that beats the encoder; null if the key is not ASCII. */
 function asciiBytes(text: string): Uint8Array | null {
@@ -54,9 +54,9 @@ function asciiBytes(text: string): Uint8Array | null {
   for (let at = 0; at < length; at += 1) {
     const unit = text.charCodeAt(at)
     if (unit > 0x7f) return null
-    lent[at] = unit
+    scratch[at] = unit
   }
-  return (lentOf[length] ??= lent.subarray(0, length))
+  return (scratchViews[length] ??= scratch.subarray(0, length))
 }
 
 function invalidKey(message: string): QuorateError {

@@ -64,7 +64,7 @@ const LEVEL_UNIT = 2 ** 20
 export const peerFeatures = (level: number = LEVEL): number => RELEASED_BITS + level * LEVEL_UNIT
 
 /** Returns the level that a peer knows; 0 for one that is older than 02fa112. */
-export function levelIn(features: number): number {
+export function levelFromFeatures(features: number): number {
   if ((features & RELEASED_BITS) !== RELEASED_BITS) return 0
   return Math.max(LEVEL_MIN, Math.floor(features / LEVEL_UNIT))
 }

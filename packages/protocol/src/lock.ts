@@ -1,5 +1,5 @@
 // What clients and leaders say to each other about locks, and the value of a lock's entry (docs/internals/locks.md).
-import { isIdentity, textOf, utf8 } from './bytes/text.ts'
+import { isIdentity, decodeUtf8, utf8 } from './bytes/text.ts'
 import type { GroupId } from './identity.ts'
 import { limits } from './limits.ts'
 import { startsWith } from './scan-codec.ts'
@@ -82,16 +82,16 @@ export function encodeLockValue({ id, ttl, holder }: LockAcquisitionInfo): Uint8
 }
 
 /** Returns the claim that holds the lock with this value; null if the value is not a lock's. */
-export function lockClaimIn(bytes: Uint8Array): LockAcquisitionInfo | null {
+export function decodeLockValue(bytes: Uint8Array): LockAcquisitionInfo | null {
   if (bytes[0] !== BEFORE_ID[0] || bytes.length !== HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0)) return null
-  const isFormed =
+  const isWellFormed =
     startsWith(bytes, BEFORE_ID) &&
     startsWith(bytes.subarray(ID_END), BEFORE_TTL) &&
     startsWith(bytes.subarray(TTL_AT + 4), BEFORE_HOLDER)
-  if (!isFormed) return null
-  const id = textOf(bytes.subarray(BEFORE_ID.length, ID_END))
+  if (!isWellFormed) return null
+  const id = decodeUtf8(bytes.subarray(BEFORE_ID.length, ID_END))
   const ttl = new DataView(bytes.buffer, bytes.byteOffset).getUint32(TTL_AT)
-  const holder = textOf(bytes.subarray(HOLDER_AT))
+  const holder = decodeUtf8(bytes.subarray(HOLDER_AT))
   return isIdentity(id) && isLockTtl(ttl) && holder !== null ? { id, ttl, holder } : null
 }
 

@@ -12,7 +12,7 @@ import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 export type Channel = 'control' | 'append' | 'bulk'
 
 /** How busy a node and its machine are. */
-export interface NodeTime {
+export interface NodeUtilization {
   /** Share of time in which the event loop of its process has work. */
   readonly busyPercent: number
   /** CPUs of its machine that nobody needs: 150 = one and a half. */
@@ -45,7 +45,7 @@ export type PeerFrame =
   /** One frame per connection and turn: messages of every group, in order. */
   | { readonly type: 'messages'; readonly messages: readonly GroupMessage[] }
   | PairHeartbeat
-  | PairAnswer
+  | HeartbeatAnswer
   /** The sender's shard map, sent if the receiver's epoch is older. */
   | { readonly type: 'map'; readonly map: ShardMap }
   /** A node that is in no map asks a member to be added; the member answers with `map` once it is. */
@@ -78,7 +78,7 @@ export type PeerFrame =
   /** A report of a group's leader to the meta group: an encoded meta command, for the leader of the meta group. */
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
-  | { readonly type: 'load'; readonly leads: number; readonly time: NodeTime | null }
+  | { readonly type: 'load'; readonly leads: number; readonly time: NodeUtilization | null }
   /** Only nodes of 66dfe779 send this, about their lightest client. Later nodes ignore it. */
   | { readonly type: 'demand'; readonly least: number }
   /** The sender reaches a member at this address, which is not the one in the sender's map. */
@@ -218,7 +218,7 @@ export interface LedGroup {
  */
 export type LeaderEligibility = 'fit' | 'unfit' | 'full' | 'stopping'
 
-export interface PairAnswer {
+export interface HeartbeatAnswer {
   readonly type: 'heartbeatAnswer'
   /** The boot number in the hello of the heartbeat's sender. */
   readonly boot: number

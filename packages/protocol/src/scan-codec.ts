@@ -31,8 +31,8 @@ export function scannedEntryBytes({ key, value }: Pick<ScannedEntry, 'key' | 'va
 }
 
 export function writeScanSection(writer: ByteWriter, section: ScanSection): void {
-  const fault = faultOf(section)
-  if (fault !== null) assert.fail(fault)
+  const problem = validateScan(section)
+  if (problem !== null) assert.fail(problem)
   const { group, slots, after, prefix, limit } = section
   writer.u32(group, 'group')
   writer.raw(slots)
@@ -48,11 +48,11 @@ export function readScanSection(reader: ByteReader): ScanSection {
   const after = reader.view(reader.u16())
   const prefix = reader.view(reader.u16())
   const section = { group, slots, after, prefix, limit: reader.u16() }
-  const fault = faultOf(section)
-  return fault === null ? section : reader.fail(fault)
+  const problem = validateScan(section)
+  return problem === null ? section : reader.fail(problem)
 }
 
-function faultOf({ slots, after, prefix, limit }: ScanSection): string | null {
+function validateScan({ slots, after, prefix, limit }: ScanSection): string | null {
   if (slots.length !== SLOTS_BYTES || slots.every((byte) => byte === 0))
     return 'slot bitmap of a scan is empty or has the wrong length'
   if (prefix.length > limits.keyBytes || after.length > limits.keyBytes)

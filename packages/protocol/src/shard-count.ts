@@ -11,13 +11,13 @@ export function defaultShards(maxBytes: number): number {
 }
 
 /** Says in words why so many shards cannot share so few bytes; null if they can. */
-export function faultOfMaxBytes(
+export function validateMaxBytes(
   maxBytes: number,
   shards: number,
   shardBytesMin: number = limits.shardBytesMin,
 ): string | null {
   if (maxBytes === 0 || maxBytes >= shards * shardBytesMin) return null
-  const least = `${shards} ${shards === 1 ? 'shard needs' : 'shards need'} a size limit of at least ${(shards * shardBytesMin) / MIB} MiB`
+  const requirement = `${shards} ${shards === 1 ? 'shard needs' : 'shards need'} a size limit of at least ${(shards * shardBytesMin) / MIB} MiB`
   const maxShards = Math.floor(maxBytes / shardBytesMin)
-  return `${least}, got ${maxBytes} bytes${maxShards === 0 ? '' : `; raise the limit or reduce the number of shards to ${maxShards}`}`
+  return `${requirement}, got ${maxBytes} bytes${maxShards === 0 ? '' : `; raise the limit or reduce the number of shards to ${maxShards}`}`
 }

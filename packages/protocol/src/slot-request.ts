@@ -1,5 +1,5 @@
 // What the leader of a move's target asks of its source, and the answers (docs/internals/shards.md, "Moving slots").
-import type { SlotSeal, StagedEntry } from './command.ts'
+import type { SlotDigest, StagedEntry } from './command.ts'
 import type { DirId } from './identity.ts'
 
 /** A place among the rows of a slot: behind the key `after`, or at the beginning if that is empty. */
@@ -75,7 +75,7 @@ export type SlotAnswer =
   | {
       readonly type: 'holds'
       readonly slots: readonly number[]
-      readonly seals: readonly SlotSeal[]
+      readonly digests: readonly SlotDigest[]
       readonly lastVersion: number
       readonly clock: number
     }

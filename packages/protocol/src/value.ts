@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from './bytes/byte-reader.ts'
 import { ByteWriter } from './bytes/byte-writer.ts'
-import { ownBytes } from './bytes/own-bytes.ts'
+import { allocOwned } from './bytes/allocate.ts'
 import { limits } from './limits.ts'
 
 /**
@@ -29,7 +29,7 @@ export function valueLength(value: Value): number {
 export function encodeValue(value: Value): Uint8Array {
   if (value.type === 'bytes') {
     if (value.bytes.length > limits.valueBytes) assert.fail(`value too large: ${value.bytes.length} bytes`)
-    const bytes = ownBytes(value.bytes.length + 1)
+    const bytes = allocOwned(value.bytes.length + 1)
     bytes[0] = TAG_BYTES
     bytes.set(value.bytes, 1)
     return bytes
@@ -67,7 +67,7 @@ export function readValue(reader: ByteReader, length: number, take: 'view' | 'co
   if (readTag(reader, length) === TAG_INTEGER) return { type: 'integer', integer: reader.integer() }
   return {
     type: 'bytes',
-    bytes: take === 'view' ? reader.view(length - 1) : reader.copyWithNeighbours(length - 1),
+    bytes: take === 'view' ? reader.view(length - 1) : reader.pooledCopy(length - 1),
   }
 }
 

@@ -1,7 +1,7 @@
 // The versions of the wire protocol that this code speaks, with clients and peers alike.
 import { BadFrameError } from './bad-frame-error.ts'
 import { isNatural } from './bytes/numbers.ts'
-import { unpackFrame } from './bytes/plain-pack.ts'
+import { unpackFrame } from './bytes/msgpack-frame.ts'
 import { clientFrameTypes, peerFrameTypes } from './frame-types.ts'
 
 /** The newest version that this code speaks. */
@@ -95,7 +95,7 @@ export const NODE_FEATURES: number =
  * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with
  * `PROTOCOL_VERSION`.
  */
-export function agreeProtocol(protocolMin: number, protocolMax: number): number | null {
+export function negotiateProtocol(protocolMin: number, protocolMax: number): number | null {
   const version = Math.min(protocolMax, PROTOCOL_VERSION_MAX)
   return version >= Math.max(protocolMin, PROTOCOL_VERSION_MIN) ? version : null
 }
@@ -104,7 +104,7 @@ export function agreeProtocol(protocolMin: number, protocolMax: number): number 
  * True for a hello, of a client or a peer, that names only unknown versions. Its first two fields mean the same in every version,
  * whatever follows them, so that the sender gets `PROTOCOL_VERSION` instead of `BAD_FRAME`.
  */
-export function offersOnlyOtherVersions(bytes: Uint8Array): boolean {
+export function isIncompatibleHello(bytes: Uint8Array): boolean {
   if (bytes[0] !== clientFrameTypes.hello && bytes[0] !== peerFrameTypes.hello) return false
   let fields: unknown
   try {
@@ -115,5 +115,5 @@ export function offersOnlyOtherVersions(bytes: Uint8Array): boolean {
   }
   const [protocolMin, protocolMax] = Array.isArray(fields) ? (fields as unknown[]) : []
   if (!isNatural(protocolMin) || !isNatural(protocolMax) || protocolMin > protocolMax) return false
-  return agreeProtocol(protocolMin, protocolMax) === null
+  return negotiateProtocol(protocolMin, protocolMax) === null
 }

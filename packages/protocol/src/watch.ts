@@ -43,12 +43,12 @@ export type WatchOrigin =
   /** Before this move brings the filter's only slot. */
   | { readonly type: 'arrival'; readonly move: number }
 
-export type GoneReason = 'deleted' | 'expired' | 'evicted'
+export type RemovalReason = 'deleted' | 'expired' | 'evicted'
 
 export type WatchedChange = WatchPosition &
   (
     | { readonly type: 'set'; readonly key: Uint8Array; readonly value: Value; readonly expiresAt: number }
-    | { readonly type: 'gone'; readonly key: Uint8Array; readonly why: GoneReason }
+    | { readonly type: 'gone'; readonly key: Uint8Array; readonly why: RemovalReason }
   )
 
 /** The shard serves these slots from here on (`arrived`), or up to here (`left`). */

@@ -13,7 +13,7 @@ import type {
   Section,
   SessionId,
   ShardMap,
-  SlotSeal,
+  SlotDigest,
   StagedEntry,
   StageSection,
   Value,
@@ -161,7 +161,7 @@ export const ascendingSlots = (minLength: number) =>
       maxLength: 6,
     })
     .map((slots) => slots.toSorted((a, b) => a - b))
-const seal: fc.Arbitrary<SlotSeal> = fc.record({
+const seal: fc.Arbitrary<SlotDigest> = fc.record({
   count: natural,
   low: fc.nat(U32_MAX),
   high: fc.nat(U32_MAX),
@@ -191,7 +191,7 @@ export const slotSection: fc.Arbitrary<MoveSection | StageSection | PurgeSection
     ),
     move: positive,
     slots: ascendingSlots(1),
-    seals: fc.constant([]),
+    digests: fc.constant([]),
     lastVersion: fc.constant(0),
     clock: fc.constant(0),
   }),
@@ -201,7 +201,7 @@ export const slotSection: fc.Arbitrary<MoveSection | StageSection | PurgeSection
     step: fc.constant('own' as const),
     move: positive,
     slots: ascendingSlots(1),
-    seals: fc.constant([]),
+    digests: fc.constant([]),
     lastVersion: natural,
     clock: fc.constant(0),
   }),
@@ -212,7 +212,7 @@ export const slotSection: fc.Arbitrary<MoveSection | StageSection | PurgeSection
       step: fc.constant('accept' as const),
       move: positive,
       slots: fc.constant(slots),
-      seals: sealsOf(slots),
+      digests: sealsOf(slots),
       lastVersion: natural,
       clock: natural.map((clock) => Math.min(clock, limits.logTimeMsMax)),
     }),
@@ -331,7 +331,7 @@ const result: fc.Arbitrary<Result> = fc.oneof(
     fc.record({
       type: fc.constant('slots' as const),
       holds: fc.constant(holds),
-      seals: fc.oneof(fc.constant([]), sealsOf(holds)),
+      digests: fc.oneof(fc.constant([]), sealsOf(holds)),
     }),
   ),
 )

@@ -7,7 +7,7 @@ import {
   decodePeerFrame,
   encodePeerFrame,
   type PeerFrame,
-  travelsOn,
+  isAllowedOnChannel,
 } from '../src/index.ts'
 import { groupMessage, peerFrame } from './peer-arbitraries.ts'
 
@@ -45,7 +45,7 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
 test('a frame travels on one of the three connections, a probe on each, a greeting or its answer on none', () => {
   fc.assert(
     fc.property(peerFrame, (frame) => {
-      const on = channels.filter((channel) => travelsOn(frame, channel))
+      const on = channels.filter((channel) => isAllowedOnChannel(frame, channel))
       const messages = frame.type === 'messages' ? frame.messages : []
       const answersRows = frame.type === 'slotAnswer' && 'entries' in frame.answer
       const admits = (channel: string) =>
@@ -64,7 +64,7 @@ test('messages travel together only if they go the same way, and only appends go
       for (const channel of channels) {
         const own = messages.filter((message) => channelOf(message) === channel)
         const all = own.length === messages.length
-        expect(travelsOn({ type: 'messages', messages }, channel)).toBe(all)
+        expect(isAllowedOnChannel({ type: 'messages', messages }, channel)).toBe(all)
         expect(
           own.every(({ message }) => (message.type === 'appendRequest') === (channel === 'append')),
         ).toBe(true)

@@ -4,10 +4,10 @@ import {
   BadFrameError,
   type ClusterPlan,
   emptyPlan,
-  leaderRules,
+  leaderPolicies,
   noSlotPlan,
   parsePlan,
-  planText,
+  serializePlan,
   rights,
 } from '../src/index.ts'
 
@@ -16,7 +16,7 @@ const plan: fc.Arbitrary<ClusterPlan> = fc.record({
   copies: fc.constantFrom(1, 3, 5),
   paused: fc.boolean(),
   movesAtOnce: fc.integer({ min: 1, max: 64 }),
-  leaders: fc.constantFrom(...leaderRules),
+  leaders: fc.constantFrom(...leaderPolicies),
   bytesPerSecond: fc.nat(),
   drained: fc.array(fc.string()),
   labels: fc.dictionary(fc.string(), fc.dictionary(fc.string(), fc.string())),
@@ -47,9 +47,9 @@ const plan: fc.Arbitrary<ClusterPlan> = fc.record({
 test('a plan is read as it was written, with fields that this version does not know', () => {
   fc.assert(
     fc.property(plan, (one) => {
-      expect(parsePlan(planText(one))).toEqual(one)
+      expect(parsePlan(serializePlan(one))).toEqual(one)
       const later = { ...one, weights: [1, 2] }
-      expect(parsePlan(planText(later))).toEqual(later)
+      expect(parsePlan(serializePlan(later))).toEqual(later)
     }),
   )
 })
@@ -57,8 +57,8 @@ test('a plan is read as it was written, with fields that this version does not k
 test('a plan that says nothing about slots is the text of versions that know none', () => {
   const text =
     '{"level":1,"copies":3,"paused":false,"movesAtOnce":1,"bytesPerSecond":0,"drained":[],"labels":{},"moves":[]}'
-  expect(planText(emptyPlan)).toBe(text)
-  expect(planText(parsePlan(text))).toBe(text)
+  expect(serializePlan(emptyPlan)).toBe(text)
+  expect(serializePlan(parsePlan(text))).toBe(text)
 })
 
 test('fields that are missing have their first value', () => {

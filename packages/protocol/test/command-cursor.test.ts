@@ -9,7 +9,7 @@ import {
   decodeValue,
   encodeSection,
   type Section,
-  startsCommands,
+  isCommandSection,
 } from '../src/index.ts'
 import { section } from './arbitraries.ts'
 import { comparable } from './comparable.ts'
@@ -75,7 +75,7 @@ test('a cursor gives what was encoded, and its fields agree with its commands, w
       const buffer = new Uint8Array(before + bytes.length + 11).fill(0x33)
       buffer.set(bytes, before + 3)
       const payload = buffer.subarray(3)
-      if (!startsCommands(payload, before)) return
+      if (!isCommandSection(payload, before)) return
       const expected = decoded(payload, before)
       expect(comparable(walked(payload, before))).toEqual(comparable(expected))
       expect(comparable(walked(valid, 0)?.section ?? null)).toEqual(

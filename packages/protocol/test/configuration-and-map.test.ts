@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
-  agreeProtocol,
+  negotiateProtocol,
   BadFrameError,
   decodeConfiguration,
   decodeShardMap,
@@ -208,8 +208,8 @@ describe('a shard map', () => {
 })
 
 test('two sides speak the newest version that both know, or none', () => {
-  expect(agreeProtocol(1, 1)).toBe(1)
-  expect(agreeProtocol(1, 9)).toBe(1)
-  expect(agreeProtocol(2, 9)).toBeNull()
-  expect(agreeProtocol(0, 0)).toBeNull()
+  expect(negotiateProtocol(1, 1)).toBe(1)
+  expect(negotiateProtocol(1, 9)).toBe(1)
+  expect(negotiateProtocol(2, 9)).toBeNull()
+  expect(negotiateProtocol(0, 0)).toBeNull()
 })

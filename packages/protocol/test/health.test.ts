@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import {
   areServed,
-  judgeGroups,
+  assessGroups,
   replicaCheck,
-  type ReplicaStanding,
+  type ReplicaReadiness,
   type ReplicaStatus,
   unservedGroups,
 } from '../src/index.ts'
@@ -22,7 +22,7 @@ const mapOf = (...groups: number[]): { groups: { group: number }[] } => ({
 })
 
 test('of two replicas that believe to lead, the one with the higher term serves', () => {
-  const [health] = judgeGroups([
+  const [health] = assessGroups([
     { id: 'n1', shards: [leader(1, { term: 4 })] },
     { id: 'n2', shards: [leader(1, { term: 5 })] },
   ])
@@ -47,7 +47,7 @@ test('shards that a forming cluster does not have yet count as unserved', () => 
   expect(unservedGroups([], mapOf())).toEqual([0])
 })
 
-test.each<[Partial<ReplicaStanding>, boolean, string]>([
+test.each<[Partial<ReplicaReadiness>, boolean, string]>([
   [{}, true, 'follower'],
   [{ leader: null }, false, 'no contact with a leader'],
   [{ role: 'leader', servesReads: true }, true, 'leads'],

@@ -9,7 +9,7 @@ import {
   encodeLockValue,
   encodeServerFrame,
   type LockAnswer,
-  lockClaimIn,
+  decodeLockValue,
   type LockRequest,
 } from '../src/index.ts'
 import { lockClaim } from './arbitraries.ts'
@@ -46,9 +46,9 @@ test('the value of a lock names its claim, and a longer or shorter value is no l
   fc.assert(
     fc.property(lockClaim, (given) => {
       const value = encodeLockValue(given)
-      expect(lockClaimIn(value)).toEqual(given)
-      expect(lockClaimIn(value.subarray(0, -1))).toBeNull()
-      expect(lockClaimIn(Uint8Array.of(...value, 0))).toBeNull()
+      expect(decodeLockValue(value)).toEqual(given)
+      expect(decodeLockValue(value.subarray(0, -1))).toBeNull()
+      expect(decodeLockValue(Uint8Array.of(...value, 0))).toBeNull()
     }),
   )
 })

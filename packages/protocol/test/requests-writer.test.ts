@@ -7,7 +7,7 @@ import {
   type Command,
   type Draft,
   DraftChunk,
-  type NamedDraft,
+  type SequencedDraft,
   RequestsWriter,
   commandDraftBytes,
   encodeClientFrame,
@@ -21,7 +21,7 @@ import { clientSection, group, key, natural } from './arbitraries.ts'
 
 const CHUNKS = 3
 
-interface CommandDraft extends NamedDraft {
+interface CommandDraft extends SequencedDraft {
   readonly notAfter: number
 }
 

@@ -57,7 +57,7 @@ const answer: fc.Arbitrary<SlotAnswer> = fc.oneof(
     fc.record({
       type: fc.constant('holds' as const),
       slots: fc.constant(slots),
-      seals: fc.oneof(fc.constant([]), sealsOf(slots)),
+      digests: fc.oneof(fc.constant([]), sealsOf(slots)),
       lastVersion: natural,
       clock,
     }),

@@ -25,14 +25,14 @@ const move: MoveSection = {
   step: 'freeze',
   move: 17,
   slots: [5, 9],
-  seals: [],
+  digests: [],
   lastVersion: 0,
   clock: 0,
 }
 const accept: MoveSection = {
   ...move,
   step: 'accept',
-  seals: [
+  digests: [
     { count: 1, low: 2, high: 3 },
     { count: 0, low: 0, high: 0 },
   ],
@@ -122,7 +122,7 @@ test.each<readonly [string, Section]>([
   ['no slots', { ...move, slots: [] }],
   ['slots out of order', { ...move, slots: [9, 5] }],
   ['a seal where none belongs', { ...accept, step: 'thaw' }],
-  ['one seal for two slots', { ...accept, seals: accept.seals.slice(1) }],
+  ['one seal for two slots', { ...accept, digests: accept.digests.slice(1) }],
   ['a stage of nothing', { ...stage, entries: [], absent: [] }],
   ['a stage of 4,097 rows', { ...stage, absent: Array.from({ length: 4_096 }, () => text('k')) }],
   ['a purge of 4,097 rows', { ...purge, keys: Array.from({ length: 4_097 }, () => text('k')) }],

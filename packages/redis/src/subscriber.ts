@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net'
 import {
   type ChannelMessage,
-  type MessageClient,
-  type MessageListener,
+  type PubSubClient,
+  type PubSubListener,
   slotOf,
   type TopicKind,
   topicKinds,
@@ -13,20 +13,20 @@ import type { RespVersion } from './protocol/reply.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 
 export interface SubscriberDeps {
-  readonly openMessages: (token: string | undefined, listener: MessageListener) => MessageClient
+  readonly openMessages: (token: string | undefined, listener: PubSubListener) => PubSubClient
   readonly pushWriter: PushWriter
   /** Called with the address of a subscriber that is disconnected because it does not read. */
   readonly tooSlow: (address: string) => void
 }
 
-export class Subscriber implements MessageListener {
+export class Subscriber implements PubSubListener {
   readonly pushes: PushQueue
   /** On the port for cluster mode, returns this node's slots. Programs subscribe at every node there, and expect each notification once. */
   ownRanges: (() => readonly SlotRange[]) | null = null
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
   readonly #state: { readonly version: RespVersion; readonly address: string }
-  #client: MessageClient | null = null
+  #client: PubSubClient | null = null
   #token: string | undefined
 
   constructor(
@@ -41,7 +41,7 @@ export class Subscriber implements MessageListener {
     this.pushes = new PushQueue(socket, deps.pushWriter, () => this.#fellBehind(), flushReplies)
   }
 
-  get client(): MessageClient {
+  get client(): PubSubClient {
     return (this.#client ??= this.#deps.openMessages(this.#token, this))
   }
 

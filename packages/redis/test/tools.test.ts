@@ -1,5 +1,5 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
-import type { MessageClient, ShardMap } from '@quorate/protocol'
+import type { PubSubClient, ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { executeCommand, requestOf } from '../src/execute-command.ts'
 import { type Context, newClient } from '../src/context.ts'
@@ -21,7 +21,7 @@ const layout = new TopologyCache({
 }).of(map)
 
 /** Every channel has one subscriber on this node, and three in the cluster. */
-const messages: Pick<MessageClient, 'subscribers'> = {
+const messages: Pick<PubSubClient, 'subscribers'> = {
   subscribers: async (_, channels, scope) => channels.map(() => (scope === 'node' ? 1 : 3)),
 }
 

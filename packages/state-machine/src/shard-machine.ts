@@ -1,5 +1,5 @@
 // The replicated state machine of a shard: `ReplicatedState` and reads, over the tables in the folders beside this file.
-import type { Answer, ScanSection, SlotSeal, Victim } from '@quorate/protocol'
+import type { Answer, ScanSection, SlotDigest, Victim } from '@quorate/protocol'
 import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
@@ -137,7 +137,7 @@ export class ShardMachine implements ShardState {
     return this.#slots.ownerOf(slot)
   }
 
-  slotContent(slot: number): SlotSeal & { readonly bytes: number } {
+  slotContent(slot: number): SlotDigest & { readonly bytes: number } {
     return this.#slots.contentOf(slot)
   }
 

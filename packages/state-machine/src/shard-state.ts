@@ -1,5 +1,5 @@
 // The replicated state of a shard, as its host sees it.
-import type { ScanSection, SlotSeal, Victim } from '@quorate/protocol'
+import type { ScanSection, SlotDigest, Victim } from '@quorate/protocol'
 import type { LockChange } from './apply/lock-change.ts'
 import type { ColdScan } from './eviction/cold-cursor.ts'
 import type { KeySeed } from './entries/key-hash.ts'
@@ -72,7 +72,7 @@ export interface ShardState extends ReplicatedState {
   /** Returns who owns a slot, as this shard's log has it up to `appliedIndex`. */
   slotOwner(slot: number): SlotOwner
   /** What a slot holds, whatever its state: its seal, and `bytes` as in `stats`. */
-  slotContent(slot: number): SlotSeal & { readonly bytes: number }
+  slotContent(slot: number): SlotDigest & { readonly bytes: number }
   /** The mark of near caches: a leader up to `appliedIndex` may have let clients remember keys (docs/internals/near-cache.md). */
   readonly isTracked: boolean
   /** Somebody watches the shard, or did lately, so its replicas keep their recent changes (docs/internals/watch.md). */

@@ -25,7 +25,7 @@ function frozen(): StateTestReplica {
   replica.append(commandsEntry(1, { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }))
   replica.checkpoint()
   const step = { kind: 'move', group: GROUP, step: 'freeze', move: 11, slots } as const
-  replica.append(commandsEntry(1, { ...step, seals: [], lastVersion: 0, clock: 0 }))
+  replica.append(commandsEntry(1, { ...step, digests: [], lastVersion: 0, clock: 0 }))
   return replica
 }
 
@@ -62,7 +62,7 @@ test('a slot that is deleted in part is given back by a census only as an empty 
         step: name,
         move: 20,
         slots,
-        seals: [],
+        digests: [],
         lastVersion: 0,
         clock: 0,
       }),

@@ -114,7 +114,7 @@ test('a slot that has left, or is still on its way here, is not in a copy, thoug
     copy(replica, all, 2).entries.map(({ key }) => Buffer.from(key).toString())
   const step = (name: 'freeze' | 'thaw' | 'expect', key: Uint8Array): void => {
     const section = { kind: 'move', group: GROUP, step: name, move: 11, slots: [slotOf(key)] } as const
-    replica.append(commandsEntry(1, { ...section, seals: [], lastVersion: 0, clock: 0 }))
+    replica.append(commandsEntry(1, { ...section, digests: [], lastVersion: 0, clock: 0 }))
     replica.checkpoint()
   }
   replica.append(commandsEntry(1, foundFor([left, own], 5)))

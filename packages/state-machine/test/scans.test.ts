@@ -154,7 +154,7 @@ test('a page does not show a slot that has left while the store was read (rule 2
   if (first.type !== 'fetch') throw new Error(first.type)
   const walked = replica.walk(first.walk)
   const freeze = { kind: 'move', group: GROUP, step: 'freeze', move: 11, slots: [slotOf(key)] } as const
-  replica.append(commandsEntry(2, { ...freeze, seals: [], lastVersion: 0, clock: 0 }))
+  replica.append(commandsEntry(2, { ...freeze, digests: [], lastVersion: 0, clock: 0 }))
   expect(replica.state.completeScan(first.ticket, walked)).toMatchObject({
     answers: [{ type: 'refused', code: 'MOVED' }],
   })

@@ -1,5 +1,5 @@
 // Single steps of moves (docs/internals/shards.md, "Moving slots").
-import { type Answer, type MoveStep, type SlotSeal, slotOf, type StagedEntry } from '@quorate/protocol'
+import { type Answer, type MoveStep, type SlotDigest, slotOf, type StagedEntry } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { GROUP } from './support/replica.ts'
 import { ShardScenarioRun } from './support/run-scenario.ts'
@@ -11,16 +11,16 @@ function step(
   run: ShardScenarioRun,
   name: MoveStep,
   move: number,
-  seals: readonly SlotSeal[] = [],
+  digests: readonly SlotDigest[] = [],
 ): Answer | undefined {
-  const isAccept = seals.length > 0
+  const isAccept = digests.length > 0
   const [[answer] = []] = run.append(0, {
     kind: 'move',
     group: GROUP,
     step: name,
     move,
     slots,
-    seals,
+    digests,
     lastVersion: isAccept ? 100 : 0,
     clock: isAccept ? 5_000 : 0,
   })
@@ -39,7 +39,7 @@ describe('a slot that arrives', () => {
     run.append(0, { kind: 'stage', group: GROUP, move: 11, entries, absent: [] })
 
   /** Returns the seal of a slot with this entry. */
-  function sealOf(sealed: StagedEntry): SlotSeal {
+  function sealOf(sealed: StagedEntry): SlotDigest {
     const run = new ShardScenarioRun(0, 3, [])
     step(run, 'expect', 11)
     stage(run, sealed)

@@ -1,5 +1,5 @@
 // Copies every slot of a cluster once, shard by shard, whatever moves meanwhile (docs/operations/backup.md, "What is in it").
-import type { BegunCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
+import type { StartedCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
 import type { BackupPart } from './format.ts'
 import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
 import { hasSlot, isEmpty, emptySlotBitmap, difference } from './slot-bitmap.ts'
@@ -93,7 +93,7 @@ class ShardCopier {
 
 const partOf = (
   group: GroupId,
-  { index, clock, lastVersion, slots, count, bytes }: BegunCopy,
+  { index, clock, lastVersion, slots, count, bytes }: StartedCopy,
 ): Extract<CopyStep, { type: 'part' }> => ({
   type: 'part',
   part: { shard: group, index, clock, lastVersion, slots },

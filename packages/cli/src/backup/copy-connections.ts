@@ -1,6 +1,6 @@
 // Connections to the nodes of a cluster, for what only backups ask. Everything else goes through a client.
 import {
-  agreeProtocol,
+  negotiateProtocol,
   type ClusterId,
   type CopyAnswer,
   type ShardCopyRequest,
@@ -144,7 +144,7 @@ class CopyConnection {
   }
 
   #handleWelcome({ features, map, node, protocol }: Extract<ServerFrame, { type: 'welcome' }>): void {
-    if (agreeProtocol(protocol, protocol) === null)
+    if (negotiateProtocol(protocol, protocol) === null)
       return this.close('PROTOCOL_VERSION', `version ${protocol}`)
     if ((features & FEATURE_COPIES) === 0)
       return this.close(

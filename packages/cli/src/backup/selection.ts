@@ -4,7 +4,7 @@ import {
   ENDED_SESSION_PREFIX,
   type KeyvCompanion,
   keyvCompanionOf,
-  lockClaimIn,
+  decodeLockValue,
   mainKeyOf,
   startsWith,
 } from '@quorate/protocol'
@@ -59,7 +59,7 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
 }
 
 export const isSavedLock = ({ pinned, value }: Pick<CopiedEntry, 'pinned' | 'value'>): boolean =>
-  pinned && lockClaimIn(value.subarray(1)) !== null
+  pinned && decodeLockValue(value.subarray(1)) !== null
 
 function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (hasAnyPrefix(key, prefixes)) return true

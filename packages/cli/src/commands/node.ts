@@ -1,5 +1,5 @@
 // `quorate node drain|undrain|remove|label`
-import { spelledAlike } from '@quorate/protocol'
+import { normalizeLabelCase } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -64,7 +64,7 @@ export const addNode: AddCommand = (program, context, finish) => {
       finish(
         await changeCluster(context, options, ({ view }) => {
           const { name } = resolveNode(view, input)
-          return { change: { labels: { [name]: spelledAlike(parseLabels(words), view) } }, name }
+          return { change: { labels: { [name]: normalizeLabelCase(parseLabels(words), view) } }, name }
         }),
       )
     })

@@ -1,7 +1,7 @@
 // `quorate rebalance plan|apply|status|pause|resume|cancel|set`
 import { readFileSync } from 'node:fs'
 import type { MoveView, PlanChange } from '@quorate/client'
-import { leaderRules } from '@quorate/protocol'
+import { leaderPolicies } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
 import { integerBetween, parseBytes, parseCopies, parseRate } from '../arguments.ts'
@@ -219,7 +219,7 @@ const addSet: AddCommand = (group, context, finish) => {
       new Option(
         '--leaders <where>',
         'leader placement; auto: on one node (most efficient) until it is busy; even: spread evenly; together: always on one node',
-      ).choices([...leaderRules]),
+      ).choices([...leaderPolicies]),
     )
     .action(async (options: ChangeOptions & Settings) => {
       const { copies, movesAtOnce, bytesPerSecond, maxBytes, leaders } = options

@@ -1,7 +1,7 @@
 // The directory of `quorate dev`: one folder and one log per node, and a file that describes the cluster.
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { defaultShards, faultOfMaxBytes, limits } from '@quorate/protocol'
+import { defaultShards, validateMaxBytes, limits } from '@quorate/protocol'
 import { formatBytes } from '../arguments.ts'
 import { UsageError } from '../exit-code.ts'
 import { type DevOptions, devDefaults } from './plan.ts'
@@ -42,7 +42,7 @@ function chooseNew(explicit: Partial<DevOptions>): DevOptions {
   const { maxBytes = Math.max(devDefaults.maxBytes, (explicit.shards ?? 0) * limits.shardBytesMin) } =
     explicit
   const { shards = defaultShards(maxBytes) } = explicit
-  const fault = faultOfMaxBytes(maxBytes, shards)
+  const fault = validateMaxBytes(maxBytes, shards)
   if (fault !== null) throw new UsageError(fault)
   return { ...devDefaults, ...explicit, maxBytes, shards }
 }

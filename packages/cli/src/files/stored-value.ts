@@ -1,6 +1,6 @@
 // Between a value in a file and the bytes in the cluster. An export shows a value only if an import makes the same bytes of it (decision 43).
 import { type CodecName, resolveCodec } from '@quorate/client'
-import { limits, lockClaimIn } from '@quorate/protocol'
+import { limits, decodeLockValue } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
 
 export const codecNames = ['msgpack', 'json', 'raw'] as const
@@ -40,7 +40,7 @@ export function formatLossless<Written>(
 }
 
 export const isLock = (stored: StoredValue): boolean =>
-  typeof stored !== 'number' && lockClaimIn(stored) !== null
+  typeof stored !== 'number' && decodeLockValue(stored) !== null
 
 export const sizeOf = (key: Uint8Array, stored: StoredValue): number =>
   key.length + (typeof stored === 'number' ? 8 : stored.length)

@@ -1,6 +1,6 @@
 // The tables of `quorate rebalance status`.
 import type { ClusterView } from '@quorate/client'
-import type { LeaderRule } from '@quorate/protocol'
+import type { LeaderPolicy } from '@quorate/protocol'
 import { colorize } from '../color.ts'
 import { type Cell, formatTable } from '../table.ts'
 import { escapeLine } from '../escape-controls.ts'
@@ -40,7 +40,7 @@ export function statusTable(overview: OperatorOverview, color: boolean): string 
   ].join('')
 }
 
-const leaderRuleLabels: Readonly<Record<LeaderRule, string>> = {
+const leaderRuleLabels: Readonly<Record<LeaderPolicy, string>> = {
   auto: 'leaders stay on one node until it is busy',
   even: 'leaders are spread evenly',
   together: 'leaders always stay on one node',

@@ -15,7 +15,7 @@ import {
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
   QuorateError,
-  agreeProtocol,
+  negotiateProtocol,
   decodeServerFrame,
   encodeClientFrame,
   encodeSection,
@@ -286,7 +286,7 @@ export class NodeLink implements Destination {
   #handleFrame(frame: ServerFrame): void {
     switch (frame.type) {
       case 'welcome':
-        if (agreeProtocol(frame.protocol, frame.protocol) === null)
+        if (negotiateProtocol(frame.protocol, frame.protocol) === null)
           return this.close(
             'PROTOCOL_VERSION',
             `the node chose unsupported protocol version ${frame.protocol}`,

@@ -1,7 +1,7 @@
 // What this client keeps of the answers to its reads (docs/internals/near-cache.md). A kept answer serves three ways: a `lease` read takes it
 // while its holding is trusted, a `stale` read while it is young enough, and every other read tells the node its version.
 import { isUtf8 } from 'node:buffer'
-import { type GroupId, isPlaceholder, ownCopy } from '@quorate/protocol'
+import { type GroupId, isPlaceholder, ownedCopy } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
 import type { NearReadOptions } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
@@ -203,7 +203,7 @@ function isLoading(answer: AppliedAnswer): boolean {
 /** Copies the value's bytes: users may write into what they get. */
 export function copyOf(
   answer: AppliedAnswer,
-  copy: (bytes: Uint8Array) => Uint8Array = ownCopy,
+  copy: (bytes: Uint8Array) => Uint8Array = ownedCopy,
 ): AppliedAnswer {
   const { result } = answer
   if (result.type !== 'entry' || result.value.type !== 'bytes') return answer

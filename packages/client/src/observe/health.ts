@@ -1,10 +1,10 @@
 // Judges from the reports of its nodes whether the cluster serves.
-import { judgeGroups, META_GROUP, type ReplicaStatus } from '@quorate/protocol'
+import { assessGroups, META_GROUP, type ReplicaStatus } from '@quorate/protocol'
 import type { Health, NodeReport, ShardHealth } from '../api/cluster.ts'
 import type { Topology } from '../route/topology.ts'
 
 export function healthOf(reports: readonly NodeReport[], topology: Topology): Health {
-  const judged = judgeGroups(reports.map((report) => ({ id: report.name, shards: replicasIn(report) })))
+  const judged = assessGroups(reports.map((report) => ({ id: report.name, shards: replicasIn(report) })))
   const byGroup = new Map(judged.map((health) => [health.group, health]))
   const shards = (topology.map?.groups ?? []).map(({ group, replicas: members }): ShardHealth => {
     const { leader = null, replicas = [] } = byGroup.get(group) ?? {}

@@ -1,6 +1,6 @@
 // A value that is read from the near cache again and again. It is decoded once, and each reader gets it in the cheapest way that lets no
 // reader change what another one sees.
-import { ownCopy, type Value } from '@quorate/protocol'
+import { ownedCopy, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isArrayPrototype, isObjectPrototype } from './realm.ts'
 import { decodeUserValue } from './value.ts'
@@ -48,7 +48,7 @@ export const withFrozen = (codec: Codec): Codec => ({
 /** Decodes a copy, as a codec may return the bytes that it was given, or views of them. */
 function decodeCopy(stored: Value, codec: Codec): unknown {
   return decodeUserValue(
-    stored.type === 'bytes' ? { type: 'bytes', bytes: ownCopy(stored.bytes) } : stored,
+    stored.type === 'bytes' ? { type: 'bytes', bytes: ownedCopy(stored.bytes) } : stored,
     codec,
   )
 }

@@ -1,6 +1,6 @@
 // Turns a user's value into what travels, and back.
 import { messageOf } from '@quorate/runtime'
-import { isPlaceholder, limits, lockClaimIn, QuorateError, VACANT, type Value } from '@quorate/protocol'
+import { isPlaceholder, limits, decodeLockValue, QuorateError, VACANT, type Value } from '@quorate/protocol'
 import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { placeholder } from './placeholder.ts'
@@ -110,7 +110,7 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
     return codec.decode(value.bytes)
   } catch (error) {
     // The cluster writes a lock's value, so no codec has to know it. A scan or a watch would otherwise end at the first lock.
-    const claim = lockClaimIn(value.bytes)
+    const claim = decodeLockValue(value.bytes)
     if (claim !== null) return { quorateLock: claim.id, ttl: claim.ttl, holder: claim.holder }
     throw new QuorateError(
       'VALUE_INVALID',

@@ -1,6 +1,6 @@
 // What an operator asks of shards and slots, as a new plan of where slots shall be. A mistake is refused before anything is proposed.
 import {
-  faultOfMaxBytes,
+  validateMaxBytes,
   type GroupId,
   limits,
   META_GROUP,
@@ -47,9 +47,9 @@ export function changeSlotPlan(
   handler(change as never, draft)
   const { size } = draft.slots.weights
   if (size + draft.leaving.size > SHARDS_MAX) badRequest(`a cluster can have at most ${SHARDS_MAX} shards`)
-  const fault = size > before ? faultOfMaxBytes(maxBytes, size) : null
+  const fault = size > before ? validateMaxBytes(maxBytes, size) : null
   // A cluster whose shards have less already was made so on purpose.
-  if (fault !== null && faultOfMaxBytes(maxBytes, before) === null)
+  if (fault !== null && validateMaxBytes(maxBytes, before) === null)
     throw new PlanRefusedError('UNSAFE', fault)
   return planOf(fields, plan, draft)
 }

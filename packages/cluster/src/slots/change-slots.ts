@@ -1,7 +1,7 @@
 // Applies commands about shards and the slots that move between them. Each is legal in one state only, and may come late and again.
 import {
   type DirId,
-  faultOfShardMap,
+  validateShardMap,
   type GroupId,
   limits,
   type MapGroup,
@@ -78,7 +78,7 @@ function openShard({ map, slots }: SlotFields, nodes: readonly DirId[]): SlotRes
   const nextIncarnation = map.nextIncarnation + nodes.length
   const next = { ...map, nextIncarnation, groups: [...map.groups, group] }
   // A map that could not be sent to anybody is not taken.
-  if (faultOfShardMap(next) !== null) return { refused: 'TOO_MANY_SHARDS' }
+  if (validateShardMap(next) !== null) return { refused: 'TOO_MANY_SHARDS' }
   return { map: next, slots: { ...slots, lastGroup } }
 }
 

@@ -1,6 +1,6 @@
 // Checks a healed cluster against its plan: copies wherever they can be, none on a drained node that others could take, nothing more to do.
 import type { NodeStatus } from '@quorate/node'
-import { type ClusterView, judgeGroups, META_GROUP, type MoveView } from '@quorate/protocol'
+import { type ClusterView, assessGroups, META_GROUP, type MoveView } from '@quorate/protocol'
 
 /** The meta group has so many members from as many machines on, and three before. */
 const META_MEMBERS_MAX = 5
@@ -51,7 +51,7 @@ function metaMembers({ nodes }: ClusterView, eligible: readonly string[]): numbe
 /** Returns the nodes that hold a live copy of each group and vote, as its leader has them. */
 function hostsOf(statuses: readonly NodeStatus[]): Map<number, string[]> {
   const hosts = new Map<number, string[]>()
-  for (const { group, leader, replicas } of judgeGroups(statuses)) {
+  for (const { group, leader, replicas } of assessGroups(statuses)) {
     if (leader === null) continue
     const live = new Set(replicas.filter(({ state }) => state === 'live').map(({ node }) => node))
     hosts.set(

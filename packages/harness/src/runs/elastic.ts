@@ -2,7 +2,7 @@
 // again; no operation may fail, and no acknowledged write be lost.
 import { connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
-import { judgeGroups, META_GROUP } from '@quorate/protocol'
+import { assessGroups, META_GROUP } from '@quorate/protocol'
 import { rmSync } from 'node:fs'
 import { amount, count, text, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
@@ -101,7 +101,7 @@ function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonl
   // A node that was wiped answers for its old directory, too.
   const statuses = [...new Map(answers.map((status) => [status.dirId, status])).values()]
   if (statuses.some(({ changes }) => changes.length > 0)) return false
-  const groups = judgeGroups(statuses).filter(({ group }) => group !== META_GROUP)
+  const groups = assessGroups(statuses).filter(({ group }) => group !== META_GROUP)
   const live = groups.flatMap(({ replicas }) => replicas.filter(({ state }) => state === 'live'))
   if (live.length !== shards * COPIES || live.some(({ node }) => !hosts.includes(node))) return false
   const replicasPerNode = Math.floor(live.length / hosts.length)

@@ -8,7 +8,7 @@ import {
   type QuorateNode,
   type SlotOwner,
 } from '@quorate/node'
-import type { MessageClient, MessageListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
+import type { PubSubClient, PubSubListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
@@ -285,7 +285,7 @@ export class SimulatedMachine {
   }
 
   /** Opens pub/sub as a port for Redis clients does; null if the node cannot be asked. */
-  openMessages(listener: MessageListener): MessageClient | null {
+  openMessages(listener: PubSubListener): PubSubClient | null {
     return this.#responsiveNode?.openMessages(undefined, listener) ?? null
   }
 

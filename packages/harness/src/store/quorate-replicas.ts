@@ -1,6 +1,6 @@
 // Waits until the copies of a Quorate cluster are complete, or equal.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { type GroupHealth, judgeGroups } from '@quorate/protocol'
+import { type GroupHealth, assessGroups } from '@quorate/protocol'
 import { StateHashChecker } from '../check/state-hashes.ts'
 import type { QuorateCluster } from './quorate-cluster.ts'
 
@@ -19,7 +19,7 @@ export async function compareReplicas(
   const hashes = new StateHashChecker()
   const isSettled = (statuses: readonly NodeStatus[]): boolean => {
     for (const status of statuses) hashes.observe(status)
-    return statuses.length === nodes && judgeGroups(statuses).every(isConverged)
+    return statuses.length === nodes && assessGroups(statuses).every(isConverged)
   }
   await cluster.waitFor('all replicas are at the same index', timeoutMs, isSettled, POLL_MS)
   return hashes
@@ -37,6 +37,6 @@ export async function waitForFullReplication(cluster: QuorateCluster, timeoutMs:
     return leader.learners.length === 0 && live.length >= leader.voters.length
   }
   const areReplicated = (statuses: readonly NodeStatus[]): boolean =>
-    statuses.length === cluster.machines.length && judgeGroups(statuses).every(isReplicated)
+    statuses.length === cluster.machines.length && assessGroups(statuses).every(isReplicated)
   await cluster.waitFor('every group has all its replicas', timeoutMs, areReplicated, POLL_MS)
 }

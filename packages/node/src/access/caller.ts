@@ -4,7 +4,7 @@ import {
   mainKeyOf,
   mainPrefixOf,
   type Right,
-  startsCommands,
+  isCommandSection,
   startsWith,
 } from '@quorate/protocol'
 
@@ -49,7 +49,7 @@ export function haveSameReadAccess(one: Caller, other: Caller): boolean {
  */
 export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): boolean {
   if (!rights.has('write')) return false
-  if (prefixes === null || !startsCommands(section, 0)) return true
+  if (prefixes === null || !isCommandSection(section, 0)) return true
   cursor.attach(section)
   cursor.begin(0)
   let isAllowed = true

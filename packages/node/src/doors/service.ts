@@ -1,6 +1,13 @@
 // The interface between a node and its doors for clients. Each door speaks one protocol; everything behind this interface is the same for
 // all.
-import type { BegunCopy, CopiedEntry, GroupId, RelaxedRead, SectionHeader, ShardMap } from '@quorate/protocol'
+import type {
+  StartedCopy,
+  CopiedEntry,
+  GroupId,
+  RelaxedRead,
+  SectionHeader,
+  ShardMap,
+} from '@quorate/protocol'
 import type { ShardLocks } from '../locks/shard-locks.ts'
 import type { NearCaller } from '../near/invalidation-barrier.ts'
 import type { NearClient } from '../near/near-client.ts'
@@ -45,7 +52,7 @@ export interface Service {
 /** A shard as it was at one moment. */
 export interface ShardCopy {
   readonly index: number
-  readonly content: Pick<BegunCopy, 'clock' | 'lastVersion' | 'slots' | 'count' | 'bytes'>
+  readonly content: Pick<StartedCopy, 'clock' | 'lastVersion' | 'slots' | 'count' | 'bytes'>
   /** Resolves with the next entries. One call at a time. */
   next(): Promise<{ readonly entries: readonly CopiedEntry[]; readonly isLast: boolean }>
   close(): void

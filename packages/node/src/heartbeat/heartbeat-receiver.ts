@@ -4,7 +4,7 @@ import {
   type GroupId,
   type LedGroup,
   limits,
-  type PairAnswer,
+  type HeartbeatAnswer,
   type PairHeartbeat,
 } from '@quorate/protocol'
 import { AGE_UNKNOWN } from './led-groups.ts'
@@ -95,8 +95,8 @@ export class HeartbeatReceiver {
     peer: DirId,
     boot: number,
     heartbeat: PairHeartbeat,
-    own: Pick<PairAnswer, 'wallMs' | 'eligibility'>,
-  ): PairAnswer | null {
+    own: Pick<HeartbeatAnswer, 'wallMs' | 'eligibility'>,
+  ): HeartbeatAnswer | null {
     let sender = this.#senders.get(peer)
     if (sender === undefined || sender.boot !== boot) {
       if (sender !== undefined) this.lost(peer)
@@ -106,7 +106,7 @@ export class HeartbeatReceiver {
     if (heartbeat.sequence <= sender.sequence) return null
     sender.sequence = heartbeat.sequence
     if (heartbeat.ledSet !== null) this.#setChanged(sender, heartbeat.setNumber, heartbeat.ledSet)
-    const answer = (setNumber: number, exceptions: readonly GroupId[]): PairAnswer => ({
+    const answer = (setNumber: number, exceptions: readonly GroupId[]): HeartbeatAnswer => ({
       type: 'heartbeatAnswer',
       boot,
       sequence: heartbeat.sequence,

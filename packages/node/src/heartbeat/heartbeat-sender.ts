@@ -5,7 +5,7 @@ import {
   type GroupId,
   type LedGroup,
   limits,
-  type PairAnswer,
+  type HeartbeatAnswer,
   type PairHeartbeat,
 } from '@quorate/protocol'
 import type { DeferredInput } from './quiescible-replica.ts'
@@ -172,7 +172,7 @@ export class HeartbeatSender {
   }
 
   /** Handles an answer. Returns false if it proves nothing: unknown, repeated, or about another set. */
-  answered(peer: DirId, answer: PairAnswer): boolean {
+  answered(peer: DirId, answer: HeartbeatAnswer): boolean {
     const pair = this.#pairs.get(peer)
     const sent = pair?.sent.get(answer.sequence)
     if (pair === undefined || sent === undefined) return false

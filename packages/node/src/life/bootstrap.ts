@@ -1,7 +1,7 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
 // (docs/internals/node.md, "How a cluster forms").
 import { selectBootstrapNodes } from '@quorate/cluster'
-import { type DirId, levelIn, levels, type MapNode, type PeerHello } from '@quorate/protocol'
+import { type DirId, levelFromFeatures, levels, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import { haltIfPermanent } from './directory-refused-error.ts'
@@ -158,7 +158,7 @@ export class Bootstrap {
   #isInitialMember({ name, dirId }: MapNode): boolean {
     return (
       this.#initialMembers.has(name) ||
-      levelIn(this.#inboundHellos.get(dirId)?.features ?? 0) < levels.machines
+      levelFromFeatures(this.#inboundHellos.get(dirId)?.features ?? 0) < levels.machines
     )
   }
 

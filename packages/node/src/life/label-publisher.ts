@@ -1,5 +1,5 @@
 // Tells the cluster where this node stands, as its settings say (docs/operations/settings.md, "Labels").
-import { type Labels, type OperationAnswer, spelledAlike } from '@quorate/protocol'
+import { type Labels, type OperationAnswer, normalizeLabelCase } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { OperationRouter } from '../members/operation-router.ts'
@@ -59,7 +59,7 @@ export class LabelPublisher {
     const own = seen.view?.nodes.find((node) => node.dirId === self)
     if (seen.view == null || own === undefined)
       return { ok: false, code: 'UNKNOWN_NODE', message: 'this node is not in the shard map yet' }
-    const wanted = Object.entries(spelledAlike(this.#labels, seen.view))
+    const wanted = Object.entries(normalizeLabelCase(this.#labels, seen.view))
     const changed = wanted.filter(([name, value]) => own.labels[name] !== value)
     if (changed.length === 0) return null
     const answer = await router.operate({

@@ -7,7 +7,7 @@ import {
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
-  travelsOn,
+  isAllowedOnChannel,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { fixed } from '../settings.ts'
@@ -79,7 +79,7 @@ export class InboundLink {
       return this.refuse('BAD_FRAME', 'received a frame before all three connections were established')
     inbound.silentTicks = 0
     if (frame.type === 'probe') return this.#probe(channel, inbound, frame.sent, length)
-    if (!travelsOn(frame, channel))
+    if (!isAllowedOnChannel(frame, channel))
       return this.refuse('BAD_FRAME', `unexpected frame of type ${frame.type} on the ${channel} connection`)
     if (
       channel === 'append' &&

@@ -1,13 +1,13 @@
 // The accepting side of links: checks who calls before it believes a frame (docs/internals/shards.md, "Identity").
 import {
-  agreeProtocol,
+  negotiateProtocol,
   type DirId,
   decodePeerFrame,
   encodePeerFrame,
-  levelIn,
+  levelFromFeatures,
   limits,
   type MapNode,
-  offersOnlyOtherVersions,
+  isIncompatibleHello,
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
@@ -127,7 +127,9 @@ export class PeerAcceptor {
    */
   levelOf(dirId: DirId, boot?: number): number | null {
     const hello = this.helloOf(dirId)
-    return hello === undefined || (boot !== undefined && boot !== hello.boot) ? null : levelIn(hello.features)
+    return hello === undefined || (boot !== undefined && boot !== hello.boot)
+      ? null
+      : levelFromFeatures(hello.features)
   }
 
   /** Called when the cluster needs another level: refuses callers that know less. */
@@ -192,7 +194,7 @@ export class PeerAcceptor {
       return this.#refuse(connection, 'BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
     }
     const own = this.#deps.identity()
-    const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
+    const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
     connection.send(encodePeerFrame({ type: 'welcome', ...own, protocol }))
     if (link.isEstablished) {
       known.caller = link.caller
@@ -206,7 +208,8 @@ export class PeerAcceptor {
   #refusal({ remote, nodeNames }: Connection, hello: PeerHello): [PeerRefusal, string] | null {
     const own = this.#deps.identity()
     const known = this.#known.get(hello.dirId)
-    if (agreeProtocol(hello.protocolMin, hello.protocolMax) === null) return ['PROTOCOL_VERSION', VERSIONS]
+    if (negotiateProtocol(hello.protocolMin, hello.protocolMax) === null)
+      return ['PROTOCOL_VERSION', VERSIONS]
     const unproved = uncertifiedName(nodeNames, {
       ...hello,
       mapped: this.#deps.map.node(hello.dirId)?.name ?? null,
@@ -234,7 +237,7 @@ export class PeerAcceptor {
   }
 
   #isTooOld({ features }: PeerHello): boolean {
-    return levelIn(features) < this.#deps.plan.neededLevel
+    return levelFromFeatures(features) < this.#deps.plan.neededLevel
   }
 
   /** Begins a newer link of a directory, which ends the one before. */
@@ -272,8 +275,7 @@ export class PeerAcceptor {
 
   #badFrame(connection: Connection, link: InboundLink | null, bytes: Uint8Array): void {
     this.#deps.event({ code: 'peer_bad_frame', remote: connection.remote })
-    if (link === null && offersOnlyOtherVersions(bytes))
-      this.#refuse(connection, 'PROTOCOL_VERSION', VERSIONS)
+    if (link === null && isIncompatibleHello(bytes)) this.#refuse(connection, 'PROTOCOL_VERSION', VERSIONS)
     else if (link === null) this.#refuse(connection, 'BAD_FRAME', 'a frame could not be decoded')
     else link.refuse('BAD_FRAME', 'a frame could not be decoded')
   }

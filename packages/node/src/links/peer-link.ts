@@ -10,7 +10,7 @@ import {
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
-  travelsOn,
+  isAllowedOnChannel,
 } from '@quorate/protocol'
 import type { Network, Random, Timer, Timers } from '@quorate/runtime'
 import { fixed } from '../settings.ts'
@@ -105,7 +105,7 @@ export class PeerLink {
       for (const message of frame.messages)
         if (channelOf(message) === 'append') this.#appends.put(message)
         else this.#messages.push(message)
-    else if (travelsOn(frame, 'bulk')) this.#bulk.push(frame)
+    else if (isAllowedOnChannel(frame, 'bulk')) this.#bulk.push(frame)
     else this.#control.push(frame)
     this.#deps.turn.at('peers', this.#flush)
   }

@@ -1,11 +1,11 @@
 // The connections and heartbeats between this node and each of its peers: links out, callers in, and the heartbeat of each pair.
 import {
   type DirId,
-  levelIn,
+  levelFromFeatures,
   levels,
   type MapNode,
   type LeaderEligibility,
-  type PairAnswer,
+  type HeartbeatAnswer,
   type PairHeartbeat,
   type PeerFrame,
   type PeerRefusal,
@@ -265,7 +265,7 @@ export class PeerTransport {
     })
   }
 
-  #answer(peer: DirId, answer: PairAnswer): void {
+  #answer(peer: DirId, answer: HeartbeatAnswer): void {
     const { quiet, rounds, turn, peerHealth, boot } = this.#deps
     peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
     peerHealth.recordEligibility(peer, answer.eligibility)
@@ -301,7 +301,7 @@ export class PeerTransport {
  * Returns true if the answer can wait for the next heartbeat: the peer is in no hurry, and the answer brings no news, so that a single bit
  * can stand for it.
  */
-const canPiggyback = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
+const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolean =>
   heartbeat.allowsDelayedAck &&
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&
@@ -309,4 +309,4 @@ const canPiggyback = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
 
 /** Returns the fitness as a peer with these features knows it. Older versions know no `stopping`: a node that stops does its part until it has. */
 export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
-  fitness === 'stopping' && levelIn(features) < levels.stoppingNodes ? 'fit' : fitness
+  fitness === 'stopping' && levelFromFeatures(features) < levels.stoppingNodes ? 'fit' : fitness

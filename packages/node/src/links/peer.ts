@@ -1,5 +1,5 @@
 // Another member of the cluster: its addresses, and the link to it.
-import type { MapNode, PairAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
+import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
@@ -24,7 +24,7 @@ export class Peer {
   /** True if the peer, too, has nothing to do. */
   isIdle = false
   /** An answer that waits for the next heartbeat to the peer. */
-  deferredAnswer: PairAnswer | null = null
+  deferredAnswer: HeartbeatAnswer | null = null
   readonly #deps: PeerDeps
   readonly #acceptor: PeerAcceptor
   #node: MapNode

@@ -2,7 +2,7 @@
 import {
   type Answer,
   type LockAcquisitionInfo,
-  lockClaimIn,
+  decodeLockValue,
   type LockSection,
   type LockRequestBody,
   type OverloadReason,
@@ -234,7 +234,7 @@ export class LockArbiter {
   }
 
   #learn(entry: Extract<Result, { type: 'entry' }> | null): void {
-    const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
+    const claim = entry?.value.type === 'bytes' ? decodeLockValue(entry.value.bytes) : null
     this.changed(entry && claim && { version: entry.version, claim })
     if (entry === null || claim !== null) return
     for (const waiter of this.#queue.all())

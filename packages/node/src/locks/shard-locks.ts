@@ -1,5 +1,5 @@
 // What a replica of a shard does for locks in all its roles: it notes which keys are locks, and has a table of them while it leads.
-import { lockClaimIn, type StagedEntry } from '@quorate/protocol'
+import { decodeLockValue, type StagedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../status.ts'
@@ -126,7 +126,9 @@ export class ShardLocks {
     const page = slots.length === 0 ? null : await this.#rows.entries({ slots, after, limit: SEARCH_ROWS })
     if (page === null || this.#isStopped) return
     const found = page.entries
-      .filter(({ pinned, value }) => pinned && value.type === 'bytes' && lockClaimIn(value.bytes) !== null)
+      .filter(
+        ({ pinned, value }) => pinned && value.type === 'bytes' && decodeLockValue(value.bytes) !== null,
+      )
       .map(({ key }) => keyName(key))
     for (const name of found) names.add(name)
     if (found.length > 0) this.table?.adopt(found)

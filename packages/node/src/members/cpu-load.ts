@@ -1,5 +1,5 @@
 // How busy this node and its machine are, for the decision where leaders go.
-import type { NodeTime } from '@quorate/protocol'
+import type { NodeUtilization } from '@quorate/protocol'
 import type { Effort } from '@quorate/runtime'
 
 /** What was longer ago counts less: a third after this time. */
@@ -21,7 +21,7 @@ export class CpuLoadMeter {
   }
 
   /** Returns null if nothing is known. */
-  read(now: number): NodeTime | null {
+  read(now: number): NodeUtilization | null {
     if (this.#effort === undefined) return null
     const [busyMs, elapsedMs] = [this.#effort.busyMs(), now - this.#at]
     if (elapsedMs > 0) {

@@ -1,6 +1,6 @@
 // Puts leaders where they cost least. Each node decides for the shards that it leads, from what the nodes tell each other.
 import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
-import { type DirId, limits, META_GROUP, type NodeTime } from '@quorate/protocol'
+import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
@@ -53,7 +53,7 @@ interface ReplicaScan {
 
 interface LoadReport {
   readonly leads: number
-  readonly time: NodeTime | null
+  readonly time: NodeUtilization | null
   /** Monotonic ms. */
   readonly receivedAt: number
   /** When the node began to tell its counts without a pause. */

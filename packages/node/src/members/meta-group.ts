@@ -8,7 +8,7 @@ import {
   levels,
   META_GROUP,
   type PeerFrame,
-  planText,
+  serializePlan,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
@@ -164,7 +164,7 @@ export class MetaGroup {
       const { plan, isReadable } = newest.plan
       if (plan.level >= level || !isReadable) return null
       blocker = this.#deps.nodes.levelBlocker(newest, level)?.message ?? null
-      return blocker === null ? planText({ ...plan, level }) : null
+      return blocker === null ? serializePlan({ ...plan, level }) : null
     }
     try {
       await this.request({ type: 'plan', textFor })

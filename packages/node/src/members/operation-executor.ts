@@ -11,7 +11,7 @@ import {
   type OperationAnswer,
   type OperationRefusal,
   type PlanChange,
-  planText,
+  serializePlan,
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
@@ -172,7 +172,7 @@ export class OperationExecutor {
     if ('code' in result) return { ok: false, ...result }
     const blocker = nodes.levelBlocker(state, result.plan.level)
     if (blocker !== null) return blocker
-    const text = planText(withSessionSecret(result.plan, random))
+    const text = serializePlan(withSessionSecret(result.plan, random))
     return Buffer.byteLength(text) > limits.operationBytes
       ? refusal('BAD_REQUEST', `the plan would exceed ${limits.operationBytes} bytes`)
       : text

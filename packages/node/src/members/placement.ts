@@ -24,7 +24,7 @@ import {
   limits,
   META_GROUP,
   type PeerFrame,
-  planText,
+  serializePlan,
   type ShardMap,
   levels,
 } from '@quorate/protocol'
@@ -257,7 +257,7 @@ export class Placement {
     const moves = pendingMoves(map, plan.plan)
     return moves.length === plan.plan.moves.length
       ? null
-      : { type: 'plan', text: planText({ ...plan.plan, moves }) }
+      : { type: 'plan', text: serializePlan({ ...plan.plan, moves }) }
   }
 
   #forgetEnded({ map }: MetaState): void {

@@ -15,7 +15,7 @@ import {
   slotMoveToUndo,
   withoutDoneSlots,
 } from '@quorate/cluster'
-import { type GroupId, limits, levels, planText } from '@quorate/protocol'
+import { type GroupId, limits, levels, serializePlan } from '@quorate/protocol'
 
 /** After slots came back, others of the same two shards wait for so long, and twice as long each time. */
 const BACKOFF_MS = 10_000
@@ -82,7 +82,7 @@ export class SlotPlacement {
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
     // Shards that such a node leads would not say after a recovery which slots they have.
-    if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: planText(plan) }
+    if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: serializePlan(plan) }
     const command = this.#next(state, views)
     if (command === null) this.#idle = { index: state.appliedIndex, ticks: this.#ticks }
     return command
@@ -122,7 +122,7 @@ export class SlotPlacement {
     const retired = this.#emptied(state)
     if (retired !== null) return { type: 'retireShard', group: retired }
     const tidied = withoutDoneSlots(state, plan)
-    return tidied === plan ? null : { type: 'plan', text: planText(tidied) }
+    return tidied === plan ? null : { type: 'plan', text: serializePlan(tidied) }
   }
 
   #isPaused(from: GroupId, to: GroupId): boolean {

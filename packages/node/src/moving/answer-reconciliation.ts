@@ -77,7 +77,7 @@ async function takeOwnership(
   }
   const others = isAll ? allSlots.filter((slot) => hasLeftoverRows(shard, slot, move)) : []
   if (!(await purged(shard, move, others))) return null
-  return { type: 'holds', slots, seals: [], lastVersion: 0, clock: 0 }
+  return { type: 'holds', slots, digests: [], lastVersion: 0, clock: 0 }
 }
 
 /** Deletes some rows of these slots. Resolves with true if none is left. */

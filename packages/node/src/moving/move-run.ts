@@ -244,7 +244,7 @@ export class MoveRun {
     this.#progress.frozenAt ??= now()
     const requestedAt = target.leaderTime()
     const answer = await this.#querySource({ type: 'freeze', move, slots })
-    if (answer?.type !== 'holds' || answer.seals.length !== answer.slots.length) return 'again'
+    if (answer?.type !== 'holds' || answer.digests.length !== answer.slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#logClockSkew(answer.clock)
       this.#progress.rollbackReason = 'clocks differ'
@@ -271,9 +271,9 @@ export class MoveRun {
     this.#deps.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })
   }
 
-  #sealed({ slots, seals, lastVersion, clock }: HoldsAnswer): void {
+  #sealed({ slots, digests, lastVersion, clock }: HoldsAnswer): void {
     for (const [at, slot] of slots.entries()) {
-      const seal = seals[at]
+      const seal = digests[at]
       if (seal !== undefined) this.#progress.seals.set(slot, seal)
     }
     const { lastVersion: version, clock: time } = this.#source
@@ -362,7 +362,7 @@ export class MoveRun {
     const { seals, copied } = this.#progress
     const known = slots.flatMap((slot) => seals.get(slot) ?? [])
     if (known.length !== slots.length) return 'again'
-    const section = { ...moveSection(target, 'accept', move, slots), seals: known, ...this.#source }
+    const section = { ...moveSection(target, 'accept', move, slots), digests: known, ...this.#source }
     const answer = await this.#withTimeout(target.propose(section))
     if (answer?.type !== 'applied') return 'again'
     const mismatched = slots.filter((slot) => this.#isArriving(slot, move))

@@ -1,6 +1,6 @@
 // Decides what the leader of a move's target does next: from the record of the move, the slots in its own log, and what the source has said
 // (docs/internals/shards.md, "Moving slots").
-import type { SlotMove, SlotSeal } from '@quorate/protocol'
+import type { SlotMove, SlotDigest } from '@quorate/protocol'
 import { awaitsReconciliation, type SlotOwner } from '@quorate/state-machine'
 
 /** 1 MiB: slots of one batch hold about as much, or there is one slot in it. What clients change meanwhile is copied while they stand still. */
@@ -20,7 +20,7 @@ export class SlotMoveProgress {
   /** Bytes of slots at the source, while it still served them. */
   readonly bytes: Map<number, number> = new Map()
   /** Seals of slots that the source has frozen. They hold as long as the slot is `arriving` here, as nothing thaws it before. */
-  readonly seals: Map<number, SlotSeal> = new Map()
+  readonly seals: Map<number, SlotDigest> = new Map()
   /** Slots that were copied since they were frozen. */
   readonly copied: Set<number> = new Set()
   /** Slots that were copied while the source still served them. */
@@ -43,7 +43,7 @@ export interface MoveView {
   /** Returns the slot as the target's log has it. */
   readonly ownerOf: (slot: number) => SlotOwner
   /** Returns what the slot's rows at the target are, as in the seal of its source. */
-  readonly sealOf: (slot: number) => SlotSeal
+  readonly sealOf: (slot: number) => SlotDigest
   /** Monotonic ms. */
   readonly now: number
 }
@@ -151,7 +151,7 @@ function taskForBatch(
   return { do: 'accept', slots: arriving }
 }
 
-const isEqual = (one: SlotSeal | undefined, other: SlotSeal): boolean =>
+const isEqual = (one: SlotDigest | undefined, other: SlotDigest): boolean =>
   one !== undefined && one.count === other.count && one.low === other.low && one.high === other.high
 
 /** Returns as many of the slots as hold about `BATCH_BYTES`, but at least one. */

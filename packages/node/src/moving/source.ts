@@ -33,7 +33,7 @@ export async function answerTarget(
       if (!shard.leads) return refused('NOT_LEADER')
       const slots = await deleteRows(shard, request.move, request.slots)
       if (slots === null) return refused(shard.leads ? 'OVERLOADED' : 'NOT_LEADER')
-      return { type: 'holds', slots, seals: [], lastVersion: 0, clock: 0 }
+      return { type: 'holds', slots, digests: [], lastVersion: 0, clock: 0 }
     }
   }
 }
@@ -85,7 +85,7 @@ async function step(
   return {
     type: 'holds',
     slots: result.holds,
-    seals: result.seals,
+    digests: result.digests,
     lastVersion: position.version,
     clock: position.t,
   }

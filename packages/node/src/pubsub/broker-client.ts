@@ -3,8 +3,8 @@ import {
   type ChannelMessage,
   Glob,
   limits,
-  type MessageClient,
-  type MessageListener,
+  type PubSubClient,
+  type PubSubListener,
   type PreparedMessage,
   QuorateError,
   TOPIC_BYTES_MAX,
@@ -46,10 +46,10 @@ function checkName(name: Uint8Array): void {
   throw new QuorateError('ARGUMENT_INVALID', 'not-done', reason)
 }
 
-export class BrokerClient implements MessageClient {
+export class BrokerClient implements PubSubClient {
   readonly #broker: Broker
   readonly #access: Pick<AccessControl, 'callerOf'>
-  readonly #listener: MessageListener
+  readonly #listener: PubSubListener
   #own = noTopics()
   /** Stands for this client in the topics of `#own`. `unsubscribeAll` replaces it; the old receiver ignores messages until a job removes it. */
   #receiver = this.#newReceiver()
@@ -61,7 +61,7 @@ export class BrokerClient implements MessageClient {
     broker: Broker,
     access: Pick<AccessControl, 'callerOf'>,
     token: string | undefined,
-    listener: MessageListener,
+    listener: PubSubListener,
   ) {
     this.#broker = broker
     this.#access = access

@@ -22,7 +22,7 @@ export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): bo
 export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
   if (!rights.has('read')) return false
   if (prefixes === null) return true
-  const head = kind === 'pattern' ? new Glob(name).head : name
+  const head = kind === 'pattern' ? new Glob(name).literalPrefix : name
   const reaches = (text: Uint8Array, prefix: Uint8Array): boolean =>
     startsWith(text, prefix) || (kind === 'pattern' && startsWith(prefix, text))
   if (prefixes.some((prefix) => reaches(head, prefix))) return true

@@ -212,7 +212,7 @@ const fenceAllSlots = (group: GroupId, move: number): Uint8Array =>
     step: 'fence',
     move,
     slots: Array.from({ length: limits.slots }, (_, slot) => slot),
-    seals: [],
+    digests: [],
     lastVersion: 0,
     clock: 0,
   })

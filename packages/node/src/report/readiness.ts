@@ -6,7 +6,7 @@ import {
   type MapGroup,
   META_GROUP,
   replicaCheck,
-  type ReplicaStanding,
+  type ReplicaReadiness,
   type ShardMap,
 } from '@quorate/protocol'
 import type { NodeDeps } from '../life/node-deps.ts'
@@ -112,6 +112,6 @@ function groupCheck(
   return found
 }
 
-function replicaStateOf({ condition, reason, raft }: HostedReplica): ReplicaStanding {
+function replicaStateOf({ condition, reason, raft }: HostedReplica): ReplicaReadiness {
   return { state: condition, reason, role: raft.role, leader: raft.leader, servesReads: raft.servesReads }
 }

@@ -55,7 +55,7 @@ export function moveSection(
   move: number,
   slots: readonly number[],
 ): MoveSection {
-  return { kind: 'move', group, step, move, slots, seals: [], lastVersion: 0, clock: 0 }
+  return { kind: 'move', group, step, move, slots, digests: [], lastVersion: 0, clock: 0 }
 }
 
 export const noKey: Uint8Array = new Uint8Array(0)

@@ -1,6 +1,6 @@
 // The recent changes of one replica of a shard, from which a stream goes on (docs/internals/watch.md, "The window").
 import {
-  type GoneReason,
+  type RemovalReason,
   isAfter,
   limits,
   type TaggedChange,
@@ -173,7 +173,7 @@ export class HistoryWindow {
 }
 
 /** A placeholder may take the place of a value, most often of one that has expired and is not swept yet. No sweep will report that value. */
-function reasonOf({ kind, deadlineBefore }: EntryChange, clock: number): GoneReason {
+function reasonOf({ kind, deadlineBefore }: EntryChange, clock: number): RemovalReason {
   if (kind === 'expired' || kind === 'evicted') return kind
   return deadlineBefore !== 0 && deadlineBefore <= clock ? 'expired' : 'deleted'
 }

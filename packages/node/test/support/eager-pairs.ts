@@ -1,5 +1,5 @@
 // Pair heartbeats in their simplest form: every group is stepped with every heartbeat and every answer, at once.
-import type { DirId, GroupId, LedGroup, PairAnswer, PairHeartbeat } from '@quorate/protocol'
+import type { DirId, GroupId, LedGroup, HeartbeatAnswer, PairHeartbeat } from '@quorate/protocol'
 import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './plain-beat.ts'
 
@@ -39,7 +39,7 @@ export class EagerPairs {
     this.#nodeOf = nodeOf
   }
 
-  receive(peer: DirId, boot: number, heartbeat: PairHeartbeat): PairAnswer | null {
+  receive(peer: DirId, boot: number, heartbeat: PairHeartbeat): HeartbeatAnswer | null {
     const heard = this.#heard.get(peer) ?? { setNumber: -1, set: [], commits: new Map(), sequence: 0 }
     this.#heard.set(peer, heard)
     const { sequence, setNumber, ledSet, commits } = heartbeat
@@ -98,7 +98,7 @@ export class EagerPairs {
     }
   }
 
-  answered(peer: DirId, answer: PairAnswer): void {
+  answered(peer: DirId, answer: HeartbeatAnswer): void {
     const pair = this.#pair(peer)
     const sent = pair.sent.get(answer.sequence)
     for (const sequence of pair.sent.keys()) if (sequence <= answer.sequence) pair.sent.delete(sequence)

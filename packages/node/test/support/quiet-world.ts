@@ -1,6 +1,6 @@
 // Raft cores on three nodes, stepped eagerly or by the product's quiet groups, with one schedule and chance by hash. Everything
 // visible is noted.
-import type { DirId, GroupId, PairAnswer, PairHeartbeat } from '@quorate/protocol'
+import type { DirId, GroupId, HeartbeatAnswer, PairHeartbeat } from '@quorate/protocol'
 import { createRaft, type Effects, type Envelope, type Input, type Message, type Raft } from '@quorate/raft'
 import { ClockMonitor } from '../../src/heartbeat/clock-monitor.ts'
 import { IdleDetector } from '../../src/heartbeat/idle-detector.ts'
@@ -365,7 +365,7 @@ export class QuietWorld {
       )
   }
 
-  #answered(id: number, from: number, answer: PairAnswer): void {
+  #answered(id: number, from: number, answer: HeartbeatAnswer): void {
     const { quiet, eager } = this.#node(id)
     if (quiet === null) eager.answered(dirOf(from), answer)
     else if (quiet.heartbeats.answered(dirOf(from), answer)) quiet.confirmed()

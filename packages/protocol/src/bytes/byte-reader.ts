@@ -1,23 +1,23 @@
 // Reads the little-endian fields of the wire format from untrusted bytes. Throws only BadFrameError.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isInteger, isMilliseconds, isNatural } from './numbers.ts'
-import { ownCopy, passingCopy } from './own-bytes.ts'
-import { hexOf, IDENTITY_BYTES, textOf } from './text.ts'
+import { ownedCopy, transientCopy } from './allocate.ts'
+import { hexOf, IDENTITY_BYTES, decodeUtf8 } from './text.ts'
 
 /** V8 keeps arrays up to this length on its heap, where they are cheap to make. */
 const ON_HEAP_BYTES_MAX = 64
 const SMALL_BYTES_MAX = 1_024
 const COPIED_BYTES_MAX = 8_192
 const noBuffer = new ArrayBuffer(0)
-const nothing = new Uint8Array(noBuffer)
+const noBytes = new Uint8Array(noBuffer)
 
 /** A read position in borrowed bytes; nothing is copied unless the method says so. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   #offset: number
-  /** The last copy of `copyWithNeighbours`, and its place in the frame. */
-  #copied: Uint8Array = nothing
+  /** The last copy of `pooledCopy`, and its place in the frame. */
+  #copied: Uint8Array = noBytes
   #copiedAt = 0
   /** The `buffer` of `#copied`. V8 does not inline that getter. */
   #copiedBuffer: ArrayBufferLike = noBuffer
@@ -107,28 +107,28 @@ export class ByteReader {
 
   /** Returns a copy, safe to keep: it never refers to the frame, and pins at most one slab of Node's 8 KiB pool. */
   copy(length: number): Uint8Array {
-    return ownCopy(this.view(length))
+    return ownedCopy(this.view(length))
   }
 
   /** As `copy`, and quicker for bytes that are usually few, such as a key. */
   slice(length: number): Uint8Array {
     const at = this.#take(length)
-    if (length > ON_HEAP_BYTES_MAX) return ownCopy(this.#bytes.subarray(at, at + length))
+    if (length > ON_HEAP_BYTES_MAX) return ownedCopy(this.#bytes.subarray(at, at + length))
     const copy = new Uint8Array(length)
     for (let index = 0; index < length; index += 1) copy[index] = this.#bytes[at + index] ?? 0
     return copy
   }
 
   /** As `copy`, for bytes that are not kept for long. */
-  passingCopy(length: number): Uint8Array {
-    return passingCopy(this.view(length))
+  transientCopy(length: number): Uint8Array {
+    return transientCopy(this.view(length))
   }
 
   /**
    * As `copy`, for many values: small ones that lie near each other are copied together, which saves two thirds of the cost. Each keeps
    * up to 8 KiB of its neighbours in memory.
    */
-  copyWithNeighbours(length: number): Uint8Array {
+  pooledCopy(length: number): Uint8Array {
     if (length > SMALL_BYTES_MAX) return this.copy(length)
     const at = this.#take(length)
     if (at < this.#copiedAt || at + length > this.#copiedAt + this.#copied.length) {
@@ -142,7 +142,7 @@ export class ByteReader {
   text(maxBytes: number): string {
     const length = this.u16()
     if (length > maxBytes) this.fail('string too long')
-    const text = textOf(this.view(length))
+    const text = decodeUtf8(this.view(length))
     return text ?? this.fail('invalid UTF-8')
   }
 

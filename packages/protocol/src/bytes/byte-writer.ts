@@ -1,6 +1,6 @@
 // Writes the little-endian fields of the wire format. A value that does not fit its field is a programming mistake: it asserts.
 import assert from 'node:assert/strict'
-import { passingBytes } from './own-bytes.ts'
+import { allocTransient } from './allocate.ts'
 import { isInteger, isMilliseconds, isNatural, U16_MAX, U32_MAX, U8_MAX } from './numbers.ts'
 import { bytesOfHex, isIdentity, isWellFormed, utf8 } from './text.ts'
 
@@ -13,7 +13,7 @@ export class ByteWriter {
 
   /** The capacity is a guess: the writer grows if needed. `own` is for a writer that lives long and never finishes. */
   constructor(capacityBytes: number, memory: 'scratch' | 'own' = 'scratch') {
-    this.#scratch = memory === 'own' ? makeScratch(capacityBytes) : takeScratch(capacityBytes)
+    this.#scratch = memory === 'own' ? makeScratch(capacityBytes) : acquireScratch(capacityBytes)
     this.#bytes = this.#scratch.bytes
     this.#view = this.#scratch.view
   }
@@ -128,9 +128,9 @@ export class ByteWriter {
   /** Returns what was written, in bytes of its own. The writer must not be used afterwards. */
   finish(): Uint8Array {
     const length = this.#offset
-    const own = passingBytes(length)
+    const own = allocTransient(length)
     own.set(this.#bytes.subarray(0, length))
-    giveBack(this.#scratch)
+    releaseScratch(this.#scratch)
     this.#offset = Number.POSITIVE_INFINITY
     return own
   }
@@ -173,7 +173,7 @@ const SCRATCH_BYTES_MIN = 65_536
 const SCRATCH_BYTES_KEPT_MAX = 8_388_608
 const SCRATCHES_KEPT_MAX = 4
 
-function takeScratch(capacityBytes: number): Scratch {
+function acquireScratch(capacityBytes: number): Scratch {
   const last = free.pop()
   if (last !== undefined && last.bytes.length >= capacityBytes) return last
   return makeScratch(Math.max(capacityBytes, SCRATCH_BYTES_MIN))
@@ -187,7 +187,7 @@ function makeScratch(capacityBytes: number): Scratch {
   }
 }
 
-function giveBack(scratch: Scratch): void {
+function releaseScratch(scratch: Scratch): void {
   if (free.length < SCRATCHES_KEPT_MAX && scratch.bytes.length <= SCRATCH_BYTES_KEPT_MAX) free.push(scratch)
 }
 

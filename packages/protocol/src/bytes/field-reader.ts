@@ -67,10 +67,10 @@ export class FieldReader {
     return value
   }
 
-  /** Reads one of `words`. */
-  word<Word extends string>(words: readonly Word[]): Word {
+  /** Reads one of `choices`. */
+  oneOf<Choice extends string>(choices: readonly Choice[]): Choice {
     const value = this.#next()
-    return words.find((word) => word === value) ?? this.fail('unknown enum value')
+    return choices.find((choice) => choice === value) ?? this.fail('unknown enum value')
   }
 
   /** Reads bytes and copies them, as msgpackr returns views. */

@@ -24,7 +24,7 @@ export function utf8(text: string): Uint8Array {
 }
 
 /** Decodes UTF-8; null if the bytes are not well-formed. */
-export function textOf(bytes: Uint8Array): string | null {
+export function decodeUtf8(bytes: Uint8Array): string | null {
   return isUtf8(bytes) ? decoder.decode(bytes) : null
 }
 

@@ -1,6 +1,6 @@
 // Requests for changes of members, over a client connection.
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import type { AdminRequest, ClientFrame, ServerFrame } from '../client-frame.ts'
 import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
@@ -25,7 +25,7 @@ export function encodeAdmin({ requestId, request }: AdminFrame): Uint8Array {
 export function decodeAdmin(bytes: Uint8Array): AdminFrame {
   const fields = new FieldReader(unpackFrame(bytes), 5)
   const requestId = fields.natural()
-  const action = fields.word(actions)
+  const action = fields.oneOf(actions)
   const group = fields.u32()
   const change = fields.natural()
   const listed = fields.array()

@@ -2,13 +2,13 @@
 // minutes, so a record is encoded in place, and needs no buffer or view of its own.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { GoneReason, WatchPosition } from '../watch.ts'
+import type { RemovalReason, WatchPosition } from '../watch.ts'
 import { RECORD_HEAD_BYTES, writeKey, writeRecordHead } from './watch-codec.ts'
 
 /** A `WatchedChange` whose value is still in its tagged form, as the state machine holds it. */
 export type TaggedChange = WatchPosition & { readonly key: Uint8Array } & (
     | { readonly type: 'set'; readonly value: Uint8Array; readonly expiresAt: number }
-    | { readonly type: 'gone'; readonly why: GoneReason }
+    | { readonly type: 'gone'; readonly why: RemovalReason }
   )
 
 const KEY_LENGTH_BYTES = 2

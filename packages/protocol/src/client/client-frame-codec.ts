@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { ClientFrame, ClientRequest, RelaxedRead } from '../client-frame.ts'
 import type { ReadSection } from '../command.ts'
@@ -123,7 +123,7 @@ export function clientRequestBytes(request: ClientRequest): number {
   const { how, near } = request
   const nearBytes =
     near === undefined ? 0 : (how === undefined ? 2 : 1) + near.versions.length * KNOWN_VERSION_BYTES
-  const fixed = READ_BYTES + howBytes(how) + nearBytes
+  const fixed = READ_BYTES + consistencyBytes(how) + nearBytes
   return request.section.keys.reduce((length, key) => length + 2 + key.length, fixed)
 }
 
@@ -157,8 +157,8 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   }
   if (request.type === 'scan') return writeScanSection(writer, request.section)
   const { how = null, near } = request
-  if (near !== undefined) writeNearHead(writer, how, near.wantsTracking)
-  else if (how !== null) writeHow(writer, how)
+  if (near !== undefined) writeNearHeader(writer, how, near.wantsTracking)
+  else if (how !== null) writeConsistency(writer, how)
   const { group, keys } = request.section
   if (keys.length === 0 || keys.length > limits.sectionCommands)
     assert.fail(`key count of a read out of range: ${keys.length}`)
@@ -183,13 +183,13 @@ function typeOf(request: ClientRequest): number {
 }
 
 /** Returns the length of `consistency u8` and, for a stale read, of `hasMaxAge u8`, `maxAge f64`. */
-function howBytes(how: RelaxedRead | undefined): number {
+function consistencyBytes(how: RelaxedRead | undefined): number {
   if (how === undefined) return 0
   if (how.consistency === 'lease') return 1
   return how.maxAge === null ? 2 : 10
 }
 
-export function writeHow(writer: ByteWriter, how: RelaxedRead): void {
+export function writeConsistency(writer: ByteWriter, how: RelaxedRead): void {
   writer.u8(how.consistency === 'lease' ? LEASE : STALE, 'consistency')
   if (how.consistency === 'lease') return
   writer.flag(how.maxAge !== null)
@@ -197,10 +197,10 @@ export function writeHow(writer: ByteWriter, how: RelaxedRead): void {
 }
 
 /** Writes what a near read has in front of its group. */
-export function writeNearHead(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
+export function writeNearHeader(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
   assert.ok(!wantsTracking || how?.consistency === 'lease', 'only a lease read may request key tracking')
   if (how === null) writer.u8(LINEARIZABLE, 'consistency')
-  else writeHow(writer, how)
+  else writeConsistency(writer, how)
   writer.flag(wantsTracking)
 }
 
@@ -226,7 +226,7 @@ function readRequest(reader: ByteReader): ClientRequest {
     case READ:
       return { type: 'read', requestId, section: readReadSection(reader) }
     case RELAXED_READ: {
-      const how = readHow(reader, reader.u8())
+      const how = readConsistency(reader, reader.u8())
       return { type: 'read', requestId, how, section: readReadSection(reader) }
     }
     case NEAR_READ:
@@ -240,7 +240,7 @@ function readRequest(reader: ByteReader): ClientRequest {
 
 function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
   const consistency = reader.u8()
-  const how = consistency === LINEARIZABLE ? null : readHow(reader, consistency)
+  const how = consistency === LINEARIZABLE ? null : readConsistency(reader, consistency)
   const wantsTracking = reader.flag()
   if (wantsTracking && consistency !== LEASE) reader.fail('only a lease read may request key tracking')
   const section = readReadSection(reader)
@@ -250,7 +250,7 @@ function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
     : { type: 'read', requestId, how, section, near }
 }
 
-function readHow(reader: ByteReader, consistency: number): RelaxedRead {
+function readConsistency(reader: ByteReader, consistency: number): RelaxedRead {
   switch (consistency) {
     case LEASE:
       return { consistency: 'lease' }

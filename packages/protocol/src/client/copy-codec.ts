@@ -4,7 +4,7 @@ import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
-import { type Plain, packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { type PackableValue, packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import type { CopiedFrame, CopyFrame } from '../client-frame.ts'
 import type { CopiedEntry, CopyAnswer, ShardCopyRequest } from '../copy.ts'
 import { errorCodes } from '../errors.ts'
@@ -14,7 +14,7 @@ import { limits } from '../limits.ts'
 import { skipValue } from '../value.ts'
 
 const requestTypes = ['begin', 'next', 'end', 'raise'] as const
-const answers = ['begun', 'entries', 'ended', 'raised', 'refused'] as const
+const answerTypes = ['begun', 'entries', 'ended', 'raised', 'refused'] as const
 
 const SLOT_BITS_BYTES = limits.slots / 8
 /** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */
@@ -31,7 +31,7 @@ export function encodeCopy({ requestId, request }: CopyFrame): Uint8Array {
 export function decodeCopy(bytes: Uint8Array): CopyFrame {
   const fields = new FieldReader(unpackFrame(bytes), 3)
   const requestId = fields.natural()
-  return { type: 'copy', requestId, request: readRequest(fields.word(requestTypes), fields.array()) }
+  return { type: 'copy', requestId, request: readRequest(fields.oneOf(requestTypes), fields.array()) }
 }
 
 /** Its decoder does not check the frame once more, as pages are many. */
@@ -42,10 +42,10 @@ export function encodeCopied({ requestId, answer }: CopiedFrame): Uint8Array {
 export function decodeCopied(bytes: Uint8Array): CopiedFrame {
   const fields = new FieldReader(unpackFrame(bytes), 3)
   const requestId = fields.natural()
-  return { type: 'copied', requestId, answer: readAnswer(fields.word(answers), fields.array()) }
+  return { type: 'copied', requestId, answer: readAnswer(fields.oneOf(answerTypes), fields.array()) }
 }
 
-function requestFields(request: ShardCopyRequest): Plain[] {
+function requestFields(request: ShardCopyRequest): PackableValue[] {
   switch (request.type) {
     case 'begin':
       return [request.group, request.slots]
@@ -70,7 +70,7 @@ function readRequest(type: ShardCopyRequest['type'], array: readonly unknown[]):
   }
 }
 
-function answerFields(answer: CopyAnswer): Plain[] {
+function answerFields(answer: CopyAnswer): PackableValue[] {
   switch (answer.type) {
     case 'begun': {
       const { copy, index, clock, lastVersion, slots, count, bytes } = answer
@@ -118,7 +118,7 @@ function readAnswer(type: CopyAnswer['type'], array: readonly unknown[]): CopyAn
     case 'raised':
       return { type, lastVersion: fields.natural(), clock: fields.natural(limits.logTimeMsMax) }
     case 'refused': {
-      const code = fields.word(errorCodes)
+      const code = fields.oneOf(errorCodes)
       const leader = fields.textOrNull(1, limits.addressBytes)
       return { type, code, leader, message: fields.text(0, limits.messageBytes) }
     }

@@ -22,7 +22,7 @@ const requestTypes = ['acquire', 'renew', 'release'] as const
 const answerTypes = ['held', 'queued', 'turn', 'ended', 'refused', 'failed'] as const
 const MESSAGE_BYTES = 1_024
 /** A guess of the length of a question or an answer. The writer grows if it is too low. */
-const USUAL_BYTES = 96
+const ESTIMATED_ITEM_BYTES = 96
 
 export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array {
   const writer = begin(clientFrameTypes.locks, requests.length)
@@ -109,7 +109,7 @@ function readOutcome(reader: ByteReader, type: LockOutcome['type']): LockOutcome
 
 function begin(frameType: number, count: number): ByteWriter {
   assert.ok(count <= limits.lockRequests, `too many locks in one frame: ${count}`)
-  const writer = new ByteWriter(USUAL_BYTES * (count + 1))
+  const writer = new ByteWriter(ESTIMATED_ITEM_BYTES * (count + 1))
   writer.u8(frameType, 'frame type')
   writer.u16(count, 'count')
   return writer

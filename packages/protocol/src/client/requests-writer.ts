@@ -27,8 +27,8 @@ import {
   SCAN_BYTES,
   WRITE,
   WRITE_BYTES,
-  writeHow,
-  writeNearHead,
+  writeConsistency,
+  writeNearHeader,
 } from './client-frame-codec.ts'
 
 /** The most bytes that a request has besides its drafts, also one that opens a session and has none. */
@@ -37,7 +37,7 @@ export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES
 export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
 
 /** A command, or several that only travel together, with the name for this attempt. */
-export interface NamedDraft extends Draft {
+export interface SequencedDraft extends Draft {
   readonly sequence: number
   /** Offsets of the commands after the first, which have the next sequences. */
   readonly extraOffsets?: readonly number[]
@@ -68,10 +68,10 @@ export class RequestsWriter {
   }
 
   /** Writes a section of commands of one session. */
-  commands<Named extends NamedDraft>(
+  commands<Sequenced extends SequencedDraft>(
     header: CommandsHeader,
-    drafts: readonly Named[],
-    notAfter: (draft: Named) => number,
+    drafts: readonly Sequenced[],
+    notAfter: (draft: Sequenced) => number,
   ): void {
     const writer = this.#writer
     const length = SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES + header.draftBytes
@@ -124,7 +124,7 @@ export class RequestsWriter {
     checkCount(drafts.length)
     this.#writer.u8(how === null ? READ : RELAXED_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
-    if (how !== null) writeHow(this.#writer, how)
+    if (how !== null) writeConsistency(this.#writer, how)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
     this.#writeDrafts(drafts)
@@ -141,7 +141,7 @@ export class RequestsWriter {
     assert.equal(versions.length, drafts.length, 'expected one version per key')
     this.#writer.u8(NEAR_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
-    writeNearHead(this.#writer, how, wantsTracking)
+    writeNearHeader(this.#writer, how, wantsTracking)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
     this.#writeDrafts(drafts)

@@ -5,14 +5,14 @@ import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import type { ClientReply, ServerFrame } from '../client-frame.ts'
 import type { Answer } from '../command.ts'
 import { errorCodes } from '../errors.ts'
 import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
 import { serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
-import { decodeShardMap, encodeShardMap, type SlotForm } from '../map/shard-map-codec.ts'
+import { decodeShardMap, encodeShardMap, type SlotEncoding } from '../map/shard-map-codec.ts'
 import type { NearNotice } from '../near.ts'
 import { decodeAdminAnswer, encodeAdminAnswer } from './admin-codec.ts'
 import { decodeCopied, encodeCopied } from './copy-codec.ts'
@@ -42,7 +42,7 @@ const AGE_BYTES_MAX = 9
  * Encodes a frame in bytes of its own. Asserts that it is not above `limits.frameBytes`: `clientReplyBytesMax` helps to cut before. `form`
  * is for a map in it.
  */
-export function encodeServerFrame(frame: ServerFrame, form: SlotForm = 'runs'): Uint8Array {
+export function encodeServerFrame(frame: ServerFrame, form: SlotEncoding = 'runs'): Uint8Array {
   if (frame.type === 'locks') return encodeLockAnswers(frame)
   if (frame.type === 'replies') return encodeReplies(frame.mapEpoch, frame.replies)
   if (frame.type === 'copied') return encodeCopied(frame)
@@ -52,7 +52,7 @@ export function encodeServerFrame(frame: ServerFrame, form: SlotForm = 'runs'): 
 
 function packServerFrame(
   frame: Exclude<ServerFrame, { type: 'locks' | 'replies' | 'copied' } | WatchNotice>,
-  form: SlotForm,
+  form: SlotEncoding,
 ): Uint8Array {
   switch (frame.type) {
     case 'hints':
@@ -89,7 +89,7 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
       return decodeWelcome(bytes)
     case serverFrameTypes.unwelcome: {
       const fields = new FieldReader(unpackFrame(bytes), 2)
-      const code = fields.word(errorCodes)
+      const code = fields.oneOf(errorCodes)
       return { type: 'unwelcome', code, message: fields.text(0, limits.messageBytes) }
     }
     case serverFrameTypes.replies:

@@ -1,7 +1,7 @@
 // The frames of watches. A record is encoded once, and a batch of records once for all streams that want it.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { passingBytes } from '../bytes/own-bytes.ts'
+import { allocTransient } from '../bytes/allocate.ts'
 import { errorCodes } from '../errors.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
@@ -9,7 +9,7 @@ import { limits } from '../limits.ts'
 import { SLOT_BITS_BYTES } from '../section/section-kind.ts'
 import { readValue, valueLength, writeValue } from '../value.ts'
 import type {
-  GoneReason,
+  RemovalReason,
   StreamEnd,
   WatchNotice,
   WatchOrigin,
@@ -98,7 +98,7 @@ export function encodeWatchRecord(record: WatchRecord): Uint8Array {
 }
 
 type RecordHead = WatchPosition &
-  ({ readonly type: 'set' | 'arrived' | 'left' } | { readonly type: 'gone'; readonly why: GoneReason })
+  ({ readonly type: 'set' | 'arrived' | 'left' } | { readonly type: 'gone'; readonly why: RemovalReason })
 
 export function writeRecordHead(writer: ByteWriter, record: RecordHead): void {
   writer.u8(recordKinds.indexOf(record.type === 'gone' ? record.why : record.type), 'kind of record')
@@ -134,7 +134,7 @@ export function encodeWatchBatch(upTo: WatchProgress, t: number, records: readon
 
 /** Returns the `changes` frame that gives a batch to one stream. */
 export function watchBatchFrame(stream: number, batch: Uint8Array): Uint8Array {
-  const frame = passingBytes(STREAM_HEAD_BYTES + batch.length)
+  const frame = allocTransient(STREAM_HEAD_BYTES + batch.length)
   frame[0] = serverFrameTypes.changes
   new DataView(frame.buffer, frame.byteOffset).setFloat64(1, stream, true)
   frame.set(batch, STREAM_HEAD_BYTES)

@@ -15,17 +15,17 @@ const INCARNATION_BYTES = 8
 const DIR_ID_BYTES = 16
 
 /** Says what is wrong with a map; null if nothing is. */
-export function faultOfShardMap(map: ShardMap): string | null {
+export function validateShardMap(map: ShardMap): string | null {
   if (!isIdentity(map.clusterId)) return 'clusterId must be 32 lower-case hex digits'
   if (!isNatural(map.epoch)) return 'epoch must be a non-negative safe integer'
   if (!isNatural(map.nextIncarnation) || map.nextIncarnation === 0)
     return 'nextIncarnation must be a positive safe integer'
   return (
-    faultOfNodes(map.nodes) ??
-    faultOfFormer(map) ??
-    faultOfGroups(map) ??
-    faultOfSlots(map) ??
-    faultOfLength(map)
+    validateNodes(map.nodes) ??
+    validateDepartedNodes(map) ??
+    validateGroups(map) ??
+    validateSlots(map) ??
+    validateSize(map)
   )
 }
 
@@ -33,7 +33,7 @@ export function faultOfShardMap(map: ShardMap): string | null {
  * A map travels whole in a welcome. Each character of a name or address counts three bytes, so that nothing has to be encoded to learn
  * the length.
  */
-function faultOfLength({ nodes, leaving, removed, groups }: ShardMap): string | null {
+function validateSize({ nodes, leaving, removed, groups }: ShardMap): string | null {
   let bytes = FIXED_BYTES + DIR_ID_BYTES * (leaving.length + removed.length)
   for (const { name, peerAddress, clientAddress } of nodes)
     bytes += NODE_BYTES + 3 * (name.length + peerAddress.length + clientAddress.length)
@@ -46,7 +46,7 @@ function faultOfLength({ nodes, leaving, removed, groups }: ShardMap): string | 
 }
 
 /** A leaving node must still be in the map, and a removed one must not. */
-function faultOfFormer({ nodes, leaving, removed }: ShardMap): string | null {
+function validateDepartedNodes({ nodes, leaving, removed }: ShardMap): string | null {
   const known = new Set(nodes.map((node) => node.dirId))
   if (removed.length > limits.mapRemoved) return 'too many removed nodes'
   if (removed.some((dirId) => !isIdentity(dirId) || known.has(dirId)))
@@ -57,7 +57,7 @@ function faultOfFormer({ nodes, leaving, removed }: ShardMap): string | null {
   return null
 }
 
-function faultOfNodes(nodes: readonly MapNode[]): string | null {
+function validateNodes(nodes: readonly MapNode[]): string | null {
   if (nodes.length > limits.mapNodes) return 'too many nodes'
   if (nodes.some((node) => !isIdentity(node.dirId))) return 'dirId must be 32 lower-case hex digits'
   if (new Set(nodes.map((node) => node.dirId)).size !== nodes.length) return 'duplicate dirId'
@@ -68,7 +68,7 @@ function faultOfNodes(nodes: readonly MapNode[]): string | null {
   return null
 }
 
-function faultOfGroups(map: ShardMap): string | null {
+function validateGroups(map: ShardMap): string | null {
   const { groups } = map
   if (groups.length > U16_MAX) return 'too many groups'
   const nodes = new Set(map.nodes.map((node) => node.dirId))
@@ -76,15 +76,15 @@ function faultOfGroups(map: ShardMap): string | null {
     if (!isNatural(group.group) || group.group > U32_MAX) return 'group id out of range'
     if (at > 0 && group.group <= (groups[at - 1]?.group ?? 0)) return 'group ids are not strictly ascending'
     if (!isNatural(group.foundedAt)) return 'foundedAt must be a non-negative safe integer'
-    const fault = faultOfReplicas(group, nodes) ?? faultOfChange(group)
-    if (fault !== null) return fault
+    const problem = validateReplicas(group, nodes) ?? validateChange(group)
+    if (problem !== null) return problem
     if (group.replicas.some(({ incarnation }) => incarnation >= map.nextIncarnation))
       return 'incarnation must be below nextIncarnation'
   }
   return null
 }
 
-function faultOfReplicas(group: MapGroup, nodes: ReadonlySet<string>): string | null {
+function validateReplicas(group: MapGroup, nodes: ReadonlySet<string>): string | null {
   const { replicas } = group
   if (replicas.length > limits.configurationReplicas) return 'too many replicas'
   if (replicas.some(({ incarnation }) => !isNatural(incarnation) || incarnation === 0)) {
@@ -96,7 +96,7 @@ function faultOfReplicas(group: MapGroup, nodes: ReadonlySet<string>): string | 
   return null
 }
 
-function faultOfChange({ replicas, founders, change }: MapGroup): string | null {
+function validateChange({ replicas, founders, change }: MapGroup): string | null {
   if (founders.length > limits.configurationReplicas || !areIncarnations(founders))
     return 'initial members must be a bounded, ascending list of incarnations'
   if (change === null) return null
@@ -114,7 +114,7 @@ function areIncarnations(list: readonly number[]): boolean {
   return list.every((incarnation, at) => isNatural(incarnation) && incarnation > (list[at - 1] ?? 0))
 }
 
-function faultOfSlots({ slots, groups }: ShardMap): string | null {
+function validateSlots({ slots, groups }: ShardMap): string | null {
   if (slots.length !== limits.slots) return 'slot table has the wrong length'
   const known = new Set(groups.map(({ group }) => group))
   return [...groupsOf(slots)].every((group) => known.has(group))

@@ -5,7 +5,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { ClusterId, DirId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import type { MapChange, MapGroup, MapNode, MapReplica, ShardMap } from '../shard-map.ts'
-import { faultOfShardMap } from './check-shard-map.ts'
+import { validateShardMap } from './check-shard-map.ts'
 import { packSlots, readPackedSlots } from './packed-slots.ts'
 import { encodeSlots, readSlots } from './slot-runs.ts'
 
@@ -34,13 +34,13 @@ export function emptyShardMap(clusterId: ClusterId): ShardMap {
 }
 
 /** How the slots are written: as runs, which every version reads, or packed, for those who tell `FEATURE_PACKED_MAPS`. */
-export type SlotForm = 'runs' | 'packed'
+export type SlotEncoding = 'runs' | 'packed'
 
 /** Encoded maps. Maps are immutable and go to every client and peer: each is checked and encoded once. */
 const encoded = { runs: new WeakMap<ShardMap, Uint8Array>(), packed: new WeakMap<ShardMap, Uint8Array>() }
 
 /** Encodes a map; asserts that `decodeShardMap` would take it. The bytes are shared: do not change them. */
-export function encodeShardMap(map: ShardMap, form: SlotForm = 'runs'): Uint8Array {
+export function encodeShardMap(map: ShardMap, form: SlotEncoding = 'runs'): Uint8Array {
   const before = encoded[form].get(map)
   if (before !== undefined) return before
   const bytes = encode(map, form === 'packed')
@@ -49,8 +49,8 @@ export function encodeShardMap(map: ShardMap, form: SlotForm = 'runs'): Uint8Arr
 }
 
 function encode(map: ShardMap, isPacked: boolean): Uint8Array {
-  const fault = faultOfShardMap(map)
-  if (fault !== null) assert.fail(`invalid shard map: ${fault}`)
+  const problem = validateShardMap(map)
+  if (problem !== null) assert.fail(`invalid shard map: ${problem}`)
   const writer = new ByteWriter(CAPACITY_BYTES)
   const isBounded = map.bytesMax !== 0
   const version = isBounded ? BOUNDED_MAP_VERSION : SHARD_MAP_VERSION
@@ -114,8 +114,8 @@ function decode(bytes: Uint8Array): ShardMap {
     slots,
   }
   reader.end()
-  const fault = faultOfShardMap(map)
-  if (fault !== null) reader.fail(fault)
+  const problem = validateShardMap(map)
+  if (problem !== null) reader.fail(problem)
   return map
 }
 

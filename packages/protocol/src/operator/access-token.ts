@@ -22,21 +22,21 @@ export const tokenHash = (secret: string): string => createHash('sha256').update
 export const noTokens: readonly AccessToken[] = []
 
 /** Returns tokens from JSON; null for anything else. */
-export function tokensOf(given: unknown): readonly AccessToken[] | null {
-  return Array.isArray(given) && given.every(isToken) ? given : null
+export function parseTokens(input: unknown): readonly AccessToken[] | null {
+  return Array.isArray(input) && input.every(isToken) ? input : null
 }
 
-const isText = (value: unknown): boolean => typeof value === 'string'
+const isString = (value: unknown): boolean => typeof value === 'string'
 
 function isToken(value: unknown): value is AccessToken {
   if (typeof value !== 'object' || value === null) return false
-  const { name, hash, rights: given, prefixes } = value as Record<string, unknown>
+  const { name, hash, rights: input, prefixes } = value as Record<string, unknown>
   return (
-    isText(name) &&
-    isText(hash) &&
-    Array.isArray(given) &&
-    given.every(isText) &&
+    isString(name) &&
+    isString(hash) &&
+    Array.isArray(input) &&
+    input.every(isString) &&
     Array.isArray(prefixes) &&
-    prefixes.every(isText)
+    prefixes.every(isString)
   )
 }

@@ -4,8 +4,8 @@ import { isNatural } from '../bytes/numbers.ts'
 import type { DirId, GroupId } from '../identity.ts'
 import { levels } from '../levels.ts'
 import { limits } from '../limits.ts'
-import { type AccessToken, noTokens, tokensOf } from './access-token.ts'
-import { noSlotPlan, type SlotPlan, slotPlanOf } from './slot-plan.ts'
+import { type AccessToken, noTokens, parseTokens } from './access-token.ts'
+import { noSlotPlan, type SlotPlan, parseSlotPlan } from './slot-plan.ts'
 
 /** Copies of each shard. The number is odd, as four copies survive no more losses than three. */
 export type Copies = 1 | 3 | 5
@@ -17,8 +17,8 @@ export type Labels = Readonly<Record<string, string>>
  * Where leaders go. Together, a write costs least; spread, they have more CPUs. `auto`: together while there is time, and spread when a node
  * has none left.
  */
-export const leaderRules = ['auto', 'even', 'together'] as const
-export type LeaderRule = (typeof leaderRules)[number]
+export const leaderPolicies = ['auto', 'even', 'together'] as const
+export type LeaderPolicy = (typeof leaderPolicies)[number]
 
 export interface ClusterPlan {
   /** What a node must know to take part (`levels`). Never shrinks. */
@@ -31,7 +31,7 @@ export interface ClusterPlan {
   readonly movesAtOnce: number
   /** Bytes of snapshots that a node sends in a second; 0 = no limit. */
   readonly bytesPerSecond: number
-  readonly leaders: LeaderRule
+  readonly leaders: LeaderPolicy
   /** Bytes that the entries of all shards may take; 0 = no limit; null = as the cluster was formed (`ShardMap.bytesMax`). */
   readonly maxBytes: number | null
   /** Nodes that are being emptied, or are kept empty. */
@@ -39,7 +39,7 @@ export interface ClusterPlan {
   /** Labels of nodes, `zone` and `host` among them. */
   readonly labels: Readonly<Record<DirId, Labels>>
   /** Moves that an operator has ordered and that are not done, in this order. */
-  readonly moves: readonly OrderedMove[]
+  readonly moves: readonly RequestedMove[]
   /** From level `slotMoves` on. */
   readonly slots: SlotPlan
   /** Those that let clients in. */
@@ -48,7 +48,7 @@ export interface ClusterPlan {
   readonly sessionSecret: string
 }
 
-export interface OrderedMove {
+export interface RequestedMove {
   readonly group: GroupId
   /** All nodes that shall host the group. */
   readonly nodes: readonly DirId[]
@@ -72,7 +72,7 @@ export const emptyPlan: ClusterPlan = {
 }
 
 /** Returns the text that is replicated. Fields that this version does not know are kept by whoever changes a plan. */
-export function planText(plan: ClusterPlan): string {
+export function serializePlan(plan: ClusterPlan): string {
   const { slots, leaders, tokens, sessionSecret, maxBytes, ...rest } = plan
   // What nobody has said anything about is left out: earlier versions write the same text.
   return JSON.stringify({
@@ -89,8 +89,8 @@ export function planText(plan: ClusterPlan): string {
 
 /** Throws a `BadFrameError` for anything that is no plan. Fields that are missing have their value from `emptyPlan`. */
 export function parsePlan(text: string): ClusterPlan {
-  const given = parseObject(text)
-  const { transactions = false, ...fields } = given as Record<string, unknown>
+  const input = parseObject(text)
+  const { transactions = false, ...fields } = input as Record<string, unknown>
   const plan = { ...emptyPlan, ...fields } as Record<keyof ClusterPlan, unknown>
   const { level } = plan
   if (!isNatural(level)) return fail('level')
@@ -98,19 +98,19 @@ export function parsePlan(text: string): ClusterPlan {
   if (typeof plan.paused !== 'boolean') fail('paused')
   if (!isNatural(plan.movesAtOnce) || plan.movesAtOnce === 0) fail('movesAtOnce')
   if (!isNatural(plan.bytesPerSecond)) fail('bytesPerSecond')
-  if (!leaderRules.some((rule) => rule === plan.leaders)) fail('leaders')
+  if (!leaderPolicies.some((rule) => rule === plan.leaders)) fail('leaders')
   if (plan.maxBytes !== null && !isNatural(plan.maxBytes)) fail('maxBytes')
-  if (!isListOf(plan.drained, isText)) fail('drained')
-  if (!isRecordOf(plan.labels, (labels) => isRecordOf(labels, isText))) fail('labels')
+  if (!isListOf(plan.drained, isString)) fail('drained')
+  if (!isRecordOf(plan.labels, (labels) => isRecordOf(labels, isString))) fail('labels')
   if (!isListOf(plan.moves, isMove)) fail('moves')
   if (typeof transactions !== 'boolean') fail('transactions')
-  if (!isText(plan.sessionSecret)) fail('sessionSecret')
-  const slots = plan.slots === noSlotPlan ? noSlotPlan : slotPlanOf(plan.slots)
+  if (!isString(plan.sessionSecret)) fail('sessionSecret')
+  const slots = plan.slots === noSlotPlan ? noSlotPlan : parseSlotPlan(plan.slots)
   return {
     ...(plan as unknown as ClusterPlan),
     level: transactions ? Math.max(level, levels.transactions) : level,
     slots: slots ?? fail('slots'),
-    tokens: tokensOf(plan.tokens) ?? fail('tokens'),
+    tokens: parseTokens(plan.tokens) ?? fail('tokens'),
   }
 }
 
@@ -128,25 +128,25 @@ function fail(field: string): never {
   throw new BadFrameError(`malformed cluster plan: invalid ${field}`)
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string'
+const isString = (value: unknown): value is string => typeof value === 'string'
 
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const isRecordOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
-  isRecord(value) && Object.values(value).every(isOne)
+const isRecordOf = (value: unknown, isItem: (one: unknown) => boolean): boolean =>
+  isRecord(value) && Object.values(value).every(isItem)
 
-const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
-  Array.isArray(value) && value.every(isOne)
+const isListOf = (value: unknown, isItem: (one: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.every(isItem)
 
 const isMove = (value: unknown): boolean =>
   isRecord(value) &&
   isNatural(value['group']) &&
-  isListOf(value['nodes'], isText) &&
+  isListOf(value['nodes'], isString) &&
   (value['nodes'] as unknown[]).length <= limits.configurationReplicas
 
 /** Spells each label as other nodes do: `A` beside a zone `a` would be a zone of its own, which nobody means. */
-export function spelledAlike<Value extends string | null>(
+export function normalizeLabelCase<Value extends string | null>(
   labels: Readonly<Record<string, Value>>,
   { nodes }: { readonly nodes: readonly { readonly labels: Labels }[] },
 ): Record<string, Value | string> {

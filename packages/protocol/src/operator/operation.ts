@@ -1,7 +1,7 @@
 // What operators ask of a cluster, and what they are told: JSON documents, for people and programs alike. Fields are only added.
 import type { GroupId } from '../identity.ts'
 import type { AccessToken } from './access-token.ts'
-import type { Copies, Labels, LeaderRule } from './cluster-plan.ts'
+import type { Copies, Labels, LeaderPolicy } from './cluster-plan.ts'
 
 /** A request to the node that leads the meta group. Any node passes it on. Nodes go by their names. */
 export type Operation =
@@ -40,7 +40,7 @@ export interface PlanChange {
   /** Limit on the snapshot bytes that a node sends; 0 is no limit. */
   readonly bytesPerSecond?: number
   /** `together` puts the leaders on one node, `even` spreads them, and `auto` spreads them only under load. */
-  readonly leaders?: LeaderRule
+  readonly leaders?: LeaderPolicy
   /** Bytes that the cluster keeps; 0 = no limit. */
   readonly maxBytes?: number
   /** Names of nodes to empty. */
@@ -137,7 +137,7 @@ export interface ClusterView {
   /** Limit on the snapshots that a node sends; 0 is no limit. */
   readonly bytesPerSecond: number
   /** Where leaders go: `auto`, `even` or `together`. */
-  readonly leaders?: LeaderRule
+  readonly leaders?: LeaderPolicy
   /** Size above which the cluster evicts; 0 is no limit. */
   readonly maxBytes?: number
   /** Only for a change of `maxBytes`. */

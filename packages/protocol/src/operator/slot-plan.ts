@@ -34,10 +34,10 @@ export const noSlotPlan: SlotPlan = {
 }
 
 /** Returns a plan from JSON with its missing fields; null if it is none. */
-export function slotPlanOf(given: unknown): SlotPlan | null {
-  if (!isRecord(given)) return null
-  const plan = { ...noSlotPlan, ...given } as Record<keyof SlotPlan, unknown>
-  const isWhole =
+export function parseSlotPlan(input: unknown): SlotPlan | null {
+  if (!isRecord(input)) return null
+  const plan = { ...noSlotPlan, ...input } as Record<keyof SlotPlan, unknown>
+  const isValid =
     areWeights(plan.weights) &&
     areWeights(plan.formerWeights) &&
     isNatural(plan.lastShard) &&
@@ -46,7 +46,7 @@ export function slotPlanOf(given: unknown): SlotPlan | null {
     plan.leaving.every(isNatural) &&
     Array.isArray(plan.orders) &&
     plan.orders.every(isOrder)
-  return isWhole ? (plan as unknown as SlotPlan) : null
+  return isValid ? (plan as unknown as SlotPlan) : null
 }
 
 const isRecord = (value: unknown): value is Record<string, unknown> =>

@@ -13,7 +13,7 @@ export function channelOf({ message }: GroupMessage): Channel {
 }
 
 /** Whether a frame of an open link may come on this connection. Greetings and `progress` never may. */
-export function travelsOn(frame: PeerFrame, channel: Channel): boolean {
+export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean {
   switch (frame.type) {
     case 'probe':
       return true

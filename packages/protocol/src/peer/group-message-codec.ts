@@ -198,7 +198,7 @@ function readEntry(reader: ByteReader, index: number, payloads: EntryPayload[]):
   if (type === undefined) reader.fail('unknown entry type')
   const bytes = reader.u32()
   const stamp = reader.natural()
-  const payload = reader.passingCopy(reader.u32())
+  const payload = reader.transientCopy(reader.u32())
   if (type === 'noop' && payload.length > 0) reader.fail('a no-op entry must not have a payload')
   payloads.push({ type, stamp, payload })
   if (type !== 'configuration') return { index, term, bytes }

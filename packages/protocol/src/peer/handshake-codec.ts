@@ -1,6 +1,6 @@
 // How nodes introduce themselves: hello, its answers, a new node's request to join, and where a member was sighted.
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import type { RunRecord, PeerFrame, PeerHello, PeerRefusal } from '../peer-frame.ts'
@@ -60,7 +60,7 @@ export function decodePeerHello(bytes: Uint8Array): PeerHello {
     to: fields.identityOrNull(),
     mapEpoch: fields.natural(),
     recoveredLog: fields.natural(),
-    channel: fields.word(channels),
+    channel: fields.oneOf(channels),
     link: fields.positive(),
   }
 }
@@ -97,7 +97,7 @@ export function encodePeerUnwelcome(frame: Frame<'unwelcome'>): Uint8Array {
 
 export function decodePeerUnwelcome(bytes: Uint8Array): Frame<'unwelcome'> {
   const fields = new FieldReader(unpackFrame(bytes), 2)
-  return { type: 'unwelcome', code: fields.word(refusals), message: fields.text(0, limits.messageBytes) }
+  return { type: 'unwelcome', code: fields.oneOf(refusals), message: fields.text(0, limits.messageBytes) }
 }
 
 export function encodeJoin(frame: Frame<'join'>): Uint8Array {

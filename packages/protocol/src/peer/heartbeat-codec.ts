@@ -2,7 +2,7 @@
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { peerFrameTypes } from '../frame-types.ts'
-import type { LedGroup, LeaderEligibility, PairAnswer, PairHeartbeat } from '../peer-frame.ts'
+import type { LedGroup, LeaderEligibility, HeartbeatAnswer, PairHeartbeat } from '../peer-frame.ts'
 
 /** `type u8`, seven f64, `flags u8`, two counts u32. */
 const HEARTBEAT_BYTES = 66
@@ -77,7 +77,7 @@ export function decodeHeartbeat(bytes: Uint8Array): PairHeartbeat {
   }
 }
 
-export function encodeHeartbeatAnswer(frame: PairAnswer): Uint8Array {
+export function encodeHeartbeatAnswer(frame: HeartbeatAnswer): Uint8Array {
   const writer = new ByteWriter(ANSWER_BYTES + frame.exceptions.length * 4)
   writer.u8(peerFrameTypes.heartbeatAnswer, 'frame type')
   writer.natural(frame.boot, 'boot')
@@ -90,7 +90,7 @@ export function encodeHeartbeatAnswer(frame: PairAnswer): Uint8Array {
   return writer.finish()
 }
 
-export function decodeHeartbeatAnswer(bytes: Uint8Array): PairAnswer {
+export function decodeHeartbeatAnswer(bytes: Uint8Array): HeartbeatAnswer {
   const reader = new ByteReader(bytes, 1)
   const boot = reader.natural()
   const setNumber = reader.natural()

@@ -1,6 +1,6 @@
 // What nodes tell each other about members of groups, besides the messages of the groups themselves.
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import type { PeerFrame } from '../peer-frame.ts'

@@ -1,6 +1,6 @@
 // What nodes tell each other for operators: the plan, operations that are passed on, and what each node finds wrong.
 import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { decodeSlotMoves, encodeSlotMoves } from '../operator/slot-move.ts'

@@ -1,7 +1,7 @@
 // Questions of a move's target to its source, and the answers.
-import type { SlotSeal, StagedEntry } from '../command.ts'
+import type { SlotDigest, StagedEntry } from '../command.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
-import { type Plain, packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { type PackableValue, packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
@@ -23,7 +23,7 @@ const requestTypes = [
   'fence',
   'own',
 ] as const
-const answers = ['refused', 'sizes', 'holds', 'versions', 'entries', 'picked', 'told'] as const
+const answerTypes = ['refused', 'sizes', 'holds', 'versions', 'entries', 'picked', 'told'] as const
 const codes = ['NOT_LEADER', 'NOT_HERE', 'OVERLOADED'] as const
 
 export function encodeSlotRequest({ requestId, group, request }: Frame<'slotRequest'>): Uint8Array {
@@ -38,7 +38,7 @@ export function decodeSlotRequest(bytes: Uint8Array): Frame<'slotRequest'> {
     type: 'slotRequest',
     requestId,
     group,
-    request: readRequest(fields.word(requestTypes), fields.array()),
+    request: readRequest(fields.oneOf(requestTypes), fields.array()),
   }
 }
 
@@ -49,10 +49,10 @@ export function encodeSlotAnswer({ requestId, answer }: Frame<'slotAnswer'>): Ui
 export function decodeSlotAnswer(bytes: Uint8Array): Frame<'slotAnswer'> {
   const fields = new FieldReader(unpackFrame(bytes), 3)
   const requestId = fields.natural()
-  return { type: 'slotAnswer', requestId, answer: readAnswer(fields.word(answers), fields.array()) }
+  return { type: 'slotAnswer', requestId, answer: readAnswer(fields.oneOf(answerTypes), fields.array()) }
 }
 
-function requestFields(request: SlotRequest): Plain[] {
+function requestFields(request: SlotRequest): PackableValue[] {
   const { move } = request
   switch (request.type) {
     case 'versions':
@@ -103,7 +103,7 @@ function readRequest(type: SlotRequest['type'], array: readonly unknown[]): Slot
     : { type, move, slots: readSlots(fields) }
 }
 
-function answerFields(answer: SlotAnswer): Plain[] {
+function answerFields(answer: SlotAnswer): PackableValue[] {
   switch (answer.type) {
     case 'refused':
       return [answer.code, answer.leader]
@@ -112,7 +112,7 @@ function answerFields(answer: SlotAnswer): Plain[] {
     case 'holds':
       return [
         encodeSlots(answer.slots),
-        answer.seals.flatMap(({ count, low, high }) => [count, low, high]),
+        answer.digests.flatMap(({ count, low, high }) => [count, low, high]),
         answer.lastVersion,
         answer.clock,
       ]
@@ -132,16 +132,16 @@ function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAn
   const fields = new FieldReader(array, type === 'holds' ? 4 : 2)
   switch (type) {
     case 'refused':
-      return { type, code: fields.word(codes), leader: fields.identityOrNull() }
+      return { type, code: fields.oneOf(codes), leader: fields.identityOrNull() }
     case 'sizes': {
       const clock = fields.natural(limits.logTimeMsMax)
       return { type, clock, bytes: naturals(fields) }
     }
     case 'holds': {
       const slots = decodeSlots(fields.view())
-      const seals = readSeals(fields, slots.length)
+      const digests = readDigests(fields, slots.length)
       const lastVersion = fields.natural()
-      return { type, slots, seals, lastVersion, clock: fields.natural(limits.logTimeMsMax) }
+      return { type, slots, digests, lastVersion, clock: fields.natural(limits.logTimeMsMax) }
     }
     case 'versions': {
       const entries = rows(fields).map((row) => {
@@ -168,11 +168,11 @@ function readReportedSlots(array: unknown): ReportedSlots {
   return { isServed, epoch, slots: readSlots(fields) }
 }
 
-const cursorFields = ({ slot, after }: SlotCursor): Plain[] => [slot, after]
+const cursorFields = ({ slot, after }: SlotCursor): PackableValue[] => [slot, after]
 
-const nextFields = (next: SlotCursor | null): Plain => (next === null ? null : cursorFields(next))
+const nextFields = (next: SlotCursor | null): PackableValue => (next === null ? null : cursorFields(next))
 
-const entryFields = ({ key, version, value, expiresAt, pinned }: StagedEntry): Plain[] => [
+const entryFields = ({ key, version, value, expiresAt, pinned }: StagedEntry): PackableValue[] => [
   key,
   version,
   encodeValue(value),
@@ -200,9 +200,9 @@ function readEntry(array: unknown): StagedEntry {
   return { key, version, value, expiresAt, pinned: fields.flag() }
 }
 
-function readKey(fields: FieldReader, least: number): Uint8Array {
+function readKey(fields: FieldReader, minLength: number): Uint8Array {
   const key = fields.copy()
-  if (key.length < least || key.length > limits.keyBytes) fields.fail('key length out of range')
+  if (key.length < minLength || key.length > limits.keyBytes) fields.fail('key length out of range')
   return key
 }
 
@@ -222,7 +222,7 @@ function naturals(fields: FieldReader): number[] {
   return listed.map(() => each.natural())
 }
 
-function readSeals(fields: FieldReader, slots: number): SlotSeal[] {
+function readDigests(fields: FieldReader, slots: number): SlotDigest[] {
   const listed = fields.array()
   if (listed.length !== 0 && listed.length !== 3 * slots) fields.fail('seal count does not match slot count')
   const each = new FieldReader(listed, listed.length)

@@ -2,7 +2,7 @@
 import zlib from 'node:zlib'
 import { FieldReader } from '../bytes/field-reader.ts'
 import { U8_MAX } from '../bytes/numbers.ts'
-import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
+import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { peerFrameTypes } from '../frame-types.ts'
@@ -80,7 +80,7 @@ export function decodeSnapshotAnswer(bytes: Uint8Array): SnapshotAnswer {
   const to = fields.positive()
   const snapshot = fields.text(1, SNAPSHOT_ID_BYTES)
   const nextChunk = fields.natural()
-  return { type: 'snapshotAnswer', group, from, to, snapshot, nextChunk, outcome: fields.word(outcomes) }
+  return { type: 'snapshotAnswer', group, from, to, snapshot, nextChunk, outcome: fields.oneOf(outcomes) }
 }
 
 function readIdentity(array: readonly unknown[]): SnapshotIdentity {

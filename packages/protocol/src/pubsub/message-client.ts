@@ -2,7 +2,7 @@
 import type { ChannelMessage, TopicKind } from './bus-message.ts'
 
 /** Calls from the node to one connection. They must not throw. */
-export interface MessageListener {
+export interface PubSubListener {
   /** `pattern` is the subscribed pattern that matched. Returns false if the connection does not take the message. */
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean
   /** The token may no longer read what the connection has subscribed to. The subscriptions have ended. */
@@ -20,7 +20,7 @@ export interface PreparedMessage {
 export type TopicScope = 'cluster' | 'node'
 
 /** One connection's use of pub/sub. */
-export interface MessageClient {
+export interface PubSubClient {
   /** Returns the number of this client's subscriptions of a kind. */
   count(kind: TopicKind): number
   names(kind: TopicKind): Uint8Array[]

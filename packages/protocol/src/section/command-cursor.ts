@@ -33,13 +33,13 @@ export const commandCondition: Readonly<Record<Condition['type'], number>> = {
 }
 
 /** True if the section at `offset` of `payload` holds commands. The bytes may also be no section at all. */
-export function startsCommands(payload: Uint8Array, offset: number): boolean {
+export function isCommandSection(payload: Uint8Array, offset: number): boolean {
   return payload[offset] === sectionKinds.commands
 }
 
 /** Returns how many commands a section says that it has, without checking it; 1 for other sections, and for bytes that are none. */
-export function claimedCommands(section: Uint8Array): number {
-  if (!startsCommands(section, 0)) return 1
+export function declaredCommandCount(section: Uint8Array): number {
+  if (!isCommandSection(section, 0)) return 1
   return Math.min(limits.sectionCommands, (section[10] ?? 1) | ((section[11] ?? 0) << 8))
 }
 
@@ -246,19 +246,19 @@ export class CommandCursor {
   #readOptions(flags: number, operands: number, at: number): number {
     this.ifVersion = 0
     this.ttl = 0
-    let behind = at
+    let nextOffset = at
     for (let left = operands; left > 0; left -= 1) {
-      if (!isInteger(this.#float(behind))) this.#fail('expected a safe integer')
-      behind += FLOAT_BYTES
+      if (!isInteger(this.#float(nextOffset))) this.#fail('expected a safe integer')
+      nextOffset += FLOAT_BYTES
     }
     if (this.condition === IF_VERSION) {
-      this.ifVersion = this.#natural(behind)
-      behind += FLOAT_BYTES
+      this.ifVersion = this.#natural(nextOffset)
+      nextOffset += FLOAT_BYTES
     }
-    if ((flags & HAS_TTL) === 0) return behind
-    this.ttl = this.#natural(behind)
+    if ((flags & HAS_TTL) === 0) return nextOffset
+    this.ttl = this.#natural(nextOffset)
     if (this.ttl === 0 || this.ttl > limits.ttlMs) this.#fail('ttl out of range')
-    return behind + FLOAT_BYTES
+    return nextOffset + FLOAT_BYTES
   }
 
   #readChanges(): readonly Change[] {

@@ -64,14 +64,14 @@ function valueBytesOf(command: CommandBody): number {
 }
 
 /**
- * Writes a command. `distance` is that of its sequence from the section's `firstSequence`: only the distance travels, so that a
+ * Writes a command. `sequenceDelta` is that of its sequence from the section's `firstSequence`: only the distance travels, so that a
  * long-lived session never runs out of numbers.
  */
 export function writeCommand(
   writer: ByteWriter,
   key: Uint8Array,
   command: CommandBody,
-  distance: number,
+  sequenceDelta: number,
   notAfter: number,
   settles = false,
 ): void {
@@ -84,7 +84,7 @@ export function writeCommand(
   writer.u8(flags | (settles ? SETTLES : 0), 'flags')
   writer.u16(key.length, 'key length')
   writer.u32(valueBytesOf(command), 'value length')
-  writer.u32(distance, 'sequence')
+  writer.u32(sequenceDelta, 'sequence')
   writer.natural(notAfter, 'notAfter')
   if (hasOptions) writeOptions(writer, command)
   else if (command.op !== 'transact') writeOperands(writer, command, operands)

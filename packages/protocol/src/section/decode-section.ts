@@ -3,7 +3,7 @@ import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { Command, CommandSection, Section, SessionId, Victim } from '../command.ts'
 import { limits } from '../limits.ts'
-import { CommandCursor, startsCommands } from './command-cursor.ts'
+import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readLock } from './lock-section.ts'
 import {
   SECTION_HEADER_BYTES,
@@ -46,7 +46,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
  * @throws BadFrameError
  */
 export function decodeSection(payload: Uint8Array, offset = 0): Decoded<Section> {
-  return startsCommands(payload, offset) ? decodeCommands(payload, offset) : decodeOther(payload, offset)
+  return isCommandSection(payload, offset) ? decodeCommands(payload, offset) : decodeOther(payload, offset)
 }
 
 /**
@@ -110,7 +110,7 @@ export function hasTransaction(payload: Uint8Array): boolean {
   const { view } = cursor
   try {
     for (let at = 0; at + SECTION_HEADER_BYTES <= payload.length;) {
-      if (startsCommands(payload, at)) {
+      if (isCommandSection(payload, at)) {
         cursor.begin(at)
         while (cursor.next()) if (cursor.changes !== null) return true
       }
@@ -128,7 +128,9 @@ export function hasTransaction(payload: Uint8Array): boolean {
 }
 
 function headerAt(payload: Uint8Array, offset: number): SectionHeader {
-  return startsCommands(payload, offset) ? headerOfCommands(payload, offset) : headerOfOther(payload, offset)
+  return isCommandSection(payload, offset)
+    ? headerOfCommands(payload, offset)
+    : headerOfOther(payload, offset)
 }
 
 // Sections of commands.

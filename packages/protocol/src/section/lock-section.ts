@@ -4,7 +4,7 @@ import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { LockSection } from '../command.ts'
 import { limits } from '../limits.ts'
-import { encodeLockValue, lockClaimIn } from '../lock.ts'
+import { encodeLockValue, decodeLockValue } from '../lock.ts'
 
 /** `epoch f64 | version f64 | hasExpired u8 | keyLength u16 | valueLength u16`. */
 const FIXED_BYTES = 21
@@ -34,7 +34,7 @@ export function readLock(reader: ByteReader): Omit<LockSection, 'kind' | 'group'
   }
   const value = reader.view(reader.u16())
   if (value.length === 0) return { ...head, claim: null }
-  return { ...head, claim: lockClaimIn(value) ?? reader.fail('malformed lock value') }
+  return { ...head, claim: decodeLockValue(value) ?? reader.fail('malformed lock value') }
 }
 
 export function writeLockKey(writer: ByteWriter, key: Uint8Array): void {

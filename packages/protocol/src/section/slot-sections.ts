@@ -2,13 +2,20 @@
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { MoveSection, MoveStep, PurgeSection, SlotSeal, StagedEntry, StageSection } from '../command.ts'
+import type {
+  MoveSection,
+  MoveStep,
+  PurgeSection,
+  SlotDigest,
+  StagedEntry,
+  StageSection,
+} from '../command.ts'
 import { limits } from '../limits.ts'
 import { readValue, valueLength, writeValue } from '../value.ts'
 
 const SLOT_BYTES = 2
 /** `count f64 | low u32 | high u32`. */
-const SEAL_BYTES = 16
+const DIGEST_BYTES = 16
 const KEY_LENGTH_BYTES = 2
 /** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */
 const ENTRY_BYTES = 23
@@ -17,32 +24,32 @@ const ENTRY_BYTES = 23
 const steps: readonly MoveStep[] = ['expect', 'freeze', 'accept', 'drop', 'thaw', 'fence', 'own']
 
 /** Steps that have a version and a clock. */
-const raises = (step: MoveStep): boolean => step === 'accept' || step === 'own'
+const hasVersionAndClock = (step: MoveStep): boolean => step === 'accept' || step === 'own'
 
 /** Returns the length that one entry adds to a `stage` section. */
 export function stagedEntryBytes({ key, value }: Pick<StagedEntry, 'key' | 'value'>): number {
   return ENTRY_BYTES + key.length + valueLength(value)
 }
 
-export function moveBodyBytes({ slots, seals, step }: MoveSection): number {
+export function moveBodyBytes({ slots, digests, step }: MoveSection): number {
   const common = 1 + 8 + slotsBytes(slots)
-  return raises(step) ? common + seals.length * SEAL_BYTES + 16 : common
+  return hasVersionAndClock(step) ? common + digests.length * DIGEST_BYTES + 16 : common
 }
 
 export function writeMove(writer: ByteWriter, section: MoveSection): void {
-  const { step, move, slots, seals, lastVersion, clock } = section
+  const { step, move, slots, digests, lastVersion, clock } = section
   writer.u8(steps.indexOf(step) + 1, 'step')
   writer.positive(move, 'move')
   writeSlots(writer, slots)
-  if (!raises(step)) {
-    if (seals.length > 0 || lastVersion !== 0 || clock !== 0)
+  if (!hasVersionAndClock(step)) {
+    if (digests.length > 0 || lastVersion !== 0 || clock !== 0)
       assert.fail(`move step ${step} must not have seals, a version or a clock`)
     return
   }
-  if (seals.length !== (step === 'accept' ? slots.length : 0))
-    assert.fail(`wrong number of seals: ${seals.length} for ${slots.length} slots`)
+  if (digests.length !== (step === 'accept' ? slots.length : 0))
+    assert.fail(`wrong number of seals: ${digests.length} for ${slots.length} slots`)
   if (clock > limits.logTimeMsMax) assert.fail(`log clock out of range: ${clock}`)
-  for (const seal of seals) writeSeal(writer, seal)
+  for (const digest of digests) writeDigest(writer, digest)
   writer.natural(lastVersion, 'lastVersion')
   writer.natural(clock, 'clock')
 }
@@ -51,12 +58,12 @@ export function readMove(reader: ByteReader): Omit<MoveSection, 'kind' | 'group'
   const step = steps[reader.u8() - 1] ?? reader.fail('unknown slot move step')
   const move = reader.positive()
   const slots = readSlots(reader)
-  if (!raises(step)) return { step, move, slots, seals: [], lastVersion: 0, clock: 0 }
-  const seals = step === 'accept' ? slots.map(() => readSeal(reader)) : []
+  if (!hasVersionAndClock(step)) return { step, move, slots, digests: [], lastVersion: 0, clock: 0 }
+  const digests = step === 'accept' ? slots.map(() => readDigest(reader)) : []
   const lastVersion = reader.natural()
   const clock = reader.natural()
   if (clock > limits.logTimeMsMax) reader.fail('log clock out of range')
-  return { step, move, slots, seals, lastVersion, clock }
+  return { step, move, slots, digests, lastVersion, clock }
 }
 
 export function stageBodyBytes({ entries, absent }: StageSection): number {
@@ -114,39 +121,39 @@ export function slotsBytes(slots: readonly number[]): number {
   return 2 + slots.length * SLOT_BYTES
 }
 
-export function sealsBytes(seals: readonly SlotSeal[]): number {
-  return 2 + seals.length * SEAL_BYTES
+export function digestsBytes(digests: readonly SlotDigest[]): number {
+  return 2 + digests.length * DIGEST_BYTES
 }
 
 /** Writes a set of slots, which must be ascending. */
-export function writeSlots(writer: ByteWriter, slots: readonly number[], least = 1): void {
-  const fault = faultOfSlots(slots, least)
-  if (fault !== null) assert.fail(fault)
+export function writeSlots(writer: ByteWriter, slots: readonly number[], minCount = 1): void {
+  const problem = validateSlots(slots, minCount)
+  if (problem !== null) assert.fail(problem)
   writer.u16(slots.length, 'slots')
   for (const slot of slots) writer.u16(slot, 'slot')
 }
 
-export function readSlots(reader: ByteReader, least = 1): number[] {
+export function readSlots(reader: ByteReader, minCount = 1): number[] {
   const count = reader.u16()
   if (count > limits.slots) reader.fail('number of slots out of range')
   const slots: number[] = []
   for (let left = count; left > 0; left -= 1) slots.push(reader.u16())
-  const fault = faultOfSlots(slots, least)
-  return fault === null ? slots : reader.fail(fault)
+  const problem = validateSlots(slots, minCount)
+  return problem === null ? slots : reader.fail(problem)
 }
 
-export function writeSeal(writer: ByteWriter, { count, low, high }: SlotSeal): void {
+export function writeDigest(writer: ByteWriter, { count, low, high }: SlotDigest): void {
   writer.natural(count, 'count')
   writer.u32(low, 'low')
   writer.u32(high, 'high')
 }
 
-export function readSeal(reader: ByteReader): SlotSeal {
+export function readDigest(reader: ByteReader): SlotDigest {
   return { count: reader.natural(), low: reader.u32(), high: reader.u32() }
 }
 
-function faultOfSlots(slots: readonly number[], least: number): string | null {
-  if (slots.length < least) return 'empty slot list'
+function validateSlots(slots: readonly number[], minCount: number): string | null {
+  if (slots.length < minCount) return 'empty slot list'
   let before = -1
   for (const slot of slots) {
     if (slot <= before || slot >= limits.slots) return 'slots are out of range or not ascending'
@@ -177,9 +184,9 @@ function writeKeys(writer: ByteWriter, keys: readonly Uint8Array[]): void {
   }
 }
 
-function readKeys(reader: ByteReader, most: number): Uint8Array[] {
+function readKeys(reader: ByteReader, maxCount: number): Uint8Array[] {
   const count = reader.u32()
-  if (count > most) reader.fail('number of rows out of range')
+  if (count > maxCount) reader.fail('number of rows out of range')
   const keys: Uint8Array[] = []
   for (let left = count; left > 0; left -= 1) keys.push(reader.view(readKeyLength(reader)))
   return keys

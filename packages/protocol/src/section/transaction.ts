@@ -112,8 +112,8 @@ function readFlags(reader: ByteReader, op: number): number {
   switch (op) {
     case OP_SET: {
       const flags = reader.flags(CONDITION_MASK | HAS_TTL | PINS | KEEPS)
-      const isTorn = (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
-      return isTorn ? reader.fail('a set with keeps cannot also have a ttl or evict: false') : flags
+      const isContradictory = (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
+      return isContradictory ? reader.fail('a set with keeps cannot also have a ttl or evict: false') : flags
     }
     case OP_TOUCH: {
       const flags = reader.flags(CONDITION_MASK | HAS_TTL)

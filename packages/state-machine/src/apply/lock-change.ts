@@ -1,5 +1,5 @@
 // Reports the entries that become locks or cease to be, whatever the cause: a leader, a user's write, a restored backup or a move.
-import { type LockAcquisitionInfo, lockClaimIn } from '@quorate/protocol'
+import { type LockAcquisitionInfo, decodeLockValue } from '@quorate/protocol'
 
 /** A change of a key that is or may have been a lock. */
 export interface LockChange {
@@ -17,7 +17,7 @@ export function reportLock(
   value: Uint8Array | null,
   version: number,
 ): void {
-  const claim = value === null ? null : lockClaimIn(value.subarray(1))
+  const claim = value === null ? null : decodeLockValue(value.subarray(1))
   if (claim !== null || wasPinned)
     changes.push({ key: new Uint8Array(key), lock: claim && { version, claim } })
 }

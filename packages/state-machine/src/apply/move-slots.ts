@@ -20,15 +20,18 @@ export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   return {
     type: 'slots',
     holds,
-    seals: step === 'freeze' ? holds.map((slot) => context.slots.seal(slot)) : [],
+    digests: step === 'freeze' ? holds.map((slot) => context.slots.seal(slot)) : [],
   }
 }
 
 /** Accepts the slots whose rows are those that the source has sealed. The others may be staged again, and accepted later. */
-function acceptSlots({ move, slots, seals, lastVersion, clock }: MoveSection, context: ApplyContext): Result {
+function acceptSlots(
+  { move, slots, digests, lastVersion, clock }: MoveSection,
+  context: ApplyContext,
+): Result {
   const complete = slots.filter((slot, at) => {
     if (context.slots.ownerOf(slot).state !== 'arriving') return true
-    const [sealed, here] = [seals[at], context.slots.seal(slot)]
+    const [sealed, here] = [digests[at], context.slots.seal(slot)]
     return here.count === sealed?.count && here.low === sealed.low && here.high === sealed.high
   })
   const holds = stepSlots('accept', move, complete, context, lastVersion)
@@ -37,7 +40,7 @@ function acceptSlots({ move, slots, seals, lastVersion, clock }: MoveSection, co
     context.lastVersion = Math.max(context.lastVersion, lastVersion)
     context.clock = Math.max(context.clock, clock)
   }
-  return { type: 'slots', holds, seals: [] }
+  return { type: 'slots', holds, digests: [] }
 }
 
 /** Serves slots again, or for the first time, as a census has decided. Rows that were never served here have to be purged before. */
@@ -50,7 +53,7 @@ function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyConte
   const holds = stepSlots('own', move, clean, context)
   // Another shard may have served the slots since, and given them higher versions than this one knows.
   if (context.slots.totals.owned > before) context.lastVersion = Math.max(context.lastVersion, lastVersion)
-  return { type: 'slots', holds, seals: [] }
+  return { type: 'slots', holds, digests: [] }
 }
 
 /** Makes rows of slots that arrive as they are at the source: with their versions and deadlines, and without new ones. */
@@ -77,7 +80,7 @@ export function purgeRows({ move, slots, keys }: PurgeSection, context: ApplyCon
   const empty = slots.filter((slot) => context.slots.seal(slot).count === 0)
   const broken = [...touched].filter((slot) => context.slots.seal(slot).count > 0)
   stepSlots('break', move, broken, context)
-  return { type: 'slots', holds: stepSlots('purge', move, empty, context), seals: [] }
+  return { type: 'slots', holds: stepSlots('purge', move, empty, context), digests: [] }
 }
 
 /** Returns the slots in which something was deleted. */

@@ -6,7 +6,7 @@ import {
   decodeSection,
   slotAt,
   slotOf,
-  startsCommands,
+  isCommandSection,
 } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
@@ -122,7 +122,7 @@ class PayloadWalk {
     const { bytes } = this.cursor
     try {
       for (let at = 0; at < bytes.length;) {
-        if (startsCommands(bytes, at)) {
+        if (isCommandSection(bytes, at)) {
           at = this.#commands(at)
         } else {
           const { section, end } = decodeSection(bytes, at)

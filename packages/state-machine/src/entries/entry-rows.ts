@@ -1,5 +1,5 @@
 // The rows that a checkpoint writes for a frozen table of entries.
-import { ownBytes, slotOf } from '@quorate/protocol'
+import { allocOwned, slotOf } from '@quorate/protocol'
 import { ENTRY_FORMAT, PINNED_ENTRY_FORMAT } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
 import type { RowChange } from '../replicated-state.ts'
@@ -19,7 +19,7 @@ export function* frozenEntryRows(frozen: EntryTable): Generator<RowChange> {
 
 function encodeEntryRow({ records }: EntryTable, ref: number): Uint8Array {
   const length = records.valueLength(ref)
-  const row = ownBytes(ENTRY_HEAD_BYTES + length)
+  const row = allocOwned(ENTRY_HEAD_BYTES + length)
   const view = new DataView(row.buffer, row.byteOffset, row.byteLength)
   view.setUint8(0, records.isPinned(ref) ? PINNED_ENTRY_FORMAT : ENTRY_FORMAT)
   view.setFloat64(1, records.version(ref), true)

@@ -3,7 +3,7 @@
  * finds them. A new value overwrites the old one if it fits. So a frozen table, which a checkpoint still reads, takes no more puts; and
  * everything read out of a record is a copy.
  */
-import { ownCopy } from '@quorate/protocol'
+import { ownedCopy } from '@quorate/protocol'
 import { type Entry, type Known, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
@@ -131,7 +131,7 @@ export class EntryTable {
   /** Returns a copy of the tagged value. */
   value(ref: number): Uint8Array {
     const at = this.records.valueAt(ref)
-    return ownCopy(this.records.chunk(ref).bytes.subarray(at, at + this.records.valueLength(ref)))
+    return ownedCopy(this.records.chunk(ref).bytes.subarray(at, at + this.records.valueLength(ref)))
   }
 
   /** Returns a copy of the key. */

@@ -1,6 +1,6 @@
 // What a read finds for one key. A typed array costs more to make than all other objects of a read together, so each
 // small value allocates only one typed array.
-import { decodeValue, ownCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
+import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
 import { entryValue, type Known } from '../entries/entry.ts'
 import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'
 
@@ -35,7 +35,8 @@ export function resultOfRecord(records: RecordArena, ref: number): ReadResult {
 /** `at` and `length` include the tag. `at` is a multiple of 4. */
 function copyValue({ bytes, words }: RecordChunk, at: number, length: number): Value {
   if (bytes[at] !== TAG_BYTES) return decodeValue(bytes.subarray(at, at + length))
-  if (length > LOOPED_BYTES_MAX) return { type: 'bytes', bytes: ownCopy(bytes.subarray(at + 1, at + length)) }
+  if (length > LOOPED_BYTES_MAX)
+    return { type: 'bytes', bytes: ownedCopy(bytes.subarray(at + 1, at + length)) }
   if (length <= ON_HEAP_BYTES_MAX) {
     const copy = new Uint8Array(length - 1)
     for (let byte = 1; byte < length; byte += 1) copy[byte - 1] = bytes[at + byte] ?? 0

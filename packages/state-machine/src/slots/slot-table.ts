@@ -2,7 +2,7 @@
 import { broken } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { addHash, type Hash } from '../hash.ts'
-import { limits, type SlotSeal } from '@quorate/protocol'
+import { limits, type SlotDigest } from '@quorate/protocol'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import { decodeContentRow, encodeContentRow } from './slot-content.ts'
@@ -97,7 +97,7 @@ export class SlotTable {
   }
 
   /** Returns number and hash of the slot's entries. */
-  seal(slot: number): SlotSeal {
+  seal(slot: number): SlotDigest {
     const { count, low, high } = this.#contents.of(slot)
     return { count, low, high }
   }

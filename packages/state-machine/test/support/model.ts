@@ -8,7 +8,7 @@ import type {
   Position,
   Result,
   Section,
-  SlotSeal,
+  SlotDigest,
   Value,
 } from '@quorate/protocol'
 import { encodeLockValue, encodeValue, slotOf } from '@quorate/protocol'
@@ -105,7 +105,7 @@ export class ShardModel {
   }
 
   /** Returns what the source of a move would say of a slot with these entries. The hash is the only thing that is not the model's own. */
-  sealOf(slot: number): SlotSeal {
+  sealOf(slot: number): SlotDigest {
     const seal = { count: 0, low: 0, high: 0 }
     for (const [name, { value, version, deadline, pinned }] of this.entriesOf(slot)) {
       const { low, high } = makeEntry(keyOf(name), encodeValue(value), version, deadline, pinned)
@@ -263,13 +263,13 @@ export class ShardModel {
         if (this.entriesOf(slot).length > 0) this.owners[slot] = { ...this.ownerOf(slot), epoch: 0 }
       }
       const empty = section.slots.filter((slot) => this.entriesOf(slot).length === 0)
-      return { type: 'slots', holds: empty.filter((slot) => this.#step(slot, 'purge', move)), seals: [] }
+      return { type: 'slots', holds: empty.filter((slot) => this.#step(slot, 'purge', move)), digests: [] }
     }
-    const { step, slots, seals } = section
+    const { step, slots, digests } = section
     const fits = (slot: number, at: number): boolean =>
       step !== 'accept' ||
       this.ownerOf(slot).state === 'owned' ||
-      plain(this.sealOf(slot)) === plain(seals[at])
+      plain(this.sealOf(slot)) === plain(digests[at])
     const isLitter = (slot: number): boolean => {
       const { state, epoch } = this.ownerOf(slot)
       return step === 'own' && state === 'gone' && epoch === 0 && this.entriesOf(slot).length > 0
@@ -281,7 +281,7 @@ export class ShardModel {
     const isRaised = step === 'own' ? Object.keys(this.slots).length > owned : holds.length > 0
     if (isRaised) this.lastVersion = Math.max(this.lastVersion, section.lastVersion)
     if (isRaised && step !== 'own') this.clock = Math.max(this.clock, section.clock)
-    return { type: 'slots', holds, seals: step === 'freeze' ? holds.map((slot) => this.sealOf(slot)) : [] }
+    return { type: 'slots', holds, digests: step === 'freeze' ? holds.map((slot) => this.sealOf(slot)) : [] }
   }
 
   /** Returns whether the step holds now. The rules are those of docs/internals/shards.md. */

@@ -101,16 +101,16 @@ export class ShardScenarioRun {
         }))
         return { kind: 'stage', group: GROUP, move, entries, absent: keys.slice(0, 1) }
       }
-      const none = { kind: 'move', ...common, seals: [], lastVersion: 0, clock: 0 } as const
+      const none = { kind: 'move', ...common, digests: [], lastVersion: 0, clock: 0 } as const
       if (what === 'doubt') return { ...none, step: 'fence', move: 2 ** 52 + move }
       const step = { ...none, step: what }
       if (what === 'own') return { ...step, lastVersion: lastVersion + 5 }
       if (what !== 'accept') return step
-      const seals = slots.map((slot, at) => {
+      const digests = slots.map((slot, at) => {
         const seal = this.model.sealOf(slot)
         return fits || at > 0 ? seal : { ...seal, low: (seal.low ^ 1) >>> 0 }
       })
-      return { ...step, seals, lastVersion: lastVersion + 5, clock: clock + 20 }
+      return { ...step, digests, lastVersion: lastVersion + 5, clock: clock + 20 }
     })()
     this.#entry('commands', 10, isAlone ? [section] : [tick, section])
     for (const slot of slots) {

@@ -3,7 +3,7 @@
  * ("Moving slots"); whatever was sent may arrive late, again, in other batches, or never. Each shard compares itself with the naive model at
  * every step; this world checks what concerns several shards at once.
  */
-import type { Answer, Section, SlotSeal, StagedEntry } from '@quorate/protocol'
+import type { Answer, Section, SlotDigest, StagedEntry } from '@quorate/protocol'
 import { expect } from 'vitest'
 import { createScrub } from '../../src/index.ts'
 import { nameOf } from './model.ts'
@@ -15,7 +15,7 @@ const text = (key: string): Uint8Array => new TextEncoder().encode(key)
 const never = Number.MAX_SAFE_INTEGER
 
 interface Seal {
-  readonly seal: SlotSeal
+  readonly seal: SlotDigest
   readonly lastVersion: number
   readonly clock: number
 }
@@ -134,13 +134,13 @@ export class SlotWorld {
       step,
       move: id,
       slots: may,
-      seals: sealed.map(({ seal }) => seal),
+      digests: sealed.map(({ seal }) => seal),
       lastVersion: Math.max(0, ...sealed.map(({ lastVersion }) => lastVersion)),
       clock: Math.max(0, ...sealed.map(({ clock }) => clock)),
     })
     if (result.type !== 'slots') throw new Error(result.type)
     for (const [nth, slot] of result.holds.entries()) {
-      const seal = result.seals[nth]
+      const seal = result.digests[nth]
       if (seal !== undefined) move.seals.set(slot, { seal, lastVersion: position.version, clock: position.t })
       if (step === 'accept' && !move.accepted.has(slot)) this.#accepted(move, slot)
       if (step === 'drop') move.dropped.add(slot)

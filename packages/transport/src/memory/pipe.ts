@@ -1,5 +1,5 @@
 // One direction of a connection in memory: frames sent at one end come out at the other, later.
-import { ownBytes } from '@quorate/protocol'
+import { allocOwned } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import type { Faults } from './faults.ts'
 
@@ -111,7 +111,7 @@ export function createPipe(options: PipeOptions): Pipe {
 }
 
 function copyOf(frame: Uint8Array): Uint8Array {
-  const copy = ownBytes(frame.length)
+  const copy = allocOwned(frame.length)
   copy.set(frame)
   return copy
 }

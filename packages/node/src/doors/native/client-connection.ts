@@ -1,7 +1,7 @@
 // One client's connection: first a hello, then requests to any group. Each is answered exactly once (rule 19).
 import assert from 'node:assert/strict'
 import {
-  agreeProtocol,
+  negotiateProtocol,
   type Answer,
   type ClientFrame,
   type ClientReply,
@@ -15,14 +15,14 @@ import {
   FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
   NODE_FEATURES,
-  offersOnlyOtherVersions,
+  isIncompatibleHello,
   type OverloadReason,
-  passingCopy,
+  transientCopy,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   type Right,
   type ShardMap,
-  type SlotForm,
+  type SlotEncoding,
 } from '@quorate/protocol'
 import { type Connection, messageOf } from '@quorate/runtime'
 import { admitWrite } from './admit-write.ts'
@@ -92,7 +92,7 @@ export class ClientConnection {
   readonly #refusals: Refusals
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
-  #slotForm: SlotForm = 'runs'
+  #slotForm: SlotEncoding = 'runs'
   #readsPinned = false
   readonly #sessions = new SessionOwnership()
   /** Null for a client that has asked for no copy, as most do. */
@@ -153,7 +153,7 @@ export class ClientConnection {
     try {
       frame = decodeClientFrame(bytes)
     } catch (error) {
-      if (this.#caller === null && offersOnlyOtherVersions(bytes))
+      if (this.#caller === null && isIncompatibleHello(bytes))
         return this.#refuse('PROTOCOL_VERSION', VERSIONS)
       return this.#refuse('BAD_FRAME', messageOf(error))
     }
@@ -225,7 +225,7 @@ export class ClientConnection {
   #hello(hello: Extract<ClientFrame, { type: 'hello' }>): void {
     const { clusterId, name, boot } = this.#deps.service.identity()
     const map = this.#deps.service.map()
-    const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax)
+    const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax)
     if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
     // This comes before the token, which a rebuilt cluster does not know. So the message must not reveal the cluster's id.
     if (hello.clusterId !== null && clusterId !== null && hello.clusterId !== clusterId)
@@ -393,7 +393,7 @@ export class ClientConnection {
     { reply, refused, denied }: Responder,
   ): void {
     const { requestId, group } = request
-    const section = passingCopy(request.section)
+    const section = transientCopy(request.section)
     const own: WriteRequest = { type: 'write', requestId, group, section }
     const { leaderTime } = shard
     const { service } = this.#deps

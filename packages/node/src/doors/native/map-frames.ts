@@ -1,21 +1,21 @@
 // Encodes frames that carry the shard map: once for all clients, as a large map takes milliseconds.
-import { encodeServerFrame, type ServerFrame, type ShardMap, type SlotForm } from '@quorate/protocol'
+import { encodeServerFrame, type ServerFrame, type ShardMap, type SlotEncoding } from '@quorate/protocol'
 
 type Welcome = Extract<ServerFrame, { readonly type: 'welcome' }>
 
 /** The frames of one node with its newest map. Connections share the bytes. */
 export class MapFrames {
   #map: ShardMap | null = null
-  readonly #pushes = new Map<SlotForm, Uint8Array>()
+  readonly #pushes = new Map<SlotEncoding, Uint8Array>()
   /** By form of the slots and version of the protocol: for the clients of one node, welcomes differ in nothing else. */
   readonly #welcomes = new Map<string, Uint8Array>()
 
-  push(map: ShardMap, form: SlotForm): Uint8Array {
+  push(map: ShardMap, form: SlotEncoding): Uint8Array {
     this.#follow(map)
     return this.#once(this.#pushes, form, () => encodeServerFrame({ type: 'map', map }, form))
   }
 
-  welcome(welcome: Welcome, form: SlotForm): Uint8Array {
+  welcome(welcome: Welcome, form: SlotEncoding): Uint8Array {
     this.#follow(welcome.map)
     const key = `${form} ${welcome.protocol}`
     return this.#once(this.#welcomes, key, () => encodeServerFrame(welcome, form))

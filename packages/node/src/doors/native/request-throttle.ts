@@ -2,11 +2,11 @@
 import {
   type Answer,
   answerBytesMax,
-  claimedCommands,
+  declaredCommandCount,
   type ClientReply,
   type ClientRequest,
   limits,
-  passingCopy,
+  transientCopy,
   requestCost,
 } from '@quorate/protocol'
 import type { RequestQueue } from '../../shares/request-queue.ts'
@@ -100,7 +100,7 @@ export class RequestThrottle {
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
     // The bytes of the frame belong to the connection again at the end of this turn.
     const own =
-      request.type === 'write' ? { ...request, section: passingCopy(request.section) } : cloneRead(request)
+      request.type === 'write' ? { ...request, section: transientCopy(request.section) } : cloneRead(request)
     const kept = { request: own, bytes, arrivedAt }
     const begin = (): void => this.#begin(kept, cost)
     const refuse = (): void => this.#handler.overloaded(kept)
@@ -146,7 +146,7 @@ export class RequestThrottle {
   }
 
   #costOf({ request, bytes }: Arrival): number {
-    if (request.type === 'write') return requestCost(claimedCommands(request.section), bytes)
+    if (request.type === 'write') return requestCost(declaredCommandCount(request.section), bytes)
     if (request.type === 'scan') return requestCost(request.section.limit, bytes)
     const { length } = request.section.keys
     return requestCost(length, bytes + Math.min(limits.frameBytes, length * this.#answerBytes))

@@ -1,5 +1,5 @@
 // Counts which keys clients read and change, while somebody wants to know.
-import { CommandCursor, startsCommands } from '@quorate/protocol'
+import { CommandCursor, isCommandSection } from '@quorate/protocol'
 import { FrequentItems } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
 
@@ -15,7 +15,7 @@ export class KeyCounts {
 
   /** `section` was validated. */
   changed(section: Uint8Array): void {
-    if (!startsCommands(section, 0)) return
+    if (!isCommandSection(section, 0)) return
     cursor.attach(section)
     cursor.begin(0)
     while (cursor.next()) {

@@ -9,7 +9,7 @@ import { isNatural } from './numbers.ts'
 import { isWellFormed } from './text.ts'
 
 /** The values that may travel in a rare frame. */
-export type Plain = null | boolean | number | string | Uint8Array | readonly Plain[]
+export type PackableValue = null | boolean | number | string | Uint8Array | readonly PackableValue[]
 
 /** A snapshot chunk, the deepest rare frame, needs 3. */
 const DEPTH_MAX = 4
@@ -17,8 +17,8 @@ const DEPTH_MAX = 4
 const packr: Packr = new Packr({ useRecords: false })
 
 /** Packs `type u8 | MessagePack`, in bytes of its own (msgpackr's results share a pool). */
-export function packFrame(type: number, fields: readonly Plain[]): Uint8Array {
-  fields.forEach(assertPlain)
+export function packFrame(type: number, fields: readonly PackableValue[]): Uint8Array {
+  fields.forEach(assertPackable)
   const packed = packr.pack(fields)
   const frame = new Uint8Array(packed.length + 1)
   frame[0] = type
@@ -27,11 +27,11 @@ export function packFrame(type: number, fields: readonly Plain[]): Uint8Array {
 }
 
 /** Asserts that every number in a rare frame is a safe integer from 0, and every text well-formed. */
-function assertPlain(value: Plain): void {
+function assertPackable(value: PackableValue): void {
   if (typeof value === 'number' && !isNatural(value))
     assert.fail(`expected a non-negative safe integer, got ${String(value)}`)
   if (typeof value === 'string' && !isWellFormed(value)) assert.fail('string contains a lone surrogate')
-  if (Array.isArray(value)) value.forEach(assertPlain)
+  if (Array.isArray(value)) value.forEach(assertPackable)
 }
 
 /**

@@ -21,7 +21,7 @@ it('idle shards let go of entries when another one comes, a little in each turn,
   const host = (group: number, bytes: number): { bytes: number } => {
     const state = {
       bytes,
-      letGo: () => {
+      shrinkCache: () => {
         const isMore = state.bytes > memory.shardEntryBytes()
         if (isMore) calls += 1
         if (isMore) state.bytes -= MIB

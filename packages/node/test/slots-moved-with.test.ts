@@ -7,7 +7,7 @@ type Owner = ReturnType<ShardState['slotOwner']>
 /** Slots 1 to 3 have the same history. */
 const shardWith = (state: Owner['state'], lastMove: number): Parameters<typeof slotsMovedWith>[1] => ({
   slotOwner: () => ({ state, move: 0, epoch: 0, lastMove }),
-  slotsLike: () => [1, 2, 3],
+  slotsWithSameOwner: () => [1, 2, 3],
 })
 
 /** A later move has taken slot 3 to another shard. */

@@ -8,10 +8,10 @@ export class BrokenInvariantError extends Error {
  * call, so hot code uses `if (...) broken(...)`.
  */
 export function assert(condition: boolean, message: string): asserts condition {
-  if (!condition) broken(message)
+  if (!condition) failInvariant(message)
 }
 
-export function broken(message: string): never {
+export function failInvariant(message: string): never {
   throw new BrokenInvariantError(message)
 }
 

@@ -1,7 +1,7 @@
 // Takes the entries out of one frozen generation of a shard's rows, for backups. A checkpoint is atomic, so they are the shard at one moment.
 import { type CopiedEntry, limits } from '@quorate/protocol'
 import { viewEntryRow } from './entries/entry.ts'
-import { decodeMachineHead } from './machine-head.ts'
+import { decodeMachineHeader } from './machine-header.ts'
 import { rowKind } from './rows/row-kind.ts'
 import type { CheckpointRow } from './shard-state.ts'
 import { decodeContentRow } from './slots/slot-content.ts'
@@ -19,20 +19,20 @@ export class FrozenEntries {
   /** The log clock of the checkpoint, ms. */
   readonly clock: number
   readonly lastVersion: number
-  /** A bit for each slot that is wanted and served here. Complete, as the next two are, once `isBegun`. */
+  /** A bit for each slot that is wanted and served here. Complete, as the next two are, once `hasMetadata`. */
   readonly slots: Uint8Array = new Uint8Array(limits.slots / 8)
   /** How many entries these slots have, with expired ones that are not swept yet. */
   count = 0
   bytes = 0
   /** All rows have passed that come ahead of entries and say something about them. */
-  isBegun = false
+  hasMetadata = false
   /** No more entries follow. */
-  isEnded = false
+  isDone = false
   readonly #wanted: Uint8Array
 
   /** `machine` is `Frozen.machine` of the checkpoint that the view shows; `wanted` has a bit for each slot. */
   constructor(machine: Uint8Array, wanted: Uint8Array) {
-    const { clock, lastVersion } = decodeMachineHead(machine)
+    const { clock, lastVersion } = decodeMachineHeader(machine)
     this.clock = clock
     this.lastVersion = lastVersion
     this.#wanted = wanted
@@ -42,14 +42,14 @@ export class FrozenEntries {
   take(rows: readonly CheckpointRow[]): CopiedEntry[] {
     const entries: CopiedEntry[] = []
     for (const row of rows) {
-      if (row.kind === rowKind.ownership) this.#own(row)
+      if (row.kind === rowKind.ownership) this.#readOwnership(row)
       else if (row.kind === rowKind.slot) this.#count(row)
-      else this.isBegun = true
+      else this.hasMetadata = true
       if (row.kind === rowKind.entry && has(this.slots, row.slot)) this.#add(row, entries)
     }
     const last = rows.at(-1)
-    if (last === undefined) this.isBegun = true
-    this.isEnded = last === undefined || last.kind > rowKind.entry
+    if (last === undefined) this.hasMetadata = true
+    this.isDone = last === undefined || last.kind > rowKind.entry
     return entries
   }
 
@@ -57,15 +57,15 @@ export class FrozenEntries {
    * Returns where the view should go on behind this row, the last one that was taken: sessions, and slots that are not copied, need not be
    * read. Null if it just goes on. Ends the copy if no slot is left.
    */
-  jumpFrom({ kind, slot }: RowPosition): RowPosition | null {
-    if (this.isEnded || !this.isBegun || (kind === rowKind.entry && has(this.slots, slot))) return null
+  nextSeek({ kind, slot }: RowPosition): RowPosition | null {
+    if (this.isDone || !this.hasMetadata || (kind === rowKind.entry && has(this.slots, slot))) return null
     let next = kind === rowKind.entry ? slot + 1 : 0
     while (next < limits.slots && !has(this.slots, next)) next += 1
-    this.isEnded = next === limits.slots
-    return this.isEnded ? null : { kind: rowKind.entry, slot: next, key: noKey }
+    this.isDone = next === limits.slots
+    return this.isDone ? null : { kind: rowKind.entry, slot: next, key: noKey }
   }
 
-  #own({ slot, key, value }: CheckpointRow): void {
+  #readOwnership({ slot, key, value }: CheckpointRow): void {
     const ownership = new SlotOwnership()
     ownership.restore(slot, key, value)
     for (let each = 0; each < limits.slots; each += 1)

@@ -65,22 +65,22 @@ export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
 export function hashRangeInto(lanes: Lanes, bytes: Uint8Array, at: number, length: number): void {
   let { low, high } = lanes
   const end = at + length
-  const whole = at + (length & ~3)
-  for (let from = at; from < whole; from += 4) {
-    const word = scrambled(
+  const aligned = at + (length & ~3)
+  for (let from = at; from < aligned; from += 4) {
+    const word = scramble(
       (bytes[from] ?? 0) |
         ((bytes[from + 1] ?? 0) << 8) |
         ((bytes[from + 2] ?? 0) << 16) |
         ((bytes[from + 3] ?? 0) << 24),
     )
-    low = mixed(low, word)
-    high = mixed(high, word)
+    low = mix(low, word)
+    high = mix(high, word)
   }
   let tail = 0
-  for (let from = end - 1; from >= whole; from--) tail = (tail << 8) | (bytes[from] ?? 0)
-  const [last, size] = [scrambled(tail), scrambled(length)]
-  lanes.low = mixed(mixed(low, last), size)
-  lanes.high = mixed(mixed(high, last), size)
+  for (let from = end - 1; from >= aligned; from--) tail = (tail << 8) | (bytes[from] ?? 0)
+  const [last, size] = [scramble(tail), scramble(length)]
+  lanes.low = mix(mix(low, last), size)
+  lanes.high = mix(mix(high, last), size)
 }
 
 /** As `hashRangeInto`, and copies the bytes in the same pass. */
@@ -93,32 +93,32 @@ export function copyAndHashInto(
   toAt: number,
 ): void {
   let { low, high } = lanes
-  const whole = length & ~3
-  for (let at = 0; at < whole; at += 4) {
+  const aligned = length & ~3
+  for (let at = 0; at < aligned; at += 4) {
     const bytes = from.getInt32(fromAt + at, true)
     to.setInt32(toAt + at, bytes, true)
-    const word = scrambled(bytes)
-    low = mixed(low, word)
-    high = mixed(high, word)
+    const word = scramble(bytes)
+    low = mix(low, word)
+    high = mix(high, word)
   }
   let tail = 0
-  for (let at = length - 1; at >= whole; at--) {
+  for (let at = length - 1; at >= aligned; at--) {
     const byte = from.getUint8(fromAt + at)
     to.setUint8(toAt + at, byte)
     tail = (tail << 8) | byte
   }
-  const last = scrambled(tail)
-  const size = scrambled(length)
-  lanes.low = mixed(mixed(low, last), size)
-  lanes.high = mixed(mixed(high, last), size)
+  const last = scramble(tail)
+  const size = scramble(length)
+  lanes.low = mix(mix(low, last), size)
+  lanes.high = mix(mix(high, last), size)
 }
 
 /** Adds a safe integer to both lanes. */
 export function hashNumberInto(lanes: Lanes, value: number): void {
-  const lowWord = scrambled(value >>> 0)
-  const highWord = scrambled(Math.floor(value / 0x1_0000_0000) | 0)
-  lanes.low = mixed(mixed(lanes.low, lowWord), highWord)
-  lanes.high = mixed(mixed(lanes.high, lowWord), highWord)
+  const lowWord = scramble(value >>> 0)
+  const highWord = scramble(Math.floor(value / 0x1_0000_0000) | 0)
+  lanes.low = mix(mix(lanes.low, lowWord), highWord)
+  lanes.high = mix(mix(lanes.high, lowWord), highWord)
 }
 
 /** Adds a safe integer to one lane, continuing from `hash`. */
@@ -146,21 +146,21 @@ function laneOf(seed: number, numbers: readonly number[], bytes: readonly Uint8A
 }
 
 /** Returns 16 hex digits. */
-export function hashText(hash: Hash): string {
+export function hashToHex(hash: Hash): string {
   return hash.high.toString(16).padStart(8, '0') + hash.low.toString(16).padStart(8, '0')
 }
 
 function mixWord(hash: number, word: number): number {
-  return mixed(hash, scrambled(word))
+  return mix(hash, scramble(word))
 }
 
 /** Returns the part of mixing in a word that does not depend on the lane. */
-function scrambled(word: number): number {
+function scramble(word: number): number {
   const product = Math.imul(word, 0xcc9e2d51)
   return Math.imul((product << 15) | (product >>> 17), 0x1b873593)
 }
 
-function mixed(hash: number, word: number): number {
+function mix(hash: number, word: number): number {
   const lane = hash ^ word
   return (Math.imul((lane << 13) | (lane >>> 19), 5) + 0xe6546b64) | 0
 }

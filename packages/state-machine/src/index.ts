@@ -32,5 +32,5 @@ export type {
   ShardStats,
 } from './shard-state.ts'
 export { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
-export { keyName, nameKey } from './entries/key-name.ts'
+export { keyName, keyFromName } from './entries/key-name.ts'
 export type { LockChange } from './apply/lock-change.ts'

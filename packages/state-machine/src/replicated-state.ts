@@ -110,14 +110,14 @@ export interface ReplicatedState {
   /**
    * Applies the log entry after `appliedIndex`. `rows` are the values of `prefetch`'s keys in order (undefined = no row). Returns, for
    * each section of the payload in order, the answers to its commands in order. A bad command is no error, but gets a verdict. If `apply`
-   * throws, an invariant is broken: that stops this replica, never the node. With `isAnswered` false (default true) the answers are not
-   * read, and need not be made. With `isReported` (default false) a shard lists its `changes`.
+   * throws, an invariant is broken: that stops this replica, never the node. With `needsAnswers` false (default true) the answers are not
+   * read, and need not be made. With `reportsChanges` (default false) a shard lists its `changes`.
    */
   apply(
     entry: AppliedEntry,
     rows: readonly (Uint8Array | undefined)[],
-    isAnswered?: boolean,
-    isReported?: boolean,
+    needsAnswers?: boolean,
+    reportsChanges?: boolean,
   ): readonly (readonly Answer[])[]
   /** Bytes of changed entries in memory, active and frozen. The host pauses apply at its limit. */
   readonly overlayBytes: number

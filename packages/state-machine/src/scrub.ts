@@ -4,11 +4,11 @@ import { slotOf } from '@quorate/protocol'
 import { assert } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
 import { decodeDeadlineRow } from './deadlines/deadline-index.ts'
-import { deadlineName, deadlineRowKey } from './deadlines/deadline-name.ts'
+import { deadlineSortKey, deadlineRowKey } from './deadlines/deadline-name.ts'
 import { decodeEntryRow, entryBytes, pinnedBytes } from './entries/entry.ts'
-import { addHash, emptySum, hashOf, hashText } from './hash.ts'
+import { addHash, emptySum, hashOf, hashToHex } from './hash.ts'
 import { keyName } from './entries/key-name.ts'
-import { decodeMachineHead, encodeMachineHead } from './machine-head.ts'
+import { decodeMachineHeader, encodeMachineHeader } from './machine-header.ts'
 import { rowKind } from './rows/row-kind.ts'
 import { decodeSessionRow, hashSession } from './sessions/session.ts'
 import type { CheckpointRow } from './shard-state.ts'
@@ -76,7 +76,7 @@ class ShardScrub implements Scrub {
       this.#endSlot()
       for (const declared of this.#declared.values()) compare(noContent(declared.slot), declared)
       const { ofEntries, ofIndex } = this.#deadlines
-      if (hashText(ofEntries) !== hashText(ofIndex))
+      if (hashToHex(ofEntries) !== hashToHex(ofIndex))
         throw new BadStateError('the deadline index does not match the entries')
       if (this.#machine !== null) this.#compareHead(this.#machine)
     })
@@ -122,7 +122,7 @@ class ShardScrub implements Scrub {
     const content = decodeContentRow(slot, key, value)
     if (this.#ownership.ownerOf(slot).state === 'none')
       throw new BadStateError(
-        `slot ${slot}: found ${contentOf(content)}, but this shard does not hold the slot`,
+        `slot ${slot}: found ${describeContent(content)}, but this shard does not hold the slot`,
       )
     this.#declared.set(slot, content)
     this.#totals.entries += content.count
@@ -149,7 +149,7 @@ class ShardScrub implements Scrub {
     this.#counted.pinnedBytes += pinnedBytes(key, entry)
     addHash(this.#counted, entry)
     if (entry.deadline === 0) return
-    const indexed = deadlineRowKey(deadlineName(entry.deadline, keyName(key)))
+    const indexed = deadlineRowKey(deadlineSortKey(entry.deadline, keyName(key)))
     addHash(this.#deadlines.ofEntries, hashOf([], [indexed]))
   }
 
@@ -166,15 +166,15 @@ class ShardScrub implements Scrub {
     if (counted === null) return
     const declared = this.#declared.get(counted.slot)
     if (declared === undefined)
-      throw new BadStateError(`slot ${counted.slot}: found ${contentOf(counted)}, but no slot row`)
+      throw new BadStateError(`slot ${counted.slot}: found ${describeContent(counted)}, but no slot row`)
     compare(counted, declared)
     this.#declared.delete(counted.slot)
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion, isTracked, isWatched } = decodeMachineHead(machine)
+    const { clock, lastVersion, isTracked, isWatched } = decodeMachineHeader(machine)
     // Each head has one encoding, so equal bytes are equal heads.
-    const rebuilt = encodeMachineHead({
+    const rebuilt = encodeMachineHeader({
       group: this.#group,
       clock,
       lastVersion,
@@ -188,13 +188,13 @@ class ShardScrub implements Scrub {
 }
 
 function compare(counted: SlotContent, declared: SlotContent): void {
-  const [found, expected] = [contentOf(counted), contentOf(declared)]
+  const [found, expected] = [describeContent(counted), describeContent(declared)]
   if (found !== expected)
     throw new BadStateError(`slot ${declared.slot}: found ${found}, but its row says ${expected}`)
 }
 
-function contentOf(slot: SlotContent): string {
-  return `${slot.count} entries of ${slot.bytes} bytes (${slot.pinnedBytes} pinned) with hash ${hashText(slot)}`
+function describeContent(slot: SlotContent): string {
+  return `${slot.count} entries of ${slot.bytes} bytes (${slot.pinnedBytes} pinned) with hash ${hashToHex(slot)}`
 }
 
 function follows(before: CheckpointRow, row: CheckpointRow): boolean {

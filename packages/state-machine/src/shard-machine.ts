@@ -4,16 +4,16 @@ import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
 import type { LockChange } from './apply/lock-change.ts'
-import { assert, broken } from './assert.ts'
+import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
 import { ColdCursor, type ColdScan } from './eviction/cold-cursor.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
 import { EvictionHand } from './eviction/eviction-hand.ts'
-import { hashOf, hashText } from './hash.ts'
-import { KnownEntries } from './entries/known-entries.ts'
+import { hashOf, hashToHex } from './hash.ts'
+import { InMemoryEntries } from './entries/in-memory-entries.ts'
 import { LookedUpKeys } from './entries/looked-up-keys.ts'
-import { decodeMachineHead, encodeMachineHead, type MachineHead } from './machine-head.ts'
+import { decodeMachineHeader, encodeMachineHeader, type MachineHeader } from './machine-header.ts'
 import { PageReads } from './reads/page-reads.ts'
 import { PointReads } from './reads/point-reads.ts'
 import { fillMissing, missingRows, type PreparedEntry, prepareEntry } from './apply/prepared-entry.ts'
@@ -53,7 +53,7 @@ export class ShardMachine implements ShardState {
   readonly group: number
   readonly #slots: SlotTable = new SlotTable()
   readonly #sessions: SessionTable = new SessionTable()
-  readonly #known: KnownEntries
+  readonly #known: InMemoryEntries
   readonly #deadlines: DeadlineIndex
   readonly #hand: EvictionHand
   readonly #cold: ColdCursor
@@ -83,7 +83,7 @@ export class ShardMachine implements ShardState {
 
   constructor(group: number, options: ShardStateOptions) {
     this.group = group
-    this.#known = new KnownEntries(options.hotBytesMax ?? HOT_BYTES_MAX, options.keySeed ?? noSeed)
+    this.#known = new InMemoryEntries(options.hotBytesMax ?? HOT_BYTES_MAX, options.keySeed ?? noSeed)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)
     this.#hand = new EvictionHand(this.#known, this.#slots)
     this.#cold = new ColdCursor(this.#known, this.#slots)
@@ -145,8 +145,8 @@ export class ShardMachine implements ShardState {
     return this.#slots.gone
   }
 
-  slotsLike(slot: number): readonly number[] {
-    return this.#slots.slotsLike(slot)
+  slotsWithSameOwner(slot: number): readonly number[] {
+    return this.#slots.slotsWithSameOwner(slot)
   }
 
   slotsIn(state: SlotState): readonly number[] {
@@ -165,8 +165,8 @@ export class ShardMachine implements ShardState {
     return this.#known.hot.bytes
   }
 
-  letGo(): boolean {
-    return this.#known.hot.letGo()
+  shrinkCache(): boolean {
+    return this.#known.hot.shrinkCache()
   }
 
   get scan(): RowScan | null {
@@ -240,16 +240,16 @@ export class ShardMachine implements ShardState {
   apply(
     entry: AppliedEntry,
     rows: readonly (Uint8Array | undefined)[],
-    isAnswered = true,
-    isReported = false,
+    needsAnswers = true,
+    reportsChanges = false,
   ): readonly (readonly Answer[])[] {
     const { index, term, stamp } = entry
-    if (this.#broken) broken(`group ${this.group}: cannot apply after an earlier apply failed`)
+    if (this.#broken) failInvariant(`group ${this.group}: cannot apply after an earlier apply failed`)
     if (index !== this.#appliedIndex + 1)
-      broken(`entry ${index} does not follow applied index ${this.#appliedIndex}`)
+      failInvariant(`entry ${index} does not follow applied index ${this.#appliedIndex}`)
     if (term < this.#appliedTerm)
-      broken(`entry ${index} has term ${term}, below applied term ${this.#appliedTerm}`)
-    if (!Number.isSafeInteger(stamp) || stamp < 0) broken(`entry ${index}: invalid stamp ${stamp}`)
+      failInvariant(`entry ${index} has term ${term}, below applied term ${this.#appliedTerm}`)
+    if (!Number.isSafeInteger(stamp) || stamp < 0) failInvariant(`entry ${index}: invalid stamp ${stamp}`)
     const prepared = this.#takePrepared(entry, rows.length)
     fillMissing(prepared, rows, this.#known)
     this.#broken = true
@@ -271,9 +271,9 @@ export class ShardMachine implements ShardState {
       deadlines: this.#deadlines,
       removals,
       lockChanges: [],
-      changes: isReported ? [] : null,
-      isAnswered,
-      seenBytes: 0,
+      changes: reportsChanges ? [] : null,
+      needsAnswers,
+      returnedValueBytes: 0,
     }
     const answers = applySections(prepared, context)
     this.#lastVersion = context.lastVersion
@@ -289,8 +289,8 @@ export class ShardMachine implements ShardState {
     this.#changes = context.changes ?? noChanges
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
     this.#deadlines.trim()
-    this.#rememberUnchanged(prepared)
-    this.#letGo()
+    this.#cacheUnchanged(prepared)
+    this.#dropReferences()
     return answers
   }
 
@@ -305,25 +305,25 @@ export class ShardMachine implements ShardState {
     const prepared = matches ? last.entry : this.#prepare(entry)
     this.#scan = null
     const wanted = prepared.missing.length
-    if (prepared.scan !== null) broken(`entry ${entry.index}: applied without its scan`)
-    if (rowCount !== wanted) broken(`entry ${entry.index}: expected ${wanted} rows, got ${rowCount}`)
+    if (prepared.scan !== null) failInvariant(`entry ${entry.index}: applied without its scan`)
+    if (rowCount !== wanted) failInvariant(`entry ${entry.index}: expected ${wanted} rows, got ${rowCount}`)
     // The rows of an older prefetch may have the right number, but other keys.
-    if (!matches && wanted > 0) broken(`entry ${entry.index}: applied without its prefetch`)
+    if (!matches && wanted > 0) failInvariant(`entry ${entry.index}: applied without its prefetch`)
     return prepared
   }
 
   /** Drops references, so that a log entry keeps no payload and no table alive. */
-  #letGo(): void {
+  #dropReferences(): void {
     this.#cursor.attach()
     this.#keys.end()
-    this.#known.forgetFound()
+    this.#known.clearLastResult()
   }
 
-  #rememberUnchanged({ missing, fetched }: PreparedEntry): void {
+  #cacheUnchanged({ missing, fetched }: PreparedEntry): void {
     const { hot } = this.#known
     for (const { name, key, hash } of missing) {
       const known = fetched.get(name)
-      if (known !== undefined && !this.#known.isDirty(key, hash)) hot.remember(key, hash, known)
+      if (known !== undefined && !this.#known.isDirty(key, hash)) hot.insert(key, hash, known)
     }
     hot.unpin()
   }
@@ -355,7 +355,7 @@ export class ShardMachine implements ShardState {
   freeze(): Frozen {
     assert(!this.#broken, `group ${this.group}: cannot freeze after an earlier apply failed`)
     assert(this.#freezes === this.#releases, `group ${this.group}: frozen twice`)
-    const machine = encodeMachineHead(this.#head())
+    const machine = encodeMachineHeader(this.#head())
     const { overlay } = this.#known
     overlay.freeze()
     this.#deadlines.freeze()
@@ -406,10 +406,10 @@ export class ShardMachine implements ShardState {
     // Without the mark the hash is that of releases that know no mark.
     const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isTracked ? [1] : [])]
     if (this.#isWatched) numbers.push(2)
-    return hashText(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
+    return hashToHex(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
   }
 
-  #head(): MachineHead {
+  #head(): MachineHeader {
     const { count, bytes } = this.#slots.totals
     return {
       group: this.group,
@@ -428,7 +428,7 @@ export class ShardMachine implements ShardState {
 
   /** Takes over a checkpoint. Only for a new machine. */
   restore(checkpoint: ShardCheckpoint): void {
-    const head = decodeMachineHead(checkpoint.machine)
+    const head = decodeMachineHeader(checkpoint.machine)
     const sessionRows: CheckpointRow[] = []
     for (const row of checkpoint.rows) {
       const { slot, key, value } = row
@@ -448,7 +448,7 @@ export class ShardMachine implements ShardState {
     this.#isTracked = head.isTracked
     this.#isWatched = head.isWatched
     // Each head has one encoding, so equal bytes are equal heads.
-    const rebuilt = encodeMachineHead(this.#head())
+    const rebuilt = encodeMachineHeader(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {
       throw new BadStateError(
         `group ${this.group}: the rows do not add up to the totals in the checkpoint header at index ${checkpoint.appliedIndex}`,

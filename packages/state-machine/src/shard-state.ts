@@ -48,7 +48,7 @@ export interface ShardState extends ReplicatedState {
   /**
    * Drops clean entries from memory for a millisecond, as `hotBytesMax` has become lower. Returns true if it did: there may be more.
    */
-  letGo(): boolean
+  shrinkCache(): boolean
   /** Returns a scan of the store that finds victims unknown to memory: the next ones in (slot, key) order, round and round. */
   scanCold(): ColdScan | null
   /**
@@ -80,7 +80,7 @@ export interface ShardState extends ReplicatedState {
   /** How many slots are `gone`: other shards have them, or are about to, and their rows are still here. */
   readonly goneSlots: number
   /** Returns all slots that have left, or come, together with this one, ascending. */
-  slotsLike(slot: number): readonly number[]
+  slotsWithSameOwner(slot: number): readonly number[]
   /** Returns all slots in this state, ascending. */
   slotsIn(state: SlotState): readonly number[]
   /** Begins the next page of a copy of slots, whatever their state. */
@@ -105,7 +105,7 @@ export interface ShardStats {
 
 export interface ShardStateOptions {
   /**
-   * Bytes of clean entries kept in memory. Default 64 MiB. A function is asked each time; `letGo` follows where it says less than before. No
+   * Bytes of clean entries kept in memory. Default 64 MiB. A function is asked each time; `shrinkCache` follows where it says less than before. No
    * influence on replicated state.
    */
   readonly hotBytesMax?: number | (() => number)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AnswerWindow } from '../src/sessions/answer-window.ts'
 import { addHash, emptySum } from '../src/hash.ts'
-import { type Applied, storedAnswer, storedAnswerHash } from '../src/sessions/stored-answer.ts'
+import { type AppliedAnswer, storedAnswer, storedAnswerHash } from '../src/sessions/stored-answer.ts'
 
 const step = fc.oneof(
   {
@@ -30,13 +30,13 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('clone' as const) }),
 )
 
-const answerOf = (sequence: number, isWritten: boolean): Applied => ({
+const answerOf = (sequence: number, isWritten: boolean): AppliedAnswer => ({
   type: 'applied',
   position: { epoch: 2, version: sequence + 5, t: 1_700_000_000_000 + sequence },
   result: isWritten ? { type: 'written', version: sequence + 5 } : { type: 'deleted', existed: true },
 })
 
-function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, Applied>): void {
+function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, AppliedAnswer>): void {
   const sum = emptySum()
   let bytes = 0
   for (const [sequence, answer] of truth) {
@@ -60,9 +60,12 @@ test('E1: a window of answers is what a map of them would be, whatever is stored
       fc.constantFrom(0, 2 ** 31 - 500, 2 ** 33 + 7, 2 ** 52),
       (steps, start) => {
         let window = new AnswerWindow()
-        let truth = new Map<number, Applied>()
+        let truth = new Map<number, AppliedAnswer>()
         let ackedUpTo = start
-        const clones: { readonly window: AnswerWindow; readonly truth: ReadonlyMap<number, Applied> }[] = []
+        const clones: {
+          readonly window: AnswerWindow
+          readonly truth: ReadonlyMap<number, AppliedAnswer>
+        }[] = []
         for (const one of steps) {
           if (one.do === 'store') {
             for (

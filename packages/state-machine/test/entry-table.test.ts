@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
-import { type Entry, type Known, makeEntry } from '../src/entries/entry.ts'
+import { type Entry, type MaybeEntry, makeEntry } from '../src/entries/entry.ts'
 import { byteSource, EntryTable } from '../src/entries/entry-table.ts'
-import { KnownEntries } from '../src/entries/known-entries.ts'
+import { InMemoryEntries } from '../src/entries/in-memory-entries.ts'
 import { keyHash } from '../src/entries/key-hash.ts'
 
 const seed = { low: 0x1234_5678, high: 0x0bad_cafe }
@@ -34,8 +34,8 @@ function put(table: EntryTable, key: Uint8Array, hash: number, { value, version,
   return ref
 }
 
-const contents = (table: EntryTable): Map<string, Known> => {
-  const found = new Map<string, Known>()
+const contents = (table: EntryTable): Map<string, MaybeEntry> => {
+  const found = new Map<string, MaybeEntry>()
   for (let ref = table.next(0); ref !== 0; ref = table.next(ref)) {
     const name = Buffer.from(table.key(ref)).toString('hex')
     expect(found.has(name)).toBe(false)
@@ -45,7 +45,7 @@ const contents = (table: EntryTable): Map<string, Known> => {
 }
 
 /** As `toEqual`, but quick for values of a mebibyte. */
-function expectKnown(found: Known | undefined, expected: Known | undefined): void {
+function expectKnown(found: MaybeEntry | undefined, expected: MaybeEntry | undefined): void {
   const { value, ...head } = found ?? { value: null }
   const { value: expectedValue, ...expectedHead } = expected ?? { value: null }
   expect(found === null).toBe(expected === null)
@@ -53,7 +53,7 @@ function expectKnown(found: Known | undefined, expected: Known | undefined): voi
   expect(Buffer.compare(value ?? new Uint8Array(0), expectedValue ?? new Uint8Array(0))).toBe(0)
 }
 
-function expectContents(table: EntryTable, expected: ReadonlyMap<string, Known>): void {
+function expectContents(table: EntryTable, expected: ReadonlyMap<string, MaybeEntry>): void {
   const found = contents(table)
   expect([...found.keys()].toSorted()).toEqual([...expected.keys()].toSorted())
   for (const [name, known] of found) expectKnown(known, expected.get(name))
@@ -81,24 +81,24 @@ const step = fc.oneof(
 
 /** Overlay and hot entries above a store, and the expected contents. */
 class Memory {
-  readonly known: KnownEntries
-  readonly truth = new Map<string, Known>()
-  readonly store = new Map<string, Known>()
-  frozen: Map<string, Known> | null = null
-  dirty = new Map<string, Known>()
+  readonly known: InMemoryEntries
+  readonly truth = new Map<string, MaybeEntry>()
+  readonly store = new Map<string, MaybeEntry>()
+  frozen: Map<string, MaybeEntry> | null = null
+  dirty = new Map<string, MaybeEntry>()
   /** Results of reads, each with a copy that nothing else can change. */
   readonly reads: { given: Uint8Array; copy: Uint8Array }[] = []
 
   constructor(hotBytesMax: number, collide: boolean) {
-    this.known = new KnownEntries(hotBytesMax, seed)
+    this.known = new InMemoryEntries(hotBytesMax, seed)
     if (collide) this.known.hash = () => 7
   }
 
-  put(key: Uint8Array, known: Known): void {
+  put(key: Uint8Array, known: MaybeEntry): void {
     const name = Buffer.from(key).toString('hex')
     const hash = this.known.hash(key)
     const { active } = this.known.overlay
-    if (known === null) active.putKnown(key, hash, null)
+    if (known === null) active.putEntry(key, hash, null)
     else put(active, key, hash, known)
     this.truth.set(name, known)
     this.dirty.set(name, known)
@@ -112,7 +112,7 @@ class Memory {
     expectKnown(found, this.truth.get(name) ?? null)
     const dirty = this.dirty.has(name) ? this.dirty : this.frozen
     expectKnown(this.known.findDirty(key, hash), dirty?.get(name))
-    if (memory === undefined) this.known.hot.remember(key, hash, found)
+    if (memory === undefined) this.known.hot.insert(key, hash, found)
     if (found !== null) this.reads.push({ given: found.value, copy: new Uint8Array(found.value) })
   }
 
@@ -227,7 +227,7 @@ describe('a table of entries', () => {
     }
     expect(table.bytes).toBeLessThan(10_000)
     put(table, key, 3, makeEntry(key, new Uint8Array(900_000), 1, 0))
-    table.putKnown(key, 3, null)
+    table.putEntry(key, 3, null)
     expect(table.bytes).toBeLessThan(10_000)
     expect(table.known(table.find(key, 0, 2, 3))).toBeNull()
   })

@@ -3,7 +3,7 @@ import type { Command, Section, Victim } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { addHash, hashOf, subtractHash } from '../src/hash.ts'
 import { createScrub, ENTRY_OVERHEAD_BYTES, rowKind } from '../src/index.ts'
-import { decodeMachineHead, encodeMachineHead } from '../src/machine-head.ts'
+import { decodeMachineHeader, encodeMachineHeader } from '../src/machine-header.ts'
 import type { SlotState } from '../src/slots/slot-owner.ts'
 import { commandsEntry, foundAll, GROUP, StateTestReplica } from './support/replica.ts'
 
@@ -64,13 +64,13 @@ class EvictionTestShard {
     const row = this.replica.storedRows.find(({ kind }) => kind === rowKind.ownership)?.value
     const machine = this.replica.storedMachine
     if (row === undefined || machine === null) throw new Error('no checkpoint')
-    const head = decodeMachineHead(machine)
+    const head = decodeMachineHeader(machine)
     const slotHash = { ...head.slotHash }
     subtractHash(slotHash, hashOf([], [row]))
     row[5] = ['leaving', 'gone', 'arriving'].indexOf(state) + 2
     new DataView(row.buffer, row.byteOffset).setFloat64(6, 9, true)
     addHash(slotHash, hashOf([], [row]))
-    machine.set(encodeMachineHead({ ...head, slotHash }))
+    machine.set(encodeMachineHeader({ ...head, slotHash }))
     this.replica.restart()
   }
 

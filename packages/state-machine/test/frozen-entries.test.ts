@@ -23,12 +23,12 @@ function copy({ storedRows, storedMachine }: StateTestReplica, wanted: Uint8Arra
   const frozen = new FrozenEntries(storedMachine ?? new Uint8Array(0), wanted)
   const entries = []
   let read = 0
-  while (!frozen.isEnded) {
+  while (!frozen.isDone) {
     const page = left.splice(0, pageRows)
     read += page.length
     entries.push(...frozen.take(page))
     const last = page.at(-1)
-    const place = last === undefined ? null : frozen.jumpFrom(last)
+    const place = last === undefined ? null : frozen.nextSeek(last)
     if (place === null) continue
     expect(last === undefined ? 1 : compared(last, place)).toBeLessThan(0)
     left.splice(0, left.filter((row) => compared(row, place) < 0).length)

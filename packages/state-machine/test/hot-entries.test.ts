@@ -2,10 +2,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
-import { type Entry, type Known, makeEntry } from '../src/entries/entry.ts'
-import { HotEntries, type HotTables } from '../src/entries/hot-entries.ts'
+import { type Entry, type MaybeEntry, makeEntry } from '../src/entries/entry.ts'
+import { HotEntries, type HotTableLimits } from '../src/entries/hot-entries.ts'
 import { keyHash } from '../src/entries/key-hash.ts'
-import { KnownEntries } from '../src/entries/known-entries.ts'
+import { InMemoryEntries } from '../src/entries/in-memory-entries.ts'
 import { Overlay } from '../src/entries/overlay.ts'
 
 function entry(name: string, version: number, size = 1): Entry {
@@ -15,11 +15,11 @@ function entry(name: string, version: number, size = 1): Entry {
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name))
 const hashOf = (name: string): number => keyHash({ low: 1, high: 2 }, bytesOf(name), 0, name.length)
 
-function put(overlay: Overlay, name: string, known: Known): void {
-  overlay.active.putKnown(bytesOf(name), hashOf(name), known)
+function put(overlay: Overlay, name: string, known: MaybeEntry): void {
+  overlay.active.putEntry(bytesOf(name), hashOf(name), known)
 }
 
-function find(hot: HotEntries, name: string): Known | undefined {
+function find(hot: HotEntries, name: string): MaybeEntry | undefined {
   const key = bytesOf(name)
   for (const table of hot.tables.toReversed()) {
     const ref = table.find(key, 0, key.length, hashOf(name))
@@ -29,7 +29,7 @@ function find(hot: HotEntries, name: string): Known | undefined {
 }
 
 /** Every released overlay becomes a table; few tables are kept, and they are merged record by record. */
-const manyTables: HotTables = { tablesMax: 2, copiedEntriesMax: 0, copiedBytesMax: 0, mergedMax: 1 }
+const manyTables: HotTableLimits = { tablesMax: 2, copiedEntriesMax: 0, copiedBytesMax: 0, mergedMax: 1 }
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f']
 const step = fc.oneof(
@@ -55,12 +55,12 @@ test('rule 27: overlay before hot entries before store is always the newest, wha
       // Values with a chunk of their own are rare, as they take long.
       fc.constantFrom(1, 1, 1, 1, 1, 1, 1, 1, 1, 140_000),
       (steps, limit, tables, size) => {
-        const known = new KnownEntries(limit, { low: 1, high: 2 }, tables)
+        const known = new InMemoryEntries(limit, { low: 1, high: 2 }, tables)
         const { overlay, hot } = known
-        const truth = new Map<string, Known>()
-        const store = new Map<string, Known>()
-        let dirty = new Map<string, Known>()
-        let frozen: Map<string, Known> | null = null
+        const truth = new Map<string, MaybeEntry>()
+        const store = new Map<string, MaybeEntry>()
+        let dirty = new Map<string, MaybeEntry>()
+        let frozen: Map<string, MaybeEntry> | null = null
         let version = 0
         const wrong: string[] = []
         for (const { do: what, name, absent } of steps) {
@@ -76,7 +76,7 @@ test('rule 27: overlay before hot entries before store is always the newest, wha
             if (memory === undefined && hot.holdsAll && found !== null) wrong.push(`${name}: not in memory`)
             if (found?.version !== truth.get(name)?.version)
               wrong.push(`${name}: ${found?.version ?? 'absent'}`)
-            if (memory === undefined) hot.remember(bytesOf(name), hashOf(name), found)
+            if (memory === undefined) hot.insert(bytesOf(name), hashOf(name), found)
           } else if (what === 'freeze' && frozen === null) {
             overlay.freeze()
             frozen = dirty
@@ -98,7 +98,7 @@ test('rule 27: overlay before hot entries before store is always the newest, wha
 test('a large released overlay is taken over as it is and then shrinks to the limit', () => {
   const limit = 100_000
   const hot = new HotEntries(limit)
-  hot.remember(bytesOf('early'), hashOf('early'), entry('early', 1))
+  hot.insert(bytesOf('early'), hashOf('early'), entry('early', 1))
   const release = (from: number, version: number): void => {
     const overlay = new Overlay()
     for (let at = from; at < from + 10_000; at++) put(overlay, `key${at}`, entry(`key${at}`, version))
@@ -156,7 +156,7 @@ test('rule 27: of two large released overlays the newer one speaks', () => {
 
 test('rule 27: a table that is merged into an older one takes its deletions and newer versions there', () => {
   const hot = new HotEntries(100_000_000, manyTables)
-  const releases: readonly (readonly [string, Known])[] = [
+  const releases: readonly (readonly [string, MaybeEntry])[] = [
     ['deleted', entry('deleted', 1)],
     ['deleted', null],
     ['written', entry('written', 2)],
@@ -227,7 +227,7 @@ test('memory says that it holds all that the store does until the first entry is
 
 test('what was found while hot entries are pinned is found until they are not, whatever comes', () => {
   const hot = new HotEntries(200)
-  const remember = (name: string): void => hot.remember(bytesOf(name), hashOf(name), entry(name, 1))
+  const remember = (name: string): void => hot.insert(bytesOf(name), hashOf(name), entry(name, 1))
   remember('found')
   hot.pin()
   for (let at = 0; at < 20; at++) {
@@ -251,11 +251,11 @@ test('entries go for a limit that becomes lower, though nobody uses them: few la
     const limit = { bytes: 67_108_864 }
     const hot = new HotEntries(() => limit.bytes)
     for (let at = 0; at < count; at++)
-      hot.remember(bytesOf(`key${at}`), hashOf(`key${at}`), entry(`key${at}`, at, size))
+      hot.insert(bytesOf(`key${at}`), hashOf(`key${at}`), entry(`key${at}`, at, size))
     const before = hot.bytes
     limit.bytes = Math.floor(before / 2)
     let calls = 0
-    while (hot.letGo()) calls += 1
+    while (hot.shrinkCache()) calls += 1
     expect(calls).toBeLessThanOrEqual(Math.ceil(count / 2 / 4_096) + 1)
     expect(hot.bytes).toBeLessThanOrEqual(limit.bytes)
     expect(hot.bytes).toBeGreaterThan(limit.bytes - 2 * size - 1_000)
@@ -269,12 +269,12 @@ test('what an entry of the log has found stays until that is applied, though the
   const limit = { bytes: 1_000_000 }
   const hot = new HotEntries(() => limit.bytes)
   for (let at = 0; at < 5_000; at++)
-    hot.remember(bytesOf(`key${at}`), hashOf(`key${at}`), entry(`key${at}`, at))
+    hot.insert(bytesOf(`key${at}`), hashOf(`key${at}`), entry(`key${at}`, at))
   hot.pin()
   limit.bytes = 1_000
-  expect(hot.letGo()).toBe(false)
+  expect(hot.shrinkCache()).toBe(false)
   expect(find(hot, 'key0')?.version).toBe(0)
   hot.unpin()
-  while (hot.letGo()) expect(hot.bytes).toBeGreaterThan(0)
+  while (hot.shrinkCache()) expect(hot.bytes).toBeGreaterThan(0)
   expect(hot.bytes).toBeLessThanOrEqual(1_000)
 })

@@ -17,9 +17,9 @@ it.each([1, 2, 3, 4])(
     }))
     values.push({ type: 'integer', integer: -5 })
     const results = values.map((value, at) =>
-      resultOfRecord(table.records, table.putKnown(key, 1, makeEntry(key, encodeValue(value), at + 1, at))),
+      resultOfRecord(table.records, table.putEntry(key, 1, makeEntry(key, encodeValue(value), at + 1, at))),
     )
-    expect(resultOfRecord(table.records, table.putKnown(key, 1, null))).toEqual({ type: 'absent' })
+    expect(resultOfRecord(table.records, table.putEntry(key, 1, null))).toEqual({ type: 'absent' })
     expect(results).toEqual(
       values.map((value, at) => ({ type: 'entry', version: at + 1, value, expiresAt: at })),
     )

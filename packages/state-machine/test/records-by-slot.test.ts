@@ -34,7 +34,7 @@ test('every record of a slot is found, whatever came before it and whenever it w
           low: 0,
           high: 0,
         }
-        table.putKnown(key, number + 1, size === null ? null : known)
+        table.putEntry(key, number + 1, size === null ? null : known)
         large ||= (size ?? 0) > 131_072
         if (!isQueried) continue
         if (large) largeBeforeSmall += 1

@@ -189,7 +189,7 @@ export class ShardCopy {
   }
 
   async begin(): Promise<void> {
-    await this.#read(() => this.#frozen.isBegun)
+    await this.#read(() => this.#frozen.hasMetadata)
   }
 
   /** Returns the next entries, at least one, unless the page is the last. @throws CopyRefusedError */
@@ -205,7 +205,7 @@ export class ShardCopy {
     })
     const entries = this.#ready
     this.#ready = []
-    return { entries, isLast: this.#frozen.isEnded }
+    return { entries, isLast: this.#frozen.isDone }
   }
 
   /** Is called by whoever asked for the copy, and needs no more of it. */
@@ -230,7 +230,7 @@ export class ShardCopy {
       throw new CopyRefusedError('admin_limit', 'another read of this shard copy is in progress')
     this.#isReading = true
     try {
-      while (this.#end === null && !isEnough() && !this.#frozen.isEnded) await this.#step()
+      while (this.#end === null && !isEnough() && !this.#frozen.isDone) await this.#step()
     } catch (error) {
       const reason = this.#deps.failed(error)
       void this.end(reason)
@@ -249,7 +249,7 @@ export class ShardCopy {
     if (this.#end !== null) return
     this.#ready.push(...this.#frozen.take(rows))
     const last = rows.at(-1)
-    const position = last === undefined ? null : this.#frozen.jumpFrom(last)
+    const position = last === undefined ? null : this.#frozen.nextSeek(last)
     if (position !== null) view.seek(position)
   }
 }

@@ -33,7 +33,7 @@ export class MemoryQuotas {
     this.#timer?.cancel()
     this.#timer = null
     for (const { shard } of this.#hosted.values()) {
-      if (shard?.state.letGo() !== true) continue
+      if (shard?.state.shrinkCache() !== true) continue
       this.#timer = this.#host.timers.after(PAUSE_MS, () => this.#shrinkCaches())
       return
     }

@@ -11,7 +11,7 @@ import {
   validateSection,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
-import { keyName, type LockChange, nameKey, type ShardState } from '@quorate/state-machine'
+import { keyName, type LockChange, keyFromName, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
@@ -170,7 +170,7 @@ export class LockTable implements ArbiterTable {
     if (this.#orphans.length === 0) return
     this.#adopting ??= this.timers.after(ADOPT_MS, () => {
       this.#adopting = null
-      for (const name of this.#orphans.splice(-ADOPT_BATCH_SIZE)) this.#arbiterOf(nameKey(name), false)
+      for (const name of this.#orphans.splice(-ADOPT_BATCH_SIZE)) this.#arbiterOf(keyFromName(name), false)
       this.adopt([])
     })
   }

@@ -8,11 +8,11 @@ import type { ShardState } from '@quorate/state-machine'
  */
 export function slotsMovedWith(
   slot: number,
-  state: Pick<ShardState, 'slotOwner' | 'slotsLike'>,
+  state: Pick<ShardState, 'slotOwner' | 'slotsWithSameOwner'>,
   owners: ShardMap['slots'] | undefined,
 ): readonly number[] {
   const { state: now, lastMove } = state.slotOwner(slot)
-  if (now === 'gone') return state.slotsLike(slot)
+  if (now === 'gone') return state.slotsWithSameOwner(slot)
   if (now !== 'none' || lastMove === 0 || owners === undefined) return [slot]
-  return state.slotsLike(slot).filter((other) => owners[other] === owners[slot])
+  return state.slotsWithSameOwner(slot).filter((other) => owners[other] === owners[slot])
 }

@@ -1,9 +1,9 @@
 // What the sections of one log entry change, and the one way in which rare commands change an entry.
 import { assert } from '../assert.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
-import { entryBytes, type Known, pinnedBytes } from '../entries/entry.ts'
+import { entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
-import type { KnownEntries } from '../entries/known-entries.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
@@ -23,9 +23,9 @@ export interface ApplyContext {
   slotChange: SlotChange | null
   readonly slots: SlotTable
   readonly sessions: SessionTable
-  readonly known: KnownEntries
+  readonly known: InMemoryEntries
   /** The store's answers for keys that memory does not hold, by name. */
-  readonly fetched: ReadonlyMap<string, Known>
+  readonly fetched: ReadonlyMap<string, MaybeEntry>
   readonly deadlines: DeadlineIndex
   /** Entries that this log entry has removed so far. */
   readonly removals: Removal[]
@@ -33,9 +33,9 @@ export interface ApplyContext {
   readonly changes: EntryChange[] | null
   readonly lockChanges: LockChange[]
   /** False if nobody reads the answers, so that the common ones need not be made. */
-  readonly isAnswered: boolean
+  readonly needsAnswers: boolean
   /** Bytes of values in the answers so far. */
-  seenBytes: number
+  returnedValueBytes: number
 }
 
 /** A key of the log entry. */
@@ -46,7 +46,7 @@ export interface HashedKey {
 }
 
 /** Returns a copy. Memory comes before the store's answer, as an earlier command of the log entry may have changed the key. */
-export function knownEntry({ key, hash, slot }: HashedKey, context: ApplyContext): Known {
+export function getEntry({ key, hash, slot }: HashedKey, context: ApplyContext): MaybeEntry {
   const inMemory = context.known.find(key, hash)
   return inMemory === undefined ? storedEntry(key, slot, context) : inMemory
 }
@@ -55,7 +55,7 @@ export function knownEntry({ key, hash, slot }: HashedKey, context: ApplyContext
  * Returns the entry of a key that memory does not hold. Nothing was evicted since `prefetch`, so the key was fetched if the store may
  * have it.
  */
-export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: ApplyContext): Known {
+export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: ApplyContext): MaybeEntry {
   if (known.hot.holdsAll) return null
   const entry = fetched.get(keyName(key))
   assert(entry !== undefined, `a key of slot ${slot} was not fetched`)
@@ -65,8 +65,8 @@ export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: A
 /** Changes accounts, index and overlay together. */
 export function putEntry(
   { key, hash, slot }: HashedKey,
-  before: Known,
-  after: Known,
+  before: MaybeEntry,
+  after: MaybeEntry,
   context: ApplyContext,
 ): void {
   context.slots.replace(
@@ -84,6 +84,6 @@ export function putEntry(
   if (deadlineBefore !== deadlineAfter)
     context.deadlines.replace(keyName(key), deadlineBefore, deadlineAfter, context.slots.isServed(slot))
   const { active } = context.known.overlay
-  const ref = active.putKnown(key, hash, after)
+  const ref = active.putEntry(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
 }

@@ -1,7 +1,7 @@
 // Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
 import type { Answer, CommandCursor, Position, RefusalCode, Result } from '@quorate/protocol'
 import { limits, slotAt } from '@quorate/protocol'
-import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { applySet } from './apply-set.ts'
 import { isExpired } from '../entries/entry.ts'
 import { reportChange } from './entry-change.ts'
@@ -12,7 +12,7 @@ import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
 import type { Session } from '../sessions/session.ts'
 import { isServed } from '../slots/slot-owner.ts'
-import type { Applied, Moved, StoredResult } from '../sessions/stored-answer.ts'
+import type { AppliedAnswer, MovedAnswer, StoredResult } from '../sessions/stored-answer.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 
@@ -102,20 +102,22 @@ function applyCommand(
   const stored = session.answers.get(sequence)
   if (stored !== undefined) return stored
   if (!isServed(state))
-    return cursor.settles ? settle(sequence, epoch, session, context) : refused(context, 'MOVED', epoch)
+    return cursor.settles
+      ? storeMovedRefusal(sequence, epoch, session, context)
+      : refused(context, 'MOVED', epoch)
   if (context.stamp > cursor.notAfter) return refused(context, 'LATE', epoch)
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
   if (cursor.op === 'set' && applySet(cursor, hash, ref, slot, context)) {
     const version = context.lastVersion
     context.sessions.storeWritten(session, sequence, epoch, version, context.clock)
-    if (!context.isAnswered) return discardedAnswer
+    if (!context.needsAnswers) return discardedAnswer
     return {
       type: 'applied',
       position: { epoch, version, t: context.clock },
       result: { type: 'written', version },
     }
   }
-  return applyRare(cursor, hash, slot, session, context)
+  return applySlowPath(cursor, hash, slot, session, context)
 }
 
 /** Takes the place of an answer that nobody reads. */
@@ -126,7 +128,7 @@ const discardedAnswer: Answer = {
 }
 
 /** Applies a command that `applySet` does not handle, with the whole command and with entries as objects. */
-function applyRare(
+function applySlowPath(
   cursor: CommandCursor,
   hash: number,
   slot: number,
@@ -138,14 +140,14 @@ function applyRare(
   if (isUnknownCommand(command)) return refused(context, 'UNKNOWN_COMMAND', epoch)
   const result =
     command.op === 'transact' ? transact(command, slot, context) : executeAt(command, hash, slot, context)
-  const answer: Applied = { type: 'applied', position: positionOf(context, epoch), result }
+  const answer: AppliedAnswer = { type: 'applied', position: positionOf(context, epoch), result }
   context.sessions.store(session, command.sequence, answer)
-  return context.isAnswered ? withinBounds(answer, context) : discardedAnswer
+  return context.needsAnswers ? limitReturnedValue(answer, context) : discardedAnswer
 }
 
 function executeAt(command: SingleCommand, hash: number, slot: number, context: ApplyContext): StoredResult {
   const hashedKey = { key: command.key, hash, slot }
-  const before = knownEntry(hashedKey, context)
+  const before = getEntry(hashedKey, context)
   const { clock } = context
   // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
   const seen = before !== null && isExpired(before.deadline, clock) ? null : before
@@ -162,17 +164,17 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
  * Bytes of values that lost conditions may return in one log entry: a megabyte for each of some thousand small commands would be too
  * much.
  */
-const SEEN_BYTES_MAX = 4 * limits.frameBytes
+const RETURNED_VALUE_BYTES_MAX = 4 * limits.frameBytes
 
 /**
  * Drops the value from a lost condition's answer if there are too many bytes already: the command must be answered all the same. A
  * repeated answer lacks the value too (docs/internals/sessions.md).
  */
-function withinBounds(answer: Applied, context: ApplyContext): Answer {
+function limitReturnedValue(answer: AppliedAnswer, context: ApplyContext): Answer {
   const { result } = answer
   if (result.type !== 'lost' || result.value?.type !== 'bytes') return answer
-  context.seenBytes += result.value.bytes.byteLength
-  if (context.seenBytes <= SEEN_BYTES_MAX) return answer
+  context.returnedValueBytes += result.value.bytes.byteLength
+  if (context.returnedValueBytes <= RETURNED_VALUE_BYTES_MAX) return answer
   return { ...answer, result: { ...result, value: null, valueOmitted: true } }
 }
 
@@ -197,9 +199,9 @@ function refuseAll(count: number, context: ApplyContext, code: RefusalCode): rea
  * Refuses a marked command, and keeps the refusal: no other attempt under this name is ever executed, also if the slot comes back. The
  * window is asked first, as a session would else grow without a bound.
  */
-function settle(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
+function storeMovedRefusal(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
-  const answer: Moved = { type: 'refused', code: 'MOVED', position: positionOf(context, epoch) }
+  const answer: MovedAnswer = { type: 'refused', code: 'MOVED', position: positionOf(context, epoch) }
   context.sessions.store(session, sequence, answer)
   return answer
 }

@@ -3,7 +3,7 @@
  * is that of `execute` and `putEntry`: nothing shows which of the two ways a command took.
  */
 import { type CommandCursor, commandCondition } from '@quorate/protocol'
-import { type ApplyContext, knownEntry, storedEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, storedEntry } from './apply-context.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from './entry-change.ts'
@@ -12,16 +12,16 @@ import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
 
 /** The entry before the command. Every command overwrites it. */
-const before = { isThere: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
+const before = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
 
 /**
- * Applies a set; the new version is `context.lastVersion`. Returns false, with nothing changed, if the condition does not hold. `seen` is
+ * Applies a set; the new version is `context.lastVersion`. Returns false, with nothing changed, if the condition does not hold. `prefetchedRef` is
  * the key's record in the overlay's active table as it was looked up, 0 if it had none.
  */
 export function applySet(
   cursor: CommandCursor,
   hash: number,
-  seen: number,
+  prefetchedRef: number,
   slot: number,
   context: ApplyContext,
 ): boolean {
@@ -29,22 +29,22 @@ export function applySet(
   const { clock, known } = context
   const { active } = known.overlay
   // An earlier command of the log entry may have moved the record.
-  let own = active.isCurrent(seen, bytes, keyAt, keyLength) ? seen : 0
-  if (own !== 0) noteRecord(active, own)
+  let activeRef = active.isCurrent(prefetchedRef, bytes, keyAt, keyLength) ? prefetchedRef : 0
+  if (activeRef !== 0) loadFromRecord(active, activeRef)
   else {
     const { table, ref } = known.locate(bytes, keyAt, keyLength, hash)
-    if (ref === 0) noteStored(cursor, slot, context)
-    else noteRecord(table, ref)
-    if (table === active) own = ref
+    if (ref === 0) loadFromStore(cursor, slot, context)
+    else loadFromRecord(table, ref)
+    if (table === active) activeRef = ref
   }
-  if (!holds(cursor, clock)) return false
+  if (!conditionHolds(cursor, clock)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
-  const { isThere, low, high } = before
+  const { exists, low, high } = before
   // Before the put, which may overwrite the old value.
   if (context.changes !== null) reportSet(cursor, hash, slot, deadline, context)
   const after = active.put(
-    own,
+    activeRef,
     bytes,
     keyAt,
     keyLength,
@@ -56,11 +56,11 @@ export function applySet(
     deadline,
     pins,
   )
-  if (isThere) active.records.setVisited(after, true)
+  if (exists) active.records.setVisited(after, true)
   context.slots.replace(
     slot,
-    isThere ? 0 : 1,
-    isThere ? valueLength - before.valueLength : keyLength + valueLength + ENTRY_OVERHEAD_BYTES,
+    exists ? 0 : 1,
+    exists ? valueLength - before.valueLength : keyLength + valueLength + ENTRY_OVERHEAD_BYTES,
     (active.records.low(after) - low) | 0,
     (active.records.high(after) - high) | 0,
     (pins ? keyLength + valueLength + ENTRY_OVERHEAD_BYTES : 0) -
@@ -88,8 +88,7 @@ function reportSet(
   const { bytes, keyAt, keyLength, valueAt, valueLength } = cursor
   const key = bytes.subarray(keyAt, keyAt + keyLength)
   const value = bytes.subarray(valueAt, valueAt + valueLength)
-  const old =
-    before.valueLength === TAGGED_PLACEHOLDER_BYTES ? knownEntry({ key, hash, slot }, context) : null
+  const old = before.valueLength === TAGGED_PLACEHOLDER_BYTES ? getEntry({ key, hash, slot }, context) : null
   const content = old === null ? 'value' : contentOf(old.value)
   context.changes?.push({
     kind: 'set',
@@ -98,15 +97,15 @@ function reportSet(
     version: context.lastVersion + 1,
     value,
     deadline,
-    before: before.isThere ? content : 'nothing',
+    before: before.exists ? content : 'nothing',
     after: contentOf(value),
     deadlineBefore: before.deadline,
     joinsPrevious: false,
   })
 }
 
-function noteRecord({ records }: EntryTable, ref: number): void {
-  before.isThere = !records.isAbsent(ref)
+function loadFromRecord({ records }: EntryTable, ref: number): void {
+  before.exists = !records.isAbsent(ref)
   before.version = records.version(ref)
   before.deadline = records.deadline(ref)
   before.pinned = records.isPinned(ref)
@@ -115,9 +114,13 @@ function noteRecord({ records }: EntryTable, ref: number): void {
   before.high = records.high(ref)
 }
 
-function noteStored({ bytes, keyAt, keyLength }: CommandCursor, slot: number, context: ApplyContext): void {
+function loadFromStore(
+  { bytes, keyAt, keyLength }: CommandCursor,
+  slot: number,
+  context: ApplyContext,
+): void {
   const entry = storedEntry(bytes.subarray(keyAt, keyAt + keyLength), slot, context)
-  before.isThere = entry !== null
+  before.exists = entry !== null
   before.version = entry?.version ?? 0
   before.deadline = entry?.deadline ?? 0
   before.pinned = entry?.pinned ?? false
@@ -126,11 +129,11 @@ function noteStored({ bytes, keyAt, keyLength }: CommandCursor, slot: number, co
   before.high = (entry?.high ?? 0) | 0
 }
 
-function holds({ condition, ifVersion }: CommandCursor, clock: number): boolean {
+function conditionHolds({ condition, ifVersion }: CommandCursor, clock: number): boolean {
   if (condition === commandCondition.always) return true
   // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
-  const isSeen = before.isThere && (before.deadline === 0 || before.deadline > clock)
-  if (condition === commandCondition.ifAbsent) return !isSeen
-  if (condition === commandCondition.ifPresent) return isSeen
-  return isSeen && ifVersion !== 0 && before.version === ifVersion
+  const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
+  if (condition === commandCondition.ifAbsent) return !isVisible
+  if (condition === commandCondition.ifPresent) return isVisible
+  return isVisible && ifVersion !== 0 && before.version === ifVersion
 }

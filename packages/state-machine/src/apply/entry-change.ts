@@ -1,6 +1,6 @@
 // The report of what a log entry has changed, for watchers and keyspace notifications. Apply makes it only if the host asks.
 import { isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
-import type { Known } from '../entries/entry.ts'
+import type { MaybeEntry } from '../entries/entry.ts'
 import type { EntryChange, EntryContent } from '../replicated-state.ts'
 import type { ApplyContext, HashedKey } from './apply-context.ts'
 
@@ -15,8 +15,8 @@ export const contentOf = (value: Uint8Array): EntryContent =>
 export function reportChange(
   kind: EntryChange['kind'],
   { key, slot }: HashedKey,
-  before: Known,
-  after: Known,
+  before: MaybeEntry,
+  after: MaybeEntry,
   context: ApplyContext,
   joinsPrevious = false,
 ): void {

@@ -1,7 +1,7 @@
 // Removes entries that the leader chose (docs/internals/time.md, "Eviction"). Each must still have the version that it had then, so that
 // a newer write survives.
 import { slotOf, type Victim } from '@quorate/protocol'
-import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
 export function evict(victims: readonly Victim[], context: ApplyContext): void {
@@ -9,7 +9,7 @@ export function evict(victims: readonly Victim[], context: ApplyContext): void {
     const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
     // Slots that have moved away, or are arriving, are not this shard's to change.
     if (!context.slots.isServed(hashedKey.slot)) continue
-    const before = knownEntry(hashedKey, context)
+    const before = getEntry(hashedKey, context)
     if (before === null || before.version !== version || before.pinned) continue
     context.lastVersion += 1
     context.removals.push({

@@ -2,7 +2,7 @@
 import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
 import { encodeValue, limits } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
-import { type Entry, entryValue, type Known, makeEntry } from '../entries/entry.ts'
+import { type Entry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 
@@ -11,11 +11,11 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
  * read.
  */
 export type Execution =
-  | { readonly changed: true; readonly entry: Known; readonly result: StoredResult }
+  | { readonly changed: true; readonly entry: MaybeEntry; readonly result: StoredResult }
   | { readonly changed: false; readonly result: StoredResult }
 
 /** The version and the time that a change gets. */
-export interface Moment {
+export interface WriteContext {
   readonly version: number
   /** The log clock, ms. */
   readonly clock: number
@@ -29,10 +29,12 @@ export function isUnknownCommand(command: Command | Change): boolean {
   switch (command.op) {
     case 'set':
       return (
-        (command.ttl !== 0 && isNoTtl(command.ttl)) || isInvalid(command.condition) || isUnsafe(command.value)
+        (command.ttl !== 0 && isInvalidTtl(command.ttl)) ||
+        isInvalid(command.condition) ||
+        isUnsafe(command.value)
       )
     case 'touch':
-      return isNoTtl(command.ttl) || isInvalid(command.condition)
+      return isInvalidTtl(command.ttl) || isInvalid(command.condition)
     case 'del':
     case 'persist':
     case 'check':
@@ -59,35 +61,40 @@ export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind
 }
 
 /** Executes a command. `before` is null if there is no such entry, or if it has expired. */
-export function execute(command: SingleCommand, before: Known, moment: Moment): Execution {
+export function execute(command: SingleCommand, before: MaybeEntry, writeContext: WriteContext): Execution {
   switch (command.op) {
     case 'set': {
-      if (!holds(command.condition, before)) return lost(before)
-      const { version, clock } = moment
+      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
+      const { version, clock } = writeContext
       const deadline = command.ttl === 0 ? 0 : deadlineAfter(clock, command.ttl)
       const value = encodeValue(command.value)
       const entry = makeEntry(command.key, value, version, deadline, command.evict === false)
       return { changed: true, entry, result: { type: 'written', version } }
     }
     case 'del':
-      if (!holds(command.condition, before)) return lost(before)
+      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       if (before === null) return { changed: false, result: { type: 'deleted', existed: false } }
       return { changed: true, entry: null, result: { type: 'deleted', existed: true } }
     case 'incr':
-      return increment(command.key, command.by, before, moment.version)
+      return increment(command.key, command.by, before, writeContext.version)
     case 'touch':
-      if (!holds(command.condition, before)) return lost(before)
-      return redate(command.key, before, deadlineAfter(moment.clock, command.ttl), moment.version)
+      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
+      return updateDeadline(
+        command.key,
+        before,
+        deadlineAfter(writeContext.clock, command.ttl),
+        writeContext.version,
+      )
     case 'persist':
-      if (!holds(command.condition, before)) return lost(before)
-      return redate(command.key, before, 0, moment.version)
+      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
+      return updateDeadline(command.key, before, 0, writeContext.version)
     default:
       return unreachable(command)
   }
 }
 
 /** Returns the same entry with another deadline. That is a change like any other, with a version of its own. */
-function redate(key: Uint8Array, before: Known, deadline: number, version: number): Execution {
+function updateDeadline(key: Uint8Array, before: MaybeEntry, deadline: number, version: number): Execution {
   if (before === null) return { changed: false, result: { type: 'touched', version: 0 } }
   if (before.deadline === deadline)
     return { changed: false, result: { type: 'touched', version: before.version } }
@@ -100,7 +107,7 @@ export function deadlineAfter(clock: number, ttl: number): number {
   return Math.min(clock + ttl, Number.MAX_SAFE_INTEGER)
 }
 
-function increment(key: Uint8Array, by: number, before: Known, version: number): Execution {
+function increment(key: Uint8Array, by: number, before: MaybeEntry, version: number): Execution {
   const value = before === null ? null : entryValue(before)
   if (value !== null && value.type !== 'integer') return { changed: false, result: { type: 'notANumber' } }
   const integer = (value?.integer ?? 0) + by
@@ -111,7 +118,7 @@ function increment(key: Uint8Array, by: number, before: Known, version: number):
   return { changed: true, entry, result: { type: 'counted', version, integer } }
 }
 
-export function holds(condition: Condition, before: Known): boolean {
+export function conditionHolds(condition: Condition, before: MaybeEntry): boolean {
   switch (condition.type) {
     case 'always':
       return true
@@ -126,7 +133,7 @@ export function holds(condition: Condition, before: Known): boolean {
   }
 }
 
-function lost(before: Entry | null): Execution {
+function conditionFailed(before: Entry | null): Execution {
   const value = before === null ? null : entryValue(before)
   return {
     changed: false,
@@ -138,7 +145,7 @@ function isInvalid(condition: Condition): boolean {
   return condition.type === 'ifVersion' && !(Number.isSafeInteger(condition.version) && condition.version > 0)
 }
 
-function isNoTtl(ttl: number): boolean {
+function isInvalidTtl(ttl: number): boolean {
   return !Number.isSafeInteger(ttl) || ttl < 1 || ttl > limits.ttlMs
 }
 

@@ -8,7 +8,7 @@ import {
   slotOf,
 } from '@quorate/protocol'
 import { isExpired, makeEntry } from '../entries/entry.ts'
-import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
 export function applyLock(
@@ -25,7 +25,7 @@ export function applyLock(
   const applied = (result: Result): Answer => ({ type: 'applied', position: position(), result })
   if (!slots.isServed(hashedKey.slot) || slots.epoch(hashedKey.slot) !== epoch)
     return { type: 'refused', code: 'MOVED', position: position() }
-  const before = knownEntry(hashedKey, context)
+  const before = getEntry(hashedKey, context)
   const found = before === null || isExpired(before.deadline, clock) ? 0 : before.version
   if (found !== version)
     return applied({ type: 'lost', version: found, value: null, valueOmitted: found > 0 })

@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import { makeEntry } from '../entries/entry.ts'
 import type { SlotStep } from '../slots/slot-steps.ts'
-import { type ApplyContext, knownEntry, type HashedKey, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, type HashedKey, putEntry } from './apply-context.ts'
 
 /** Does one step to each slot for which the move may do it. */
 export function moveSlots(section: MoveSection, context: ApplyContext): Result {
@@ -20,7 +20,7 @@ export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   return {
     type: 'slots',
     holds,
-    digests: step === 'freeze' ? holds.map((slot) => context.slots.seal(slot)) : [],
+    digests: step === 'freeze' ? holds.map((slot) => context.slots.digest(slot)) : [],
   }
 }
 
@@ -31,7 +31,7 @@ function acceptSlots(
 ): Result {
   const complete = slots.filter((slot, at) => {
     if (context.slots.ownerOf(slot).state !== 'arriving') return true
-    const [sealed, here] = [digests[at], context.slots.seal(slot)]
+    const [sealed, here] = [digests[at], context.slots.digest(slot)]
     return here.count === sealed?.count && here.low === sealed.low && here.high === sealed.high
   })
   const holds = stepSlots('accept', move, complete, context, lastVersion)
@@ -47,7 +47,7 @@ function acceptSlots(
 function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyContext): Result {
   const clean = slots.filter((slot) => {
     const { state, epoch } = context.slots.ownerOf(slot)
-    return state !== 'gone' || epoch > 0 || context.slots.seal(slot).count === 0
+    return state !== 'gone' || epoch > 0 || context.slots.digest(slot).count === 0
   })
   const before = context.slots.totals.owned
   const holds = stepSlots('own', move, clean, context)
@@ -61,7 +61,7 @@ export function stageRows({ move, entries, absent }: StageSection, context: Appl
   for (const { key, version, value, expiresAt, pinned } of entries) {
     const hashedKey = toHashedKey(key, context)
     if (!isIn('arriving', move, hashedKey, context)) continue
-    const before = knownEntry(hashedKey, context)
+    const before = getEntry(hashedKey, context)
     const after = makeEntry(key, encodeValue(value), version, expiresAt, pinned)
     const isSame =
       before?.version === version &&
@@ -77,8 +77,8 @@ export function stageRows({ move, entries, absent }: StageSection, context: Appl
 /** Deletes rows that nobody is served any more. No client misses them, so they are no removals and take no versions. */
 export function purgeRows({ move, slots, keys }: PurgeSection, context: ApplyContext): Result {
   const touched = deleteRows(keys, 'gone', move, context)
-  const empty = slots.filter((slot) => context.slots.seal(slot).count === 0)
-  const broken = [...touched].filter((slot) => context.slots.seal(slot).count > 0)
+  const empty = slots.filter((slot) => context.slots.digest(slot).count === 0)
+  const broken = [...touched].filter((slot) => context.slots.digest(slot).count > 0)
   stepSlots('break', move, broken, context)
   return { type: 'slots', holds: stepSlots('purge', move, empty, context), digests: [] }
 }
@@ -94,7 +94,7 @@ function deleteRows(
   for (const key of keys) {
     const hashedKey = toHashedKey(key, context)
     if (!isIn(state, move, hashedKey, context)) continue
-    const before = knownEntry(hashedKey, context)
+    const before = getEntry(hashedKey, context)
     if (before === null) continue
     putEntry(hashedKey, before, null, context)
     touched.add(hashedKey.slot)
@@ -125,8 +125,8 @@ function stepSlots(
 ): readonly number[] {
   const { slots: table, deadlines } = context
   const { holds, opened, closed } = table.step(step, move, slots)
-  if (closed.length > 0) deadlines.setAside(closed)
-  if (opened.length > 0) deadlines.takeBack(opened)
+  if (closed.length > 0) deadlines.suspendSlots(closed)
+  if (opened.length > 0) deadlines.resumeSlots(opened)
   if (step !== 'purge' && step !== 'break') context.slotChange = { step, move, opened, closed, sourceVersion }
   return holds
 }

@@ -10,9 +10,9 @@ import {
 } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
-import { decodeEntryRow, type Known } from '../entries/entry.ts'
-import { keyName, nameKey } from '../entries/key-name.ts'
-import type { KnownEntries } from '../entries/known-entries.ts'
+import { decodeEntryRow, type MaybeEntry } from '../entries/entry.ts'
+import { keyName, keyFromName } from '../entries/key-name.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { LookedUpKeys } from '../entries/looked-up-keys.ts'
 import type { AppliedEntry, RowKey, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -49,7 +49,7 @@ export interface PreparedEntry {
   /** Keys that only the store may have, in the order of the requested rows. */
   readonly missing: readonly MissingKey[]
   /** The store's answers for `missing`, by name; empty until then. */
-  readonly fetched: Map<string, Known>
+  readonly fetched: Map<string, MaybeEntry>
   /** Keys that the log entry's sweeps may remove, with their deadlines in the index. */
   readonly expiring: readonly { readonly key: Uint8Array; readonly name: string; readonly deadline: number }[]
   /** Set if a sweep reaches beyond the part of the index in memory: carry out this scan, then prepare again. */
@@ -57,11 +57,11 @@ export interface PreparedEntry {
 }
 
 /** The state that a log entry is prepared for. */
-export interface PreparedAgainst {
+export interface PrepareContext {
   readonly group: number
   /** The log clock before the entry, ms. */
   readonly clock: number
-  readonly known: KnownEntries
+  readonly known: InMemoryEntries
   readonly deadlines: DeadlineIndex
   readonly slots: SlotTable
   /** Reused from the log entry before, as is `keys`. */
@@ -72,32 +72,32 @@ export interface PreparedAgainst {
 /** Shared, as most log entries need nothing from the store. */
 const noneMissing: readonly MissingKey[] = []
 /** For an entry without missing keys: nothing is ever put into it. */
-const noneFetched: Map<string, Known> = new Map()
+const noneFetched: Map<string, MaybeEntry> = new Map()
 
-export function prepareEntry(entry: AppliedEntry, state: PreparedAgainst): PreparedEntry {
+export function prepareEntry(entry: AppliedEntry, state: PrepareContext): PreparedEntry {
   const { index, term } = entry
-  const walk = new PayloadWalk(state)
+  const walk = new PayloadScanner(state)
   const { cursor, keys, sections } = walk
   let expiring: PreparedEntry['expiring'] = []
   let scan: RowScan | null = null
   cursor.attach(entry.type === 'commands' ? entry.payload : undefined)
   keys.begin(state.known.overlay.active)
   // Every replica has the same bytes and comes to the same result, whatever is wrong with them.
-  const isWhole = walk.isWhole()
-  if (isWhole && walk.sweeps > 0) {
+  const isValid = walk.isValid()
+  if (isValid && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
-    expiring = expired?.map(({ name, deadline }) => ({ key: nameKey(name), name, deadline })) ?? []
+    expiring = expired?.map(({ name, deadline }) => ({ key: keyFromName(name), name, deadline })) ?? []
     for (const { key } of expiring) walk.noteIfMissing(key, 0, key.length, state.known.hash(key))
     scan = expired === null ? state.deadlines.scan() : null
   }
-  const missing = isWhole ? walk.missing : noneMissing
-  const fetched = missing.length + walk.absent.length === 0 ? noneFetched : new Map<string, Known>()
-  if (isWhole) for (const name of walk.absent) fetched.set(name, null)
-  return { index, term, cursor, sections: isWhole ? sections : null, keys, missing, fetched, expiring, scan }
+  const missing = isValid ? walk.missing : noneMissing
+  const fetched = missing.length + walk.absent.length === 0 ? noneFetched : new Map<string, MaybeEntry>()
+  if (isValid) for (const name of walk.absent) fetched.set(name, null)
+  return { index, term, cursor, sections: isValid ? sections : null, keys, missing, fetched, expiring, scan }
 }
 
 /** Checks a payload, hashes its keys and notes those that memory does not hold. */
-class PayloadWalk {
+class PayloadScanner {
   readonly cursor: CommandCursor
   readonly keys: LookedUpKeys
   readonly sections: PreparedSection[] = []
@@ -105,10 +105,10 @@ class PayloadWalk {
   sweeps = 0
   /** Keys to stage in slots that hold no row: the store need not be asked. */
   readonly absent: string[] = []
-  readonly #state: PreparedAgainst
+  readonly #state: PrepareContext
   #missing: Map<string, MissingKey> | null = null
 
-  constructor(state: PreparedAgainst) {
+  constructor(state: PrepareContext) {
     this.cursor = state.cursor
     this.keys = state.keys
     this.#state = state
@@ -118,7 +118,7 @@ class PayloadWalk {
     return this.#missing === null ? noneMissing : [...this.#missing.values()]
   }
 
-  isWhole(): boolean {
+  isValid(): boolean {
     const { bytes } = this.cursor
     try {
       for (let at = 0; at < bytes.length;) {
@@ -149,7 +149,7 @@ class PayloadWalk {
     else if (section.kind === 'stage') {
       for (const key of section.absent) this.#lookUp(key)
       for (const { key } of section.entries)
-        if (this.#state.slots.seal(slotOf(key)).count > 0) this.#lookUp(key)
+        if (this.#state.slots.digest(slotOf(key)).count > 0) this.#lookUp(key)
         else this.absent.push(keyName(key))
     }
   }
@@ -205,9 +205,9 @@ const movesSlots = (kind: Section['kind']): boolean => kind === 'move' || kind =
  * have expired.
  */
 function expiredFor(
-  { cursor, sections, sweeps }: PayloadWalk,
+  { cursor, sections, sweeps }: PayloadScanner,
   clock: number,
-  { group, deadlines }: PreparedAgainst,
+  { group, deadlines }: PrepareContext,
 ): ReturnType<DeadlineIndex['expired']> {
   const touched = new Set<string>()
   for (const section of sections) {
@@ -236,7 +236,7 @@ export function missingRows({ missing }: PreparedEntry): readonly RowKey[] {
 export function fillMissing(
   { missing, fetched, expiring }: PreparedEntry,
   rows: readonly (Uint8Array | undefined)[],
-  known: KnownEntries,
+  known: InMemoryEntries,
 ): void {
   for (const [at, { name, key }] of missing.entries()) {
     const row = rows[at]

@@ -1,10 +1,10 @@
 // Removes expired entries (docs/internals/time.md): the first ones in (deadline, key) order, each as a change of its own.
 import { slotOf } from '@quorate/protocol'
-import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { assert } from '../assert.ts'
 import { isExpired } from '../entries/entry.ts'
-import { nameKey } from '../entries/key-name.ts'
+import { keyFromName } from '../entries/key-name.ts'
 
 export function sweep(limit: number, context: ApplyContext): void {
   const { clock, deadlines } = context
@@ -14,9 +14,9 @@ export function sweep(limit: number, context: ApplyContext): void {
     `group ${context.group}: a sweep of ${limit} entries goes past the prefetched deadlines`,
   )
   for (const { name, deadline } of found) {
-    const key = nameKey(name)
+    const key = keyFromName(name)
     const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
-    const before = knownEntry(hashedKey, context)
+    const before = getEntry(hashedKey, context)
     assert(
       before !== null && isExpired(before.deadline, clock),
       `group ${context.group}: indexed deadline ${deadline} has no matching entry`,

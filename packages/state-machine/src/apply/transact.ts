@@ -1,17 +1,17 @@
 // Carries out a transaction: all of its changes, or none.
 import type { Change, Command } from '@quorate/protocol'
-import { type Entry, isExpired, type Known, makeEntry } from '../entries/entry.ts'
+import { type Entry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
-import { type ApplyContext, type HashedKey, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, type HashedKey, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
-import { changeKinds, execute, holds } from './execute.ts'
+import { changeKinds, execute, conditionHolds } from './execute.ts'
 
 interface LookedUpChange {
   readonly change: Change
   readonly hashedKey: HashedKey
-  readonly before: Known
+  readonly before: MaybeEntry
   /** Null also for an entry that has expired. */
-  readonly seen: Known
+  readonly seen: MaybeEntry
 }
 
 /** Each change has a key of its own, so that no condition depends on another change. */
@@ -23,7 +23,7 @@ export function transact(
   const { clock } = context
   const found = changes.map((change): LookedUpChange => {
     const hashedKey = { key: change.key, hash: context.known.hash(change.key), slot }
-    const before = knownEntry(hashedKey, context)
+    const before = getEntry(hashedKey, context)
     return {
       change,
       hashedKey,
@@ -31,8 +31,8 @@ export function transact(
       seen: before !== null && isExpired(before.deadline, clock) ? null : before,
     }
   })
-  const failed = found.find(({ change, seen }) => !holds(change.condition, seen))
-  if (failed !== undefined) return lost(failed.seen)
+  const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen))
+  if (failed !== undefined) return conditionFailed(failed.seen)
   const first = context.lastVersion + 1
   for (const { change, hashedKey, before, seen } of found) {
     if (change.op === 'check') continue
@@ -53,7 +53,7 @@ const keepTtlAndPin = ({ deadline, pinned }: Entry, key: Uint8Array, { value, ve
   makeEntry(key, value, version, deadline, pinned)
 
 /** Omits the value: a client that needs it has to read all keys of the transaction at one moment anyway. */
-const lost = (seen: Entry | null): StoredResult => ({
+const conditionFailed = (seen: Entry | null): StoredResult => ({
   type: 'lost',
   version: seen?.version ?? 0,
   value: null,

@@ -10,7 +10,7 @@
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import {
-  deadlineName,
+  deadlineSortKey,
   deadlineOf,
   deadlineRowKey,
   decodeDeadlineRowKey,
@@ -36,7 +36,7 @@ interface Changes {
   /** New members at or above the horizon. Some may have been removed since. */
   readonly later: StringHeap
   /** New members that were set aside below the horizon: neither window nor heap has them. */
-  aside: string[]
+  suspended: string[]
   bytes: number
 }
 
@@ -48,8 +48,8 @@ export class DeadlineIndex {
   #horizon: string | null = null
   readonly #slots: Pick<SlotTable, 'isServed' | 'unserved'>
   /** Members below the horizon that are set aside, by slot. Null: they were too many, and only the store has them all. */
-  readonly #aside: Map<number, Set<string> | null> = new Map()
-  #asideCount = 0
+  readonly #suspended: Map<number, Set<string> | null> = new Map()
+  #suspendedCount = 0
   #active: Changes = noChanges()
   #frozen: Changes | null = null
   #releases = 0
@@ -78,33 +78,33 @@ export class DeadlineIndex {
   /** Notes that the entry under `name` has another deadline; 0 = no deadline, or no entry. */
   replace(name: string, before: number, after: number, isServed = true): void {
     if (before === after) return
-    if (before !== 0) this.#remove(deadlineName(before, name), isServed)
-    if (after !== 0) this.#add(deadlineName(after, name), isServed)
+    if (before !== 0) this.#remove(deadlineSortKey(before, name), isServed)
+    if (after !== 0) this.#add(deadlineSortKey(after, name), isServed)
   }
 
   /** Sets aside the members of slots that are not served any more. */
-  setAside(slots: readonly number[]): void {
+  suspendSlots(slots: readonly number[]): void {
     const closed = new Set(slots)
     this.#window = this.#window.filter((text) => {
       const slot = slotOfDeadline(text)
       if (!closed.has(slot)) return true
-      this.#putAside(text, slot)
+      this.#suspend(text, slot)
       return false
     })
   }
 
   /** Takes back the members of slots that are served again. */
-  takeBack(slots: readonly number[]): void {
+  resumeSlots(slots: readonly number[]): void {
     const members: string[] = []
-    let isWhole = true
+    let isComplete = true
     for (const slot of slots) {
-      const aside = this.#aside.get(slot)
-      if (aside === null) isWhole = false
-      else if (aside !== undefined) members.push(...aside)
-      this.#asideCount -= aside?.size ?? 0
-      this.#aside.delete(slot)
+      const suspended = this.#suspended.get(slot)
+      if (suspended === null) isComplete = false
+      else if (suspended !== undefined) members.push(...suspended)
+      this.#suspendedCount -= suspended?.size ?? 0
+      this.#suspended.delete(slot)
     }
-    if (!isWhole) return this.#begin()
+    if (!isComplete) return this.#resetWindow()
     const back = members.filter((text) => this.#isInWindow(text))
     if (back.length > 0) this.#window = [...this.#window, ...back].toSorted(compareStrings)
     // The window may have become shorter since they were set aside.
@@ -113,31 +113,31 @@ export class DeadlineIndex {
   }
 
   /** Empties the window, so that it fills again from the store and from the changes that the store does not have yet. */
-  #begin(): void {
+  #resetWindow(): void {
     for (const text of this.#window) if (this.#isChanged(text) === true) this.#active.later.push(text)
     for (const changes of [this.#active, this.#frozen]) {
-      for (const text of changes?.aside ?? []) this.#active.later.push(text)
-      if (changes !== null) changes.aside = []
+      for (const text of changes?.suspended ?? []) this.#active.later.push(text)
+      if (changes !== null) changes.suspended = []
     }
     this.#window = []
     this.#horizon = ''
-    this.#aside.clear()
-    this.#asideCount = 0
+    this.#suspended.clear()
+    this.#suspendedCount = 0
   }
 
-  #putAside(text: string, slot: number): void {
-    if (this.#isChanged(text) === true) this.#active.aside.push(text)
-    const aside = this.#aside.get(slot)
-    if (aside === null) return
-    if (this.#asideCount >= this.#windowMax) {
-      this.#asideCount -= aside?.size ?? 0
-      this.#aside.set(slot, null)
-    } else if (aside === undefined) {
-      this.#aside.set(slot, new Set([text]))
-      this.#asideCount += 1
-    } else if (!aside.has(text)) {
-      aside.add(text)
-      this.#asideCount += 1
+  #suspend(text: string, slot: number): void {
+    if (this.#isChanged(text) === true) this.#active.suspended.push(text)
+    const suspended = this.#suspended.get(slot)
+    if (suspended === null) return
+    if (this.#suspendedCount >= this.#windowMax) {
+      this.#suspendedCount -= suspended?.size ?? 0
+      this.#suspended.set(slot, null)
+    } else if (suspended === undefined) {
+      this.#suspended.set(slot, new Set([text]))
+      this.#suspendedCount += 1
+    } else if (!suspended.has(text)) {
+      suspended.add(text)
+      this.#suspendedCount += 1
     }
   }
 
@@ -159,8 +159,8 @@ export class DeadlineIndex {
       found.push({ name, deadline })
       if (!isTouched(name)) left -= 1
     }
-    const isWhole = left === 0 || this.#horizon === null || deadlineOf(this.#horizon) > clock
-    return isWhole ? found : null
+    const isComplete = left === 0 || this.#horizon === null || deadlineOf(this.#horizon) > clock
+    return isComplete ? found : null
   }
 
   /** Returns a scan of the next rows behind the window; null if there are none. */
@@ -225,13 +225,13 @@ export class DeadlineIndex {
     this.#mark(text, true)
     if (!this.#isInWindow(text)) this.#active.later.push(text)
     else if (isServed) this.#window.splice(this.#lowerBound(text), 0, text)
-    else this.#putAside(text, slotOfDeadline(text))
+    else this.#suspend(text, slotOfDeadline(text))
   }
 
   #remove(text: string, isServed: boolean): void {
     this.#mark(text, false)
     if (!isServed) {
-      if (this.#aside.get(slotOfDeadline(text))?.delete(text) === true) this.#asideCount -= 1
+      if (this.#suspended.get(slotOfDeadline(text))?.delete(text) === true) this.#suspendedCount -= 1
       return
     }
     if (!this.#isInWindow(text)) return
@@ -265,7 +265,7 @@ export class DeadlineIndex {
     let at = 0
     for (let taken = 0; taken < this.#windowMax;) {
       const row = rows[at]
-      const later = this.#leastLater()
+      const later = this.#peekBeyondHorizon()
       const isRow = row !== undefined && (later === undefined || row <= later.text)
       const text = isRow ? row : later?.text
       if (text === undefined || (scannedTo !== null && text >= scannedTo)) {
@@ -283,12 +283,12 @@ export class DeadlineIndex {
         this.#window.push(text)
         taken += 1
       } else {
-        this.#putAside(text, slot)
+        this.#suspend(text, slot)
       }
     }
   }
 
-  #leastLater(): { readonly heap: StringHeap; readonly text: string } | undefined {
+  #peekBeyondHorizon(): { readonly heap: StringHeap; readonly text: string } | undefined {
     const { later: active } = this.#active
     const frozen = this.#frozen?.later
     const [first, second] = [active.peek(), frozen?.peek()]
@@ -326,5 +326,5 @@ const compareStrings = (left: string, right: string): number => (left < right ? 
 const above = (text: string): string => `${text}\0`
 
 function noChanges(): Changes {
-  return { members: new Map(), later: new StringHeap(), aside: [], bytes: 0 }
+  return { members: new Map(), later: new StringHeap(), suspended: [], bytes: 0 }
 }

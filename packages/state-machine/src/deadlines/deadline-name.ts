@@ -4,12 +4,12 @@
  */
 import { limits, slotAt } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { keyName, nameKey } from '../entries/key-name.ts'
+import { keyName, keyFromName } from '../entries/key-name.ts'
 
 const DEADLINE_BYTES = 8
 const TWO_TO_32 = 0x1_0000_0000
 
-export function deadlineName(deadline: number, name: string): string {
+export function deadlineSortKey(deadline: number, name: string): string {
   const high = Math.floor(deadline / TWO_TO_32)
   const low = deadline >>> 0
   return (
@@ -45,7 +45,7 @@ export function slotOfDeadline(text: string): number {
 }
 
 export function deadlineRowKey(text: string): Uint8Array {
-  return nameKey(text)
+  return keyFromName(text)
 }
 
 /**

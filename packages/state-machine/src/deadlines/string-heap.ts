@@ -32,9 +32,9 @@ export class StringHeap {
       if (leftText === undefined) break
       const rightText = items[left + 1]
       const isRight = rightText !== undefined && rightText < leftText
-      const least = isRight ? rightText : leftText
-      if (least >= last) break
-      items[at] = least
+      const smallest = isRight ? rightText : leftText
+      if (smallest >= last) break
+      items[at] = smallest
       at = isRight ? left + 1 : left
     }
     items[at] = last

@@ -4,7 +4,7 @@
  * everything read out of a record is a copy.
  */
 import { ownedCopy } from '@quorate/protocol'
-import { type Entry, type Known, PIN_HASHED } from './entry.ts'
+import { type Entry, type MaybeEntry, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
 import { RecordIndex } from './record-index.ts'
@@ -58,7 +58,7 @@ export class EntryTable {
     pinned = false,
   ): number {
     const { records } = this
-    const ref = this.#place(before, bytes, at, length, hash, valueLength)
+    const ref = this.#allocateRecord(before, bytes, at, length, hash, valueLength)
     lanes.low = laneSeeds.low
     lanes.high = laneSeeds.high
     hashRangeInto(lanes, bytes, at, length)
@@ -72,17 +72,17 @@ export class EntryTable {
 
   /** Returns whether the record, found before other puts, is still that of the key. */
   isCurrent(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
-    return ref !== 0 && this.records.isStillOf(ref, bytes, at, length) && !this.records.isSuperseded(ref)
+    return ref !== 0 && this.records.stillHasKey(ref, bytes, at, length) && !this.records.isSuperseded(ref)
   }
 
   putAbsent(before: number, bytes: Uint8Array, at: number, length: number, hash: number): number {
-    const ref = this.#place(before, bytes, at, length, hash, 0)
+    const ref = this.#allocateRecord(before, bytes, at, length, hash, 0)
     this.records.fillAbsent(ref)
     return ref
   }
 
   /** Puts an entry that is an object; returns its record. */
-  putKnown(key: Uint8Array, hash: number, known: Known): number {
+  putEntry(key: Uint8Array, hash: number, known: MaybeEntry): number {
     const before = this.find(key, 0, key.length, hash)
     if (known === null) return this.putAbsent(before, key, 0, key.length, hash)
     const { value, version, deadline, pinned } = known
@@ -102,8 +102,8 @@ export class EntryTable {
     }
     const valueLength = records.valueLength(ref)
     // A removed entry that comes again goes behind all others: in its old place the eviction hand would take it for old.
-    const anew = before !== 0 && this.records.isAbsent(before)
-    const to = this.#place(before, from.bytes, keyAt, keyLength, hash, valueLength, anew)
+    const forceAppend = before !== 0 && this.records.isAbsent(before)
+    const to = this.#allocateRecord(before, from.bytes, keyAt, keyLength, hash, valueLength, forceAppend)
     const valueAt = records.valueAt(ref)
     const value = from.bytes.subarray(valueAt, valueAt + valueLength)
     this.records.chunk(to).bytes.set(value, this.records.valueAt(to))
@@ -114,7 +114,7 @@ export class EntryTable {
   }
 
   /** Returns a copy of the entry. */
-  known(ref: number): Known {
+  known(ref: number): MaybeEntry {
     const { records } = this
     if (records.isAbsent(ref)) return null
     const entry: Entry = {
@@ -163,14 +163,14 @@ export class EntryTable {
     return true
   }
 
-  #place(
+  #allocateRecord(
     before: number,
     bytes: Uint8Array,
     at: number,
     length: number,
     hash: number,
     valueLength: number,
-    anew = false,
+    forceAppend = false,
   ): number {
     if (before === 0) {
       const ref = this.#append(bytes, at, length, hash, valueLength)
@@ -182,9 +182,10 @@ export class EntryTable {
     const capacity = records.capacity(before)
     const isOwn = records.hasOwnChunk(before)
     // A large record is not kept for a small value.
-    if (!anew && valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
+    if (!forceAppend && valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
     // The room grows by half, so that values of growing length leave behind no more than a few times their own size.
-    const newCapacity = isOwn || anew ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
+    const newCapacity =
+      isOwn || forceAppend ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
     const counted = records.countedBytes(before)
     const ref = this.#append(bytes, at, length, hash, newCapacity)
     this.#index.replace(hash, before, ref)

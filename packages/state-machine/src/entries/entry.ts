@@ -20,7 +20,7 @@ export interface Entry {
 }
 
 /** An entry; null if it is known to be absent (in an overlay: deleted). */
-export type Known = Entry | null
+export type MaybeEntry = Entry | null
 
 /**
  * What an entry counts besides key and value, bytes: the head of its row, the store's key prefix and checksum, its place in memory. It
@@ -59,7 +59,7 @@ export function entryBytes(key: Uint8Array, entry: Entry): number {
 }
 
 /** Returns the bytes of the entry if they cannot be evicted, else 0. */
-export function pinnedBytes(key: Uint8Array, entry: Known): number {
+export function pinnedBytes(key: Uint8Array, entry: MaybeEntry): number {
   return entry?.pinned === true ? entryBytes(key, entry) : 0
 }
 

@@ -6,11 +6,11 @@
  * never dropped before an older one. So eviction always takes from the oldest table, and a surplus table is merged, record by record,
  * into the next older one, whose versions it replaces.
  */
-import type { Known } from './entry.ts'
+import type { MaybeEntry } from './entry.ts'
 import { EntryTable } from './entry-table.ts'
 
 /** Limits of the tables. */
-export interface HotTables {
+export interface HotTableLimits {
   /** With more tables a miss would be slow, so they are merged. At least 2. */
   readonly tablesMax: number
   /**
@@ -23,7 +23,7 @@ export interface HotTables {
   readonly mergedMax: number
 }
 
-const defaultTables: HotTables = {
+const defaultTables: HotTableLimits = {
   tablesMax: 8,
   copiedEntriesMax: 4_096,
   copiedBytesMax: 4_194_304,
@@ -35,16 +35,16 @@ const WAITING_MAX = 8
 const MERGED_BYTES = 262_144
 /** The most records that one call evicts, so that a large released overlay stalls nobody. */
 const EVICTIONS_PER_CALL = 256
-/** The same for `letGo`: about a millisecond. */
-const LET_GO_MAX = 4_096
+/** The same for `shrinkCache`: about a millisecond. */
+const SHRINK_EVICTIONS_MAX = 4_096
 /** The part of the limit at which a table is full and the next one begins: the index of a table is freed only with the whole table. */
-const TABLE_PART = 4
+const TABLE_SIZE_DIVISOR = 4
 /** 64 KiB, for a very low limit. */
 const TABLE_BYTES_MIN = 65_536
 
 export class HotEntries {
   readonly #limit: () => number
-  readonly #limits: HotTables
+  readonly #limits: HotTableLimits
   #tables: readonly EntryTable[] = []
   /** The table that is being merged into the one before it; null while there are few tables. */
   #merging: EntryTable | null = null
@@ -53,7 +53,7 @@ export class HotEntries {
   #holdsAll = true
 
   /** A limit that is a function is asked each time, as it may change. */
-  constructor(bytesMax: number | (() => number), limits: HotTables = defaultTables) {
+  constructor(bytesMax: number | (() => number), limits: HotTableLimits = defaultTables) {
     this.#limit = typeof bytesMax === 'number' ? () => bytesMax : bytesMax
     this.#limits = limits
   }
@@ -90,8 +90,8 @@ export class HotEntries {
   }
 
   /** Keeps an entry. The caller has made sure that the store holds exactly this and that no overlay knows the key. */
-  remember(key: Uint8Array, hash: number, known: Known): void {
-    this.#newest().putKnown(key, hash, known)
+  insert(key: Uint8Array, hash: number, known: MaybeEntry): void {
+    this.#newest().putEntry(key, hash, known)
     this.trim()
   }
 
@@ -109,9 +109,9 @@ export class HotEntries {
    * Evicts more than `trim`, for a limit that has become lower: an idle shard makes no other calls. Returns false if there was nothing to do, or
    * if entries are pinned, after which others go on.
    */
-  letGo(): boolean {
+  shrinkCache(): boolean {
     if (this.#pinned || this.bytes <= this.#limit()) return false
-    this.trim(LET_GO_MAX)
+    this.trim(SHRINK_EVICTIONS_MAX)
     return true
   }
 
@@ -120,7 +120,7 @@ export class HotEntries {
     if (this.#pinned) return
     const bytesMax = this.#limit()
     const { tablesMax } = this.#limits
-    while (this.#tables.length > tablesMax + WAITING_MAX || this.#isTooMuchWithoutOldest(bytesMax))
+    while (this.#tables.length > tablesMax + WAITING_MAX || this.#exceedsLimitWithoutOldest(bytesMax))
       this.#dropOldest()
     if (this.#tables.length > tablesMax) this.#merge()
     for (let evictions = 0; evictions < evictionsMax && this.bytes > bytesMax; evictions++)
@@ -155,12 +155,12 @@ export class HotEntries {
   #evict(): boolean {
     const [oldest] = this.#tables
     if (oldest === undefined) return true
-    if (this.#holdsAll && this.#isAlone(oldest)) this.#holdsAll = false
+    if (this.#holdsAll && this.#isOnlyCopy(oldest)) this.#holdsAll = false
     return oldest.dropOldest()
   }
 
   /** True if the record to be evicted is an entry that no newer table knows. */
-  #isAlone({ records, oldest: ref }: EntryTable): boolean {
+  #isOnlyCopy({ records, oldest: ref }: EntryTable): boolean {
     if (ref === 0 || records.isAbsent(ref) || records.isSuperseded(ref)) return false
     const { bytes } = records.chunk(ref)
     const [at, length, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
@@ -168,7 +168,7 @@ export class HotEntries {
   }
 
   /** True if the limit is exceeded even without the oldest table. Then that table is dropped as a whole, which costs nothing. */
-  #isTooMuchWithoutOldest(bytesMax: number): boolean {
+  #exceedsLimitWithoutOldest(bytesMax: number): boolean {
     const [oldest] = this.#tables
     return this.#tables.length > 1 && oldest !== undefined && this.bytes - oldest.bytes > bytesMax
   }
@@ -181,7 +181,7 @@ export class HotEntries {
 
   #newest(): EntryTable {
     const last = this.#tables.at(-1)
-    const full = Math.max(TABLE_BYTES_MIN, this.#limit() / TABLE_PART)
+    const full = Math.max(TABLE_BYTES_MIN, this.#limit() / TABLE_SIZE_DIVISOR)
     if (last !== undefined && last !== this.#merging && last.appendedBytes < full) return last
     const next = new EntryTable()
     this.#tables = [...this.#tables, next]

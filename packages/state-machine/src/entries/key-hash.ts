@@ -25,7 +25,7 @@ export function keyHash({ low, high }: KeySeed, bytes: Uint8Array, at: number, l
   let v2 = 0x6c796765 ^ low
   let v3 = 0x74656462 ^ high
   const end = at + length
-  const whole = at + (length & ~3)
+  const alignedEnd = at + (length & ~3)
   let from = at
   for (let rounds = (length >>> 2) + 4; rounds > 0; rounds--) {
     let word = 0
@@ -39,7 +39,8 @@ export function keyHash({ low, high }: KeySeed, bytes: Uint8Array, at: number, l
       from += 4
     } else if (rounds === 4) {
       word = length << 24
-      for (let last = end - 1; last >= whole; last--) word |= (bytes[last] ?? 0) << ((last - whole) << 3)
+      for (let last = end - 1; last >= alignedEnd; last--)
+        word |= (bytes[last] ?? 0) << ((last - alignedEnd) << 3)
     }
     v3 ^= word
     v0 = (v0 + v1) | 0

@@ -4,6 +4,6 @@ export function keyName(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
 }
 
-export function nameKey(name: string): Uint8Array {
+export function keyFromName(name: string): Uint8Array {
   return new Uint8Array(Buffer.from(name, 'latin1'))
 }

@@ -90,7 +90,7 @@ export class RecordArena {
 
   /** Returns the offset of the record's value in its chunk. */
   valueAt(ref: number): number {
-    return this.keyAt(ref) + rounded(this.keyLength(ref))
+    return this.keyAt(ref) + alignTo4(this.keyLength(ref))
   }
 
   #word(ref: number, index: number): number {
@@ -183,7 +183,7 @@ export class RecordArena {
    * As `hasKey`, for a key whose record it once was. Only the number of a whole chunk is ever used again. So only the first record of a
    * chunk can belong to another key by now.
    */
-  isStillOf(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
+  stillHasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
     return (ref & UNIT_MASK) !== 0 ? !this.isDropped(ref) : this.hasKey(ref, bytes, at, length)
   }
 
@@ -328,11 +328,11 @@ export class RecordArena {
 }
 
 function unitsOf(keyLength: number, capacity: number): number {
-  return (HEAD_BYTES + rounded(keyLength) + capacity + UNIT_BYTES - 1) >>> 3
+  return (HEAD_BYTES + alignTo4(keyLength) + capacity + UNIT_BYTES - 1) >>> 3
 }
 
 /** Rounds up, as values begin at a multiple of four. */
-function rounded(keyLength: number): number {
+function alignTo4(keyLength: number): number {
   return (keyLength + 3) & ~3
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Victim } from '@quorate/protocol'
 import { decodeEntryRow } from '../entries/entry.ts'
-import type { KnownEntries } from '../entries/known-entries.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
@@ -21,12 +21,12 @@ export interface ColdScan extends RowScan {
 const noKey = new Uint8Array(0)
 
 export class ColdCursor {
-  readonly #known: KnownEntries
+  readonly #known: InMemoryEntries
   readonly #slots: SlotTable
   #slot = 0
   #key: Uint8Array = noKey
 
-  constructor(known: KnownEntries, slots: SlotTable) {
+  constructor(known: InMemoryEntries, slots: SlotTable) {
     this.#known = known
     this.#slots = slots
   }
@@ -53,17 +53,17 @@ export class ColdCursor {
   }
 
   /** Returns the next served slot. Slots that have moved away, or are arriving, are not this shard's to change. */
-  #nextServed(from: number): ReturnType<SlotTable['nextFilled']> {
-    let filled = this.#slots.nextFilled(from)
+  #nextServed(from: number): ReturnType<SlotTable['nextNonEmpty']> {
+    let filled = this.#slots.nextNonEmpty(from)
     while (filled !== null && !this.#slots.isServed(filled.slot))
-      filled = this.#slots.nextFilled(filled.slot + 1)
+      filled = this.#slots.nextNonEmpty(filled.slot + 1)
     return filled
   }
 
   #considerVictim(key: Uint8Array, row: Uint8Array, victims: Victim[]): void {
     const hash = this.#known.hash(key)
     const { ref } = this.#known.locate(key, 0, key.length, hash)
-    this.#known.forgetFound()
+    this.#known.clearLastResult()
     // The eviction hand decides on entries in memory. Besides, an overlay may know a newer version than this row.
     if (ref !== 0) return
     const { pinned, version } = decodeEntryRow(key, row)

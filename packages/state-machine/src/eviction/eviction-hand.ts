@@ -9,7 +9,7 @@
 import { slotOf, type Victim } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
-import type { KnownEntries } from '../entries/known-entries.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
 /** The most records that one call looks at: about half a millisecond. */
@@ -18,14 +18,14 @@ const STEPS_MAX = 2048
 const ENDS_WITHOUT_VICTIM = 3
 
 export class EvictionHand {
-  readonly #known: KnownEntries
+  readonly #known: InMemoryEntries
   readonly #slots: SlotTable
   #table: EntryTable | null = null
   #ref = 0
   /** How often the hand has come to the end since the last victim. */
   #ends = 0
 
-  constructor(known: KnownEntries, slots: SlotTable) {
+  constructor(known: InMemoryEntries, slots: SlotTable) {
     this.#known = known
     this.#slots = slots
   }
@@ -96,7 +96,7 @@ export class EvictionHand {
     const { bytes } = records.chunk(ref)
     const found = this.#known.locate(bytes, records.keyAt(ref), records.keyLength(ref), records.keyHash(ref))
     const isNewest = found.table === table && found.ref === ref
-    this.#known.forgetFound()
+    this.#known.clearLastResult()
     return isNewest
   }
 }

@@ -53,10 +53,10 @@ export class PageReader {
     const first = firstSlot(slots)
     const unserved = this.#slots.firstUnserved(slots)
     if (unserved === first) return null
-    const filled = this.#slots.filledIn(slots, unserved, PAGE_SLOTS + 1)
+    const filled = this.#slots.nonEmptyIn(slots, unserved, PAGE_SLOTS + 1)
     const end = filled[PAGE_SLOTS] ?? unserved
     if (filled.length === 0) return { end, walk: null }
-    const key = after.length > 0 && filled[0] === first ? behind(after) : prefix
+    const key = after.length > 0 && filled[0] === first ? keyAfter(after) : prefix
     const walked = filled.slice(0, PAGE_SLOTS)
     return { end, walk: { kind: rowKind.entry, slots: walked, key, prefix, limit, bytesMax: PAGE_BYTES } }
   }
@@ -110,9 +110,9 @@ export class PageReader {
 
   /** Plans the next page of a copy; null if the store has no rows for it. */
   planCopy({ slots, after, limit, bytesMax }: CopyRequest): EntryWalk | null {
-    const filled = this.#slots.filledIn(bitmapOf(slots), limits.slots, limits.slots)
+    const filled = this.#slots.nonEmptyIn(bitmapOf(slots), limits.slots, limits.slots)
     if (filled.length === 0) return null
-    const key = after.length > 0 && filled[0] === slots[0] ? behind(after) : noKey
+    const key = after.length > 0 && filled[0] === slots[0] ? keyAfter(after) : noKey
     return { kind: rowKind.entry, slots: filled, key, prefix: noKey, limit, bytesMax }
   }
 
@@ -141,7 +141,7 @@ export class PageReader {
 
   /** Returns the slots that hold entries, and those that did when the store was read. */
   #slotsOf(slots: Uint8Array, end: number, rows: WalkedEntries['rows']): Iterable<number> {
-    const filled = this.#slots.filledIn(slots, end, limits.slots)
+    const filled = this.#slots.nonEmptyIn(slots, end, limits.slots)
     const walked = new Set(rows.map(({ slot }) => slot))
     for (const slot of filled) walked.delete(slot)
     return walked.size === 0 ? filled : [...filled, ...walked].toSorted((left, right) => left - right)
@@ -223,7 +223,7 @@ export function firstSlot(slots: Uint8Array): number {
 const lowestBit = (byte: number): number => 31 - Math.clz32(byte & -byte)
 
 /** Returns the least key above `key`. */
-function behind(key: Uint8Array): Uint8Array {
+function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)
   return next

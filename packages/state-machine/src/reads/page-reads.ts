@@ -3,17 +3,17 @@ import type { Position, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import type { Moment } from './moment.ts'
+import type { ReadState } from './read-state.ts'
 import { firstSlot, PageReader } from './page-reader.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './shard-scan.ts'
 
 export class PageReads {
-  readonly #now: Moment
+  readonly #now: ReadState
   readonly #slots: SlotTable
   readonly #pages: PageReader
 
-  constructor(now: Moment, overlay: Overlay, slots: SlotTable) {
+  constructor(now: ReadState, overlay: Overlay, slots: SlotTable) {
     this.#now = now
     this.#slots = slots
     this.#pages = new PageReader(overlay, slots)

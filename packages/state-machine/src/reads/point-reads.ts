@@ -4,12 +4,12 @@ import { limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, isExpired } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
-import type { KnownEntries } from '../entries/known-entries.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { ShardCounts } from '../shard-counts.ts'
 import { isServed } from '../slots/slot-owner.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import type { Moment } from './moment.ts'
+import type { ReadState } from './read-state.ts'
 import { absent, type ReadResult, resultOfEntry, resultOfRecord } from './read-result.ts'
 import type { KeyLookup, ReadStep, ReadTicket } from './shard-read.ts'
 
@@ -17,12 +17,12 @@ import type { KeyLookup, ReadStep, ReadTicket } from './shard-read.ts'
 const FETCHED_BYTES_MAX = 16 * limits.frameBytes
 
 export class PointReads {
-  readonly #now: Moment
-  readonly #known: KnownEntries
+  readonly #now: ReadState
+  readonly #known: InMemoryEntries
   readonly #slots: SlotTable
   readonly #counts: ShardCounts
 
-  constructor(now: Moment, known: KnownEntries, slots: SlotTable, counts: ShardCounts) {
+  constructor(now: ReadState, known: InMemoryEntries, slots: SlotTable, counts: ShardCounts) {
     this.#now = now
     this.#known = known
     this.#slots = slots
@@ -35,7 +35,7 @@ export class PointReads {
     let bytes = 0
     for (const key of keys) {
       const hash = this.#known.hash(key)
-      const result = this.#findUsed(key, hash)
+      const result = this.#findAndMarkVisited(key, hash)
       if (result?.type === 'entry') bytes += valueLength(result.value)
       // Every value is a copy.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
@@ -62,9 +62,9 @@ export class PointReads {
   }
 
   /** Returns undefined if the store must be read. The eviction hand spares an entry once after it was found here. */
-  #findUsed(key: Uint8Array, hash: number): ReadResult | undefined {
+  #findAndMarkVisited(key: Uint8Array, hash: number): ReadResult | undefined {
     const { table, ref } = this.#known.locate(key, 0, key.length, hash)
-    this.#known.forgetFound()
+    this.#known.clearLastResult()
     if (ref === 0) return this.#known.hot.holdsAll ? absent : undefined
     table.records.setVisited(ref, true)
     return resultOfRecord(table.records, ref)
@@ -92,7 +92,7 @@ export class PointReads {
       if (this.#known.isDirty(key, hash)) continue
       const known = row === undefined ? null : decodeEntryRow(key, row)
       fetched.set(keyName(key), resultOfEntry(known))
-      this.#known.hot.remember(key, hash, known)
+      this.#known.hot.insert(key, hash, known)
     }
     return this.#answerAll(
       lookups.map((lookup) => {

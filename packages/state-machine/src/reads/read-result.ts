@@ -1,7 +1,7 @@
 // What a read finds for one key. A typed array costs more to make than all other objects of a read together, so each
 // small value allocates only one typed array.
 import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
-import { entryValue, type Known } from '../entries/entry.ts'
+import { entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'
 
 export type ReadResult = Extract<Result, { type: 'entry' | 'absent' }>
@@ -20,7 +20,7 @@ let slabWords = new Int32Array(slab)
 /** Invariant: the words below this belong to results, and are never written again. */
 let usedWords = 0
 
-export function resultOfEntry(entry: Known): ReadResult {
+export function resultOfEntry(entry: MaybeEntry): ReadResult {
   if (entry === null) return absent
   return { type: 'entry', version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
 }

@@ -28,7 +28,7 @@ export class RecordsBySlot {
 
   /** Returns references to the newest records of the slot's keys, in any order. */
   of(slot: number): number[] {
-    this.#continue()
+    this.#catchUp()
     const { records } = this.#table
     const refs: number[] = []
     for (let index = this.#newest[slot] ?? 0; index !== 0; index = this.#before[index - 1] ?? 0) {
@@ -39,10 +39,10 @@ export class RecordsBySlot {
     return refs
   }
 
-  #continue(): void {
+  #catchUp(): void {
     const { records } = this.#table
     // A record in a reused chunk stands before `#last` and would be missed, so the index begins anew.
-    if (records.reusedChunks !== this.#reusedChunks) this.#begin()
+    if (records.reusedChunks !== this.#reusedChunks) this.#reset()
     const grown = this.#growing
     if (grown !== 0)
       for (let ref = records.next(grown); records.inSameChunk(ref, grown); ref = records.next(ref))
@@ -63,7 +63,7 @@ export class RecordsBySlot {
     this.#newest[slot] = this.#used
   }
 
-  #begin(): void {
+  #reset(): void {
     this.#newest.fill(0)
     this.#used = 0
     this.#last = 0

@@ -4,8 +4,8 @@ import { BadStateError } from './bad-state-error.ts'
 export interface RowReader {
   u8(): number
   u32(): number
-  /** Reads a safe integer at or above `least`. */
-  number(least?: number): number
+  /** Reads a safe integer at or above `min`. */
+  number(min?: number): number
   /** Copies the next `length` bytes. */
   bytes(length: number): Uint8Array
   readonly remaining: number
@@ -24,10 +24,10 @@ export function rowReader(row: Uint8Array, name: string): RowReader {
   return {
     u8: () => view.getUint8(take(1)),
     u32: () => view.getUint32(take(4), true),
-    number(least = 0) {
+    number(min = 0) {
       const value = view.getFloat64(take(8), true)
       // Each number has one encoding: -0 is never written.
-      if (!Number.isSafeInteger(value) || value < least || Object.is(value, -0))
+      if (!Number.isSafeInteger(value) || value < min || Object.is(value, -0))
         throw new BadStateError(`${name}: invalid number ${value}`)
       return value
     },

@@ -7,8 +7,8 @@ import { limits } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { addHash, emptySum, type Hash } from '../hash.ts'
 import {
-  type Applied,
-  type Moved,
+  type AppliedAnswer,
+  type MovedAnswer,
   type StoredAnswer,
   storedAnswerHash,
   WRITTEN_BYTES,
@@ -37,7 +37,7 @@ export class AnswerWindow {
     return this.#inRing * WRITTEN_BYTES + this.#othersBytes
   }
 
-  get(sequence: number): Applied | Moved | undefined {
+  get(sequence: number): AppliedAnswer | MovedAnswer | undefined {
     const at = this.#offsetOf(sequence)
     if (at >= 0) return this.#written(at)
     return this.#others.size === 0 ? undefined : this.#others.get(sequence)?.answer
@@ -51,7 +51,7 @@ export class AnswerWindow {
   /** Stores a `written` answer for a new sequence. Its version is that of its position. */
   setWritten(sequence: number, epoch: number, version: number, t: number): void {
     if (!this.#ensureCapacity(sequence)) {
-      const answer: Applied = {
+      const answer: AppliedAnswer = {
         type: 'applied',
         position: { epoch, version, t },
         result: { type: 'written', version },
@@ -130,7 +130,7 @@ export class AnswerWindow {
     this.#others.delete(sequence)
   }
 
-  #written(at: number): Applied {
+  #written(at: number): AppliedAnswer {
     const [epoch, version, t] = [this.#ring[at + 1] ?? 0, this.#ring[at + 2] ?? 0, this.#ring[at + 3] ?? 0]
     return { type: 'applied', position: { epoch, version, t }, result: { type: 'written', version } }
   }

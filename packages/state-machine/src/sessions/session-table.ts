@@ -18,11 +18,11 @@ import {
   sessionRowKey,
   storeAnswer,
 } from './session.ts'
-import { type Applied, type Moved, storedAnswer, WRITTEN_BYTES } from './stored-answer.ts'
-import { TouchedRecords } from './touched.ts'
+import { type AppliedAnswer, type MovedAnswer, storedAnswer, WRITTEN_BYTES } from './stored-answer.ts'
+import { CopyOnWriteRecords } from './copy-on-write-records.ts'
 
 export class SessionTable {
-  readonly #sessions: TouchedRecords<string, Session> = new TouchedRecords<string, Session>({
+  readonly #sessions: CopyOnWriteRecords<string, Session> = new CopyOnWriteRecords<string, Session>({
     clone: cloneSession,
     hash: hashSession,
     name: (session) => `session ${session}`,
@@ -30,7 +30,7 @@ export class SessionTable {
   /** Name to last use, ascending. Sessions with the same last use end together, so their order makes no difference. */
   readonly #byLastUse: Map<string, number> = new Map<string, number>()
   /** The name that was put behind all others last; empty before there was one. */
-  #hindmost = ''
+  #mostRecent = ''
   #answerBytes = 0
   /** The session used last. Nearly always it is the next one too, and its name need not be made again. */
   #last: { readonly id: SessionId; readonly name: string } = { id: { group: 0, version: 0 }, name: '' }
@@ -73,9 +73,9 @@ export class SessionTable {
 
   #used(name: string, clock: number): void {
     // A map that things are taken out of and put into makes garbage. With one client its session is always the last one.
-    if (name !== this.#hindmost) this.#byLastUse.delete(name)
+    if (name !== this.#mostRecent) this.#byLastUse.delete(name)
     this.#byLastUse.set(name, clock)
-    this.#hindmost = name
+    this.#mostRecent = name
   }
 
   #nameOf(id: SessionId): string {
@@ -95,7 +95,7 @@ export class SessionTable {
   }
 
   /** Stores an answer. `session` comes from `use` for this section, and has no answer for `sequence`. */
-  store(session: Session, sequence: number, answer: Applied | Moved): void {
+  store(session: Session, sequence: number, answer: AppliedAnswer | MovedAnswer): void {
     const stored = storedAnswer(answer)
     storeAnswer(session, sequence, stored)
     this.#answerBytes += stored.bytes

@@ -12,17 +12,17 @@ import { type RowWriter, rowWriter } from '../rows/row-writer.ts'
 export type StoredResult = Extract<Result, { type: keyof typeof tag }>
 
 /** The answer to an executed command. */
-export interface Applied extends Extract<Answer, { type: 'applied' }> {
+export interface AppliedAnswer extends Extract<Answer, { type: 'applied' }> {
   readonly result: StoredResult
 }
 
 /** The refusal of a marked command. It is kept, so that no other attempt under the same name is ever executed. */
-export interface Moved extends Extract<Answer, { type: 'refused' }> {
+export interface MovedAnswer extends Extract<Answer, { type: 'refused' }> {
   readonly code: 'MOVED'
 }
 
 export interface StoredAnswer {
-  readonly answer: Applied | Moved
+  readonly answer: AppliedAnswer | MovedAnswer
   /** Length of the encoded answer with its sequence. */
   readonly bytes: number
   /** Computed when it is first needed; most answers are acknowledged before. */
@@ -34,7 +34,7 @@ const tag = { written: 1, lost: 2, deleted: 3, counted: 4, notANumber: 5, overfl
 type ResultTag = (typeof tag)[keyof typeof tag]
 /** A refusal of a marked command. Only a shard whose slots have moved has any. */
 const MOVED_TAG = 8
-const seen = { nothing: 0, value: 1, omitted: 2 } as const
+const valueMarker = { nothing: 0, value: 1, omitted: 2 } as const
 
 /** Length of sequence, result tag and position. */
 const HEAD_BYTES = 33
@@ -42,13 +42,13 @@ const HEAD_BYTES = 33
 export const WRITTEN_BYTES: number = HEAD_BYTES + 8
 
 /** Makes the answer to be stored. If it is longer than 1 KiB, it is stored without its value. */
-export function storedAnswer(answer: Applied | Moved): StoredAnswer {
+export function storedAnswer(answer: AppliedAnswer | MovedAnswer): StoredAnswer {
   if (answer.type === 'refused') return { answer, bytes: HEAD_BYTES, hash: null }
   const bytes = answerBytes(answer.result)
   if (bytes <= limits.storedAnswerBytes) return { answer, bytes, hash: null }
   const { result } = answer
   assert(result.type === 'lost', `result of type ${result.type} is too large to store: ${bytes} bytes`)
-  const short: Applied = { ...answer, result: { ...result, value: null, valueOmitted: true } }
+  const short: AppliedAnswer = { ...answer, result: { ...result, value: null, valueOmitted: true } }
   return { answer: short, bytes: answerBytes(short.result), hash: null }
 }
 
@@ -77,7 +77,11 @@ function encodeAlone(sequence: number, stored: StoredAnswer): Uint8Array {
   return row.finish()
 }
 
-export function encodeStoredAnswer(row: RowWriter, sequence: number, answer: Applied | Moved): void {
+export function encodeStoredAnswer(
+  row: RowWriter,
+  sequence: number,
+  answer: AppliedAnswer | MovedAnswer,
+): void {
   const { position } = answer
   row.number(sequence)
   row.u8(answer.type === 'refused' ? MOVED_TAG : tag[answer.result.type])
@@ -95,7 +99,7 @@ function encodeResult(row: RowWriter, result: StoredResult): void {
       break
     case 'lost':
       row.number(result.version)
-      encodeSeen(row, result)
+      encodeCurrentValue(row, result)
       break
     case 'deleted':
       row.u8(result.existed ? 1 : 0)
@@ -126,7 +130,7 @@ function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
     case tag.written:
       return { type: 'written', version: row.number(1) }
     case tag.lost:
-      return decodeLost(row)
+      return decodeConditionFailed(row)
     case tag.deleted:
       return { type: 'deleted', existed: row.u8() === 1 }
     case tag.counted:
@@ -142,24 +146,24 @@ function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
   }
 }
 
-function encodeSeen(row: RowWriter, result: Extract<StoredResult, { type: 'lost' }>): void {
+function encodeCurrentValue(row: RowWriter, result: Extract<StoredResult, { type: 'lost' }>): void {
   if (result.value === null) {
-    row.u8(result.valueOmitted ? seen.omitted : seen.nothing)
+    row.u8(result.valueOmitted ? valueMarker.omitted : valueMarker.nothing)
     return
   }
   const value = encodeValue(result.value)
-  row.u8(seen.value)
+  row.u8(valueMarker.value)
   row.u32(value.length)
   row.bytes(value)
 }
 
-function decodeLost(row: RowReader): StoredResult {
+function decodeConditionFailed(row: RowReader): StoredResult {
   const version = row.number()
   const what = row.u8()
-  if (what === seen.nothing || what === seen.omitted) {
-    return { type: 'lost', version, value: null, valueOmitted: what === seen.omitted }
+  if (what === valueMarker.nothing || what === valueMarker.omitted) {
+    return { type: 'lost', version, value: null, valueOmitted: what === valueMarker.omitted }
   }
-  if (what !== seen.value) throw new BadStateError(`stored answer: unknown value marker ${what}`)
+  if (what !== valueMarker.value) throw new BadStateError(`stored answer: unknown value marker ${what}`)
   const bytes = row.bytes(row.u32())
   try {
     return { type: 'lost', version, value: decodeValue(bytes), valueOmitted: false }

@@ -3,7 +3,7 @@
  * since the last one, some 28 bytes for each such slot.
  */
 import { limits } from '@quorate/protocol'
-import { assert, broken } from '../assert.ts'
+import { assert, failInvariant } from '../assert.ts'
 import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
 import { hashContent, noContent, type SlotContent } from './slot-content.ts'
 
@@ -71,11 +71,11 @@ export class SlotContents {
     fields[at + HIGH] = ((fields[at + HIGH] ?? 0) + high) >>> 0
     if (fields[at + FLAGS] !== (DIRTY | UNSUMMED)) this.#mark(index)
     if (countAfter > 0 ? bytesAfter <= 0 : !this.#isEmpty(index))
-      broken(`slot ${slot}: inconsistent totals (${bytesAfter} bytes in ${countAfter} entries)`)
+      failInvariant(`slot ${slot}: inconsistent totals (${bytesAfter} bytes in ${countAfter} entries)`)
   }
 
   /** Returns slots of the bitmap (bit `slot & 7` of byte `slot >> 3`) below `end` that hold entries, ascending, at most `limit`. */
-  filledIn(slots: Uint8Array, end: number, limit: number): number[] {
+  nonEmptyIn(slots: Uint8Array, end: number, limit: number): number[] {
     const filled: number[] = []
     const last = Math.min(end, this.#indexBySlot.length)
     for (let slot = 0; slot < last && filled.length < limit; slot += 1) {
@@ -87,7 +87,7 @@ export class SlotContents {
   }
 
   /** Returns the first slot at or above `slot` that holds entries, with their average size in bytes; null if there is none. */
-  nextFilled(slot: number): { readonly slot: number; readonly averageBytes: number } | null {
+  nextNonEmpty(slot: number): { readonly slot: number; readonly averageBytes: number } | null {
     for (let next = slot; next < this.#indexBySlot.length; next++) {
       const index = (this.#indexBySlot[next] ?? 0) - 1
       const count = index < 0 ? 0 : this.#field(index, COUNT)

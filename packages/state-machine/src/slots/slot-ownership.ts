@@ -70,7 +70,7 @@ export class SlotOwnership {
   }
 
   /** Returns all slots with the history of this one, ascending: those that the same steps of the same moves have touched. */
-  slotsLike(slot: number): number[] {
+  slotsWithSameOwner(slot: number): number[] {
     const index = this.#indexBySlot[slot]
     const slots: number[] = []
     for (let other = 0; other < limits.slots; other += 1)
@@ -191,31 +191,31 @@ export class SlotOwnership {
   /** Takes over the row in the store. Throws `BadStateError` for anything that `encode` would not have written. */
   restore(slot: number, key: Uint8Array, bytes: Uint8Array): void {
     if (slot !== 0 || key.length > 0)
-      throw refuse(`expected slot 0 and an empty key, got slot ${slot} and a key of ${key.length} bytes`)
-    if (this.#owners.length > 1) throw refuse('stored twice')
+      throw badRow(`expected slot 0 and an empty key, got slot ${slot} and a key of ${key.length} bytes`)
+    if (this.#owners.length > 1) throw badRow('stored twice')
     const row = rowReader(bytes, 'ownership row')
     const format = row.u8()
-    if (format !== OWNERSHIP_FORMAT) throw refuse(`unknown format ${format}`)
+    if (format !== OWNERSHIP_FORMAT) throw badRow(`unknown format ${format}`)
     const count = row.u32()
-    if (count === 0 || count > limits.slots) throw refuse(`owner count out of range: ${count}`)
+    if (count === 0 || count > limits.slots) throw badRow(`owner count out of range: ${count}`)
     for (let at = 0; at < count; at++) {
       const state = states[row.u8()]
-      if (state === undefined) throw refuse(`owner ${at} has an unknown state`)
+      if (state === undefined) throw badRow(`owner ${at} has an unknown state`)
       const owner = { state, move: row.number(), epoch: row.number(), lastMove: row.number(1) }
       const moving = state === 'leaving' || state === 'gone' || state === 'arriving'
       if (moving !== owner.move > 0)
-        throw refuse(`owner ${at} has state ${state}, which is inconsistent with move ${owner.move}`)
+        throw badRow(`owner ${at} has state ${state}, which is inconsistent with move ${owner.move}`)
       const length = row.u32()
       if (length > row.remaining / SLOT_BYTES)
-        throw refuse(`too short for the ${length} slots of owner ${at}`)
+        throw badRow(`too short for the ${length} slots of owner ${at}`)
       const slots: number[] = []
       for (let left = length; left > 0; left--) slots.push(row.u8() + row.u8() * 256)
-      if (slots.some((each) => each >= limits.slots)) throw refuse(`owner ${at} has a slot out of range`)
+      if (slots.some((each) => each >= limits.slots)) throw badRow(`owner ${at} has a slot out of range`)
       this.#assign(owner, slots)
     }
     row.end()
     // As there is one encoding, this finds a wrong order, a history that stands twice and a slot with two histories.
-    if (Buffer.compare(this.encode(), bytes) !== 0) throw refuse('encoding is not canonical')
+    if (Buffer.compare(this.encode(), bytes) !== 0) throw badRow('encoding is not canonical')
     this.#hash = rowHash(bytes)
   }
 
@@ -243,6 +243,6 @@ function rowHash(row: Uint8Array): Hash {
   return hashOf([], [row])
 }
 
-function refuse(why: string): BadStateError {
+function badRow(why: string): BadStateError {
   return new BadStateError(`ownership row: ${why}`)
 }

@@ -1,5 +1,5 @@
 // The slots of a shard: which of them it serves, and what each holds.
-import { broken } from '../assert.ts'
+import { failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { addHash, type Hash } from '../hash.ts'
 import { limits, type SlotDigest } from '@quorate/protocol'
@@ -97,7 +97,7 @@ export class SlotTable {
   }
 
   /** Returns number and hash of the slot's entries. */
-  seal(slot: number): SlotDigest {
+  digest(slot: number): SlotDigest {
     const { count, low, high } = this.#contents.of(slot)
     return { count, low, high }
   }
@@ -113,8 +113,8 @@ export class SlotTable {
   }
 
   /** See `SlotOwnership`. */
-  slotsLike(slot: number): number[] {
-    return this.#ownership.slotsLike(slot)
+  slotsWithSameOwner(slot: number): number[] {
+    return this.#ownership.slotsWithSameOwner(slot)
   }
 
   /** See `SlotOwnership`. */
@@ -132,7 +132,7 @@ export class SlotTable {
   /** Accounts for an entry that takes the place of another: by how much count, bytes, hash (modulo 2^32) and pinned bytes differ. */
   replace(slot: number, count: number, bytes: number, low: number, high: number, pinned: number): void {
     const { state } = this.#ownership.ownerOf(slot)
-    if (state === 'none') broken(`this shard does not hold slot ${slot}`)
+    if (state === 'none') failInvariant(`this shard does not hold slot ${slot}`)
     if (!isServed(state)) {
       this.#unserved.count += count
       this.#unserved.bytes += bytes
@@ -150,13 +150,13 @@ export class SlotTable {
   }
 
   /** See `SlotContents`. */
-  filledIn(slots: Uint8Array, end: number, limit: number): number[] {
-    return this.#contents.filledIn(slots, end, limit)
+  nonEmptyIn(slots: Uint8Array, end: number, limit: number): number[] {
+    return this.#contents.nonEmptyIn(slots, end, limit)
   }
 
   /** See `SlotContents`. */
-  nextFilled(slot: number): ReturnType<SlotContents['nextFilled']> {
-    return this.#contents.nextFilled(slot)
+  nextNonEmpty(slot: number): ReturnType<SlotContents['nextNonEmpty']> {
+    return this.#contents.nextNonEmpty(slot)
   }
 
   restoreOwnership(slot: number, key: Uint8Array, row: Uint8Array): void {

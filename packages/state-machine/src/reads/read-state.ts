@@ -1,5 +1,5 @@
 // What a read needs of the state beside its tables: all of it changes with the log entries, or with a checkpoint.
-export interface Moment {
+export interface ReadState {
   /** The log clock, ms. */
   readonly clock: number
   readonly lastVersion: number

@@ -2,9 +2,9 @@
  * Everything that memory knows of keys. The newest source wins: the active overlay, then the frozen one, then hot entries. A key that
  * none of them knows must be read from the store.
  */
-import type { Known } from './entry.ts'
+import type { MaybeEntry } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
-import { HotEntries, type HotTables } from './hot-entries.ts'
+import { HotEntries, type HotTableLimits } from './hot-entries.ts'
 import { keyHash, type KeySeed } from './key-hash.ts'
 import { Overlay } from './overlay.ts'
 
@@ -15,13 +15,13 @@ export interface FoundRecord {
   ref: number
 }
 
-export class KnownEntries {
+export class InMemoryEntries {
   readonly overlay: Overlay = new Overlay()
   readonly hot: HotEntries
   readonly #seed: KeySeed
   readonly #found: FoundRecord
 
-  constructor(hotBytesMax: number | (() => number), seed: KeySeed, hotTables?: HotTables) {
+  constructor(hotBytesMax: number | (() => number), seed: KeySeed, hotTables?: HotTableLimits) {
     this.hot = new HotEntries(hotBytesMax, hotTables)
     this.#seed = seed
     this.#found = { table: this.overlay.active, ref: 0 }
@@ -44,29 +44,29 @@ export class KnownEntries {
   }
 
   /** Forgets the last result, so that its table can be freed. */
-  forgetFound(): void {
+  clearLastResult(): void {
     this.#found.table = this.overlay.active
     this.#found.ref = 0
   }
 
   /** Returns a copy of the entry; undefined if the store must be read. */
-  find(key: Uint8Array, hash: number): Known | undefined {
+  find(key: Uint8Array, hash: number): MaybeEntry | undefined {
     return this.#copyOf(this.locate(key, 0, key.length, hash))
   }
 
   /** Returns a copy of the entry if it is newer than the last released checkpoint; otherwise undefined. */
-  findDirty(key: Uint8Array, hash: number): Known | undefined {
+  findDirty(key: Uint8Array, hash: number): MaybeEntry | undefined {
     return this.#copyOf(this.#locateDirty(key, 0, key.length, hash))
   }
 
   isDirty(key: Uint8Array, hash: number): boolean {
     const { ref } = this.#locateDirty(key, 0, key.length, hash)
-    this.forgetFound()
+    this.clearLastResult()
     return ref !== 0
   }
 
-  #copyOf({ table, ref }: FoundRecord): Known | undefined {
-    this.forgetFound()
+  #copyOf({ table, ref }: FoundRecord): MaybeEntry | undefined {
+    this.clearLastResult()
     return ref === 0 ? undefined : table.known(ref)
   }
 

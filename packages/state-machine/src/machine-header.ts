@@ -4,7 +4,7 @@ import type { Hash } from './hash.ts'
 import { rowReader } from './rows/row-reader.ts'
 import { rowWriter } from './rows/row-writer.ts'
 
-export interface MachineHead {
+export interface MachineHeader {
   readonly group: number
   /** The log clock, ms. */
   readonly clock: number
@@ -29,7 +29,7 @@ const TRACKED = 1
 const WATCHED = 2
 const MACHINE_BYTES = 69
 
-export function encodeMachineHead(head: MachineHead): Uint8Array {
+export function encodeMachineHeader(head: MachineHeader): Uint8Array {
   const row = rowWriter(MACHINE_BYTES)
   row.u8(MACHINE_FORMATS[(head.isTracked ? TRACKED : 0) + (head.isWatched ? WATCHED : 0)] ?? 0)
   row.u32(head.group)
@@ -46,7 +46,7 @@ export function encodeMachineHead(head: MachineHead): Uint8Array {
   return row.finish()
 }
 
-export function decodeMachineHead(bytes: Uint8Array): MachineHead {
+export function decodeMachineHeader(bytes: Uint8Array): MachineHeader {
   const row = rowReader(bytes, 'checkpoint header')
   const format = row.u8()
   const bits = MACHINE_FORMATS.indexOf(format)

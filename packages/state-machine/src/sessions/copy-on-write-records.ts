@@ -6,15 +6,15 @@
 import { assert } from '../assert.ts'
 import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
 
-export interface TouchedOptions<Key, Record> {
+export interface CopyOnWriteOptions<Key, Record> {
   readonly clone: (record: Record) => Record
   readonly hash: (record: Record) => Hash
   readonly name: (key: Key) => string
 }
 
-export class TouchedRecords<Key, Record> {
+export class CopyOnWriteRecords<Key, Record> {
   readonly records: Map<Key, Record> = new Map<Key, Record>()
-  readonly #options: TouchedOptions<Key, Record>
+  readonly #options: CopyOnWriteOptions<Key, Record>
   /** Records changed since the last freeze; null = removed. A record in here is the same object as in `records`. */
   #dirty: Map<Key, Record | null> = new Map<Key, Record | null>()
   #frozen: Map<Key, Record | null> | null = null
@@ -23,7 +23,7 @@ export class TouchedRecords<Key, Record> {
   readonly #summed: Map<Key, Hash> = new Map<Key, Hash>()
   readonly #unsummed: Set<Key> = new Set<Key>()
 
-  constructor(options: TouchedOptions<Key, Record>) {
+  constructor(options: CopyOnWriteOptions<Key, Record>) {
     this.#options = options
   }
 

@@ -2,12 +2,12 @@
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { parseLine } from './lines.ts'
-import { type SystemName, systemNames, type Work } from './measurement.ts'
+import { type SystemName, systemNames, type LoadSpec } from './measurement.ts'
 import { type Build, findBaseline } from './quorate/build.ts'
-import type { Point } from './sizing/figures.ts'
+import type { Point } from './sizing/metrics.ts'
 
 /** One Quorate and one Redis are enough: the idle servers of others would take a little from all. */
-const usual: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
+const DEFAULT_SYSTEMS: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
 const NATIVE_LINES = 'write-1,write-256,write-1024,write-16x64,read-1,lease-1,read-256,mix-256'
 /** `--lines redis` stands for these. */
 const REDIS_LINES = 'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50'
@@ -31,7 +31,7 @@ export interface Baseline {
 export interface BenchOptions {
   readonly systems: readonly SystemName[]
   readonly against: Baseline | undefined
-  readonly works: readonly Work[]
+  readonly loadSpecs: readonly LoadSpec[]
   /** Whether loads run beside a client that reads ten times a second. */
   readonly lightClient: boolean
   /** Whether each run is also made without the light client. */
@@ -81,7 +81,7 @@ const flags = {
   runs: { type: 'string', default: '5' },
   seconds: { type: 'string' },
   warm: { type: 'string' },
-  settle: { type: 'string', default: '20' },
+  warmUp: { type: 'string', default: '20' },
   keys: { type: 'string', default: '10000' },
   value: { type: 'string', default: '128' },
   shards: { type: 'string', default: '8' },
@@ -109,7 +109,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     options: { ...flags, system: { type: 'boolean', default: process.env['CI'] === 'true' } },
   })
   const { sizing } = values
-  const shards = whole('shards', values.shards, 1)
+  const shards = parseInteger('shards', values.shards, 1)
   const against = (['against', 'against-shards'] as const).find((flag) => values[flag] !== undefined)
   if (sizing && (against !== undefined || values.systems !== undefined || values.scale))
     throw new Error('--sizing cannot be used with --against, --against-shards, --systems or --scale')
@@ -129,31 +129,31 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
         ? systemsNamed(values.systems ?? (aloneToo ? 'quorate' : undefined))
         : ['quorate', 'baseline'],
     against: against === undefined ? undefined : baselineOf(values.against, values['against-shards'], shards),
-    works: list(lines)
+    loadSpecs: list(lines)
       .flatMap((name) => (name === 'redis' ? list(REDIS_LINES) : name))
-      .map(workNamed),
+      .map(loadSpecNamed),
     lightClient: !values.alone && !sizing,
     aloneToo,
-    runs: whole('runs', values.runs, 1),
+    runs: parseInteger('runs', values.runs, 1),
     measuredMs: milliseconds('seconds', values.seconds ?? (sizing ? '2' : seconds)),
     warmMs: milliseconds('warm', values.warm ?? (sizing ? '2' : '1')),
-    settleMs: milliseconds('settle', values.settle),
-    keys: whole('keys', values.keys, 1),
-    valueBytes: whole('value', values.value, 1),
+    settleMs: milliseconds('settle', values.warmUp),
+    keys: parseInteger('keys', values.keys, 1),
+    valueBytes: parseInteger('value', values.value, 1),
     shards,
-    seed: whole('seed', values.seed, 0),
-    kills: whole('kills', values.kills ?? (isComparison ? '0' : '6'), 0),
+    seed: parseInteger('seed', values.seed, 0),
+    kills: parseInteger('kills', values.kills ?? (isComparison ? '0' : '6'), 0),
     json: values.json,
     directory: values.directory,
     profile: values.profile,
     install: values.system,
     check: values.check,
     scale: values.scale,
-    scaleShards: list(values['scale-shards']).map((text) => whole('scale-shards', text, 1)),
-    scaleKeys: list(values['scale-keys']).map((text) => whole('scale-keys', text, 1)),
-    idleShards: whole('idle-shards', values['idle-shards'], 0),
-    restartKeys: whole('restart-keys', values['restart-keys'], 0),
-    moveKeys: whole('move-keys', values['move-keys'], 0),
+    scaleShards: list(values['scale-shards']).map((text) => parseInteger('scale-shards', text, 1)),
+    scaleKeys: list(values['scale-keys']).map((text) => parseInteger('scale-keys', text, 1)),
+    idleShards: parseInteger('idle-shards', values['idle-shards'], 0),
+    restartKeys: parseInteger('restart-keys', values['restart-keys'], 0),
+    moveKeys: parseInteger('move-keys', values['move-keys'], 0),
     sizing,
     sizingPoints: list(values['sizing-points']).map((text) => pointNamed('sizing-points', text)),
     sizingChecks: list(values['sizing-check']).map((text) => pointNamed('sizing-check', text)),
@@ -164,7 +164,7 @@ function baselineOf(against: string | undefined, shards: string | undefined, own
   return {
     build: undefined,
     ...(against === undefined ? {} : findBaseline(against)),
-    shards: shards === undefined ? ownShards : whole('against-shards', shards, 1),
+    shards: shards === undefined ? ownShards : parseInteger('against-shards', shards, 1),
   }
 }
 
@@ -173,13 +173,13 @@ function list(text: string): string[] {
 }
 
 function systemsNamed(text: string | undefined): SystemName[] {
-  const names: readonly string[] = text === undefined ? usual : list(text)
+  const names: readonly string[] = text === undefined ? DEFAULT_SYSTEMS : list(text)
   const unknown = names.find((name) => !systemNames.some((known) => known === name))
   if (unknown !== undefined) throw new Error(`--systems accepts ${systemNames.join(', ')}; got ${unknown}`)
   return systemNames.filter((known) => names.includes(known))
 }
 
-function workNamed(name: string): Work {
+function loadSpecNamed(name: string): LoadSpec {
   const work = parseLine(name)
   if (work === null)
     throw new Error(
@@ -193,13 +193,13 @@ function pointNamed(flag: string, text: string): Point {
   if (keys === undefined || valueBytes === undefined || shards === undefined)
     throw new Error(`--${flag} expects <keys>x<value bytes>x<shards>, such as 1000000x100x8, got ${text}`)
   return {
-    keys: whole(flag, keys, 1),
-    valueBytes: whole(flag, valueBytes, 1),
-    shards: whole(flag, shards, 1),
+    keys: parseInteger(flag, keys, 1),
+    valueBytes: parseInteger(flag, valueBytes, 1),
+    shards: parseInteger(flag, shards, 1),
   }
 }
 
-function whole(flag: string, text: string, min: number): number {
+function parseInteger(flag: string, text: string, min: number): number {
   const number = Number(text)
   if (!Number.isSafeInteger(number) || number < min)
     throw new Error(`--${flag} must be an integer of at least ${min}, got ${text}`)

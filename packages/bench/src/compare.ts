@@ -3,13 +3,13 @@
 import path from 'node:path'
 import { missingPackages, ensurePackages, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
-import { measureGaps } from './gaps.ts'
+import { measureFailover } from './failover.ts'
 import { clientsOf, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
 import { redisBenchmarkPackages } from './load/redis-benchmark.ts'
-import type { SystemName, Work } from './measurement.ts'
+import type { SystemName, LoadSpec } from './measurement.ts'
 import { aloneTable, baselineTable, nameOf, serverTable, throughputTable } from './report/report.ts'
 import type { Results } from './report/results.ts'
-import { measure, settle, type System, taskOf } from './system.ts'
+import { measure, warmUp, type System, taskOf } from './system.ts'
 import { startCeiling } from './systems/ceiling.ts'
 import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
@@ -24,7 +24,7 @@ interface Starter {
   /** Debian packages, with a program or file of each by which it is found. */
   readonly packages?: Readonly<Record<string, string>>
   /** Returns whether the system runs a line. Default: it runs all. */
-  readonly runs?: (work: Work) => boolean
+  readonly runs?: (work: LoadSpec) => boolean
 }
 
 const starters: Record<SystemName, Starter> = {
@@ -50,41 +50,41 @@ const starters: Record<SystemName, Starter> = {
   valkey: { start: (directory, options) => startRedis(directory, options, 'valkey') },
 }
 
-const linesOf = (name: SystemName, works: readonly Work[]): Work[] =>
-  works.filter(starters[name].runs ?? (() => true))
+const linesOf = (name: SystemName, loadSpecs: readonly LoadSpec[]): LoadSpec[] =>
+  loadSpecs.filter(starters[name].runs ?? (() => true))
 
 export async function compare(given: BenchOptions, directory: string, results: Results): Promise<void> {
   const options = withInstalledLines(given)
   const systems: System[] = []
   try {
     for (const name of options.systems) {
-      const works = linesOf(name, options.works)
+      const loadSpecs = linesOf(name, options.loadSpecs)
       // Without any line, Quorate is still needed for the kills.
-      if ((works.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
-      const system = await starters[name].start(path.join(directory, name), { ...options, works })
+      if ((loadSpecs.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
+      const system = await starters[name].start(path.join(directory, name), { ...options, loadSpecs })
       systems.push(system)
       progress(`${name} ${system.version} is ready`)
     }
-    for (const system of systems) await settle(system, linesOf(system.name, options.works), options)
-    for (const work of options.works) {
+    for (const system of systems) await warmUp(system, linesOf(system.name, options.loadSpecs), options)
+    for (const work of options.loadSpecs) {
       const running = systems.filter(({ name }) => linesOf(name, [work]).length > 0)
-      await takeTurns(running, work, options, results)
+      await runInterleaved(running, work, options, results)
     }
     const quorate = systems.find(({ name }) => name === 'quorate')
-    if (quorate instanceof QuorateSystem) await measureGaps(quorate.cluster, options, results)
+    if (quorate instanceof QuorateSystem) await measureFailover(quorate.cluster, options, results)
   } finally {
     await Promise.all(systems.map((system) => system.stop()))
   }
-  printLine(throughputTable(results, options.works, options.systems))
-  if (options.systems.includes('quorate')) printLine(`\n${serverTable(results, options.works)}`)
-  if (options.against !== undefined) printLine(`\n${baselineTable(results, options.works)}`)
-  if (options.aloneToo) printLine(`\n${aloneTable(results, options.works, options.systems)}`)
+  printLine(throughputTable(results, options.loadSpecs, options.systems))
+  if (options.systems.includes('quorate')) printLine(`\n${serverTable(results, options.loadSpecs)}`)
+  if (options.against !== undefined) printLine(`\n${baselineTable(results, options.loadSpecs)}`)
+  if (options.aloneToo) printLine(`\n${aloneTable(results, options.loadSpecs, options.systems)}`)
 }
 
 /** Every second run goes through the systems backwards, as a system is measured while the one before it still tidies up. */
-async function takeTurns(
+async function runInterleaved(
   systems: readonly System[],
-  work: Work,
+  work: LoadSpec,
   options: BenchOptions,
   results: Results,
 ): Promise<void> {
@@ -108,7 +108,7 @@ async function takeTurns(
 }
 
 /** Keeps Quorate under an unmeasured load until its nodes have forgotten the clients of earlier loads. */
-async function loadUntilAlone(system: System, work: Work, options: BenchOptions): Promise<void> {
+async function loadUntilAlone(system: System, work: LoadSpec, options: BenchOptions): Promise<void> {
   if (system instanceof QuorateSystem)
     await system.load({
       ...taskOf(work, 0, options),
@@ -120,10 +120,10 @@ async function loadUntilAlone(system: System, work: Work, options: BenchOptions)
 
 /** Leaves out the lines of `redis-benchmark` if that program is missing. */
 function withInstalledLines(options: BenchOptions): BenchOptions {
-  const { works, install } = options
-  if (!works.some(usesRedisBenchmark) || hasPackages('redis-benchmark', redisBenchmarkPackages, install))
+  const { loadSpecs, install } = options
+  if (!loadSpecs.some(usesRedisBenchmark) || hasPackages('redis-benchmark', redisBenchmarkPackages, install))
     return options
-  return { ...options, works: works.filter((work) => !usesRedisBenchmark(work)) }
+  return { ...options, loadSpecs: loadSpecs.filter((work) => !usesRedisBenchmark(work)) }
 }
 
 function isInstalled(name: SystemName, install: boolean): boolean {

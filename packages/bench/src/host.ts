@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 /** File systems in memory, as linux/magic.h numbers them: TMPFS_MAGIC, RAMFS_MAGIC. */
 const MEMORY_FILE_SYSTEMS = new Set([0x0102_1994, 0x8584_58f6])
-const WATCHED_MS = 300
+const SAMPLE_MS = 300
 /** The place of the sectors written in /sys/dev/block/MAJOR:MINOR/stat. They have 512 bytes, whatever the disk has. */
 const SECTORS_WRITTEN = 6
 const SECTOR_BYTES = 512
@@ -17,20 +17,20 @@ const SECTOR_BYTES = 512
  * Returns `wanted`, or without it the first of the usual directories that is not in memory.
  * @throws if `wanted` is in memory: a sync there costs nothing.
  */
-export function placeOnDisk(wanted: string | undefined): string {
-  const places = wanted === undefined ? [tmpdir(), '/var/tmp', process.cwd()] : [wanted]
-  const place = places.find(isOnDisk)
-  if (place === undefined)
+export function diskBackedDirectory(wanted: string | undefined): string {
+  const candidates = wanted === undefined ? [tmpdir(), '/var/tmp', process.cwd()] : [wanted]
+  const candidate = candidates.find(isOnDisk)
+  if (candidate === undefined)
     throw new Error(
-      `${places.join(', ')}: not on a disk-backed file system; choose another location with --directory`,
+      `${candidates.join(', ')}: not on a disk-backed file system; choose another location with --directory`,
     )
-  return place
+  return candidate
 }
 
 /** Returns which share of all CPUs is in use during a third of a second, 0 to 1. Null where there is no /proc. */
-export async function foreignCpu(): Promise<number | null> {
+export async function backgroundCpuLoad(): Promise<number | null> {
   const before = readTimes()
-  await sleep(WATCHED_MS)
+  await sleep(SAMPLE_MS)
   const after = readTimes()
   if (before === null || after === null) return null
   return (after.busy - before.busy) / Math.max(1, after.all - before.all)
@@ -60,9 +60,9 @@ export function allocatedBytes(directory: string): number {
     .reduce((sum, blocks) => sum + blocks * SECTOR_BYTES, 0)
 }
 
-function isOnDisk(place: string): boolean {
+function isOnDisk(candidate: string): boolean {
   try {
-    return !MEMORY_FILE_SYSTEMS.has(statfsSync(place).type)
+    return !MEMORY_FILE_SYSTEMS.has(statfsSync(candidate).type)
   } catch {
     return false
   }

@@ -8,13 +8,13 @@ import process from 'node:process'
 import { makeWorkDirectory, printLine, progress, removeWorkDirectory, runMain } from '@quorate/harness'
 import { type BenchOptions, parseBenchOptions } from './arguments.ts'
 import { compare } from './compare.ts'
-import { placeOnDisk } from './host.ts'
+import { diskBackedDirectory } from './host.ts'
 import { median } from './measurement.ts'
 import { summariseProfiles } from './profile/summarise.ts'
 import { cachedBuildOf } from './quorate/build.ts'
 import { targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
-import { judge, targets } from './report/targets.ts'
+import { checkGoal, targets } from './report/targets.ts'
 import { scale } from './scale/scale.ts'
 import { sizing } from './sizing/sizing.ts'
 
@@ -26,7 +26,7 @@ async function main(options: BenchOptions): Promise<number> {
   const baselineShards = options.against === undefined ? '' : ` (baseline: ${options.against.shards})`
   for (const wanted of [options.profile, options.directory])
     if (wanted !== undefined) mkdirSync(wanted, { recursive: true })
-  const directory = makeWorkDirectory('bench', path.resolve(placeOnDisk(options.directory)))
+  const directory = makeWorkDirectory('bench', path.resolve(diskBackedDirectory(options.directory)))
   process.on('exit', () => removeWorkDirectory(directory))
   printLine(
     `${host.cpus} CPUs for all servers and the client, Node ${host.node}, ${host.platform}; data in ${directory}`,
@@ -38,7 +38,7 @@ async function main(options: BenchOptions): Promise<number> {
   }
   printLine(
     `medians of ${runs} runs of ${measuredMs / 1_000} s, ${warmMs / 1_000} s of warm-up per run and ${settleMs / 1_000} s per system, ` +
-      `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}, ${company(options)}\n`,
+      `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}, ${describeBackgroundLoad(options)}\n`,
   )
   const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)
@@ -47,10 +47,12 @@ async function main(options: BenchOptions): Promise<number> {
     printLine(`\nbackground CPU load before each measurement: ${Math.round(foreign * 100)} % (median)`)
   if (options.profile !== undefined) printLine(`\n${summariseProfiles(options.profile, PROFILE_LINES)}`)
   if (options.against === undefined) printLine(`\n${targetTable(results)}`)
-  return options.check && targets.some((target) => judge(target, target.first, results) === 'not met') ? 1 : 0
+  return options.check && targets.some((target) => checkGoal(target, target.first, results) === 'not met')
+    ? 1
+    : 0
 }
 
-function company({ lightClient, aloneToo }: BenchOptions): string {
+function describeBackgroundLoad({ lightClient, aloneToo }: BenchOptions): string {
   if (!lightClient) return 'alone'
   return `beside a client that reads ten times a second${aloneToo ? ', and alone' : ''}`
 }

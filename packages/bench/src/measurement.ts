@@ -32,14 +32,14 @@ export const loadKinds = [
 export type LoadKind = (typeof loadKinds)[number]
 
 /** The load on a system: `outstanding` operations are in flight at all times, and each is followed by the next at once. */
-export interface Work {
+export interface LoadSpec {
   readonly kind: LoadKind
   readonly outstanding: number
   /** How many clients, each with its own connections, share the outstanding operations evenly. Default: 1. */
   readonly clients?: number
 }
 
-export interface LoadTask extends Work {
+export interface LoadTask extends LoadSpec {
   /** The number of the run, from 1; 0 for a load whose result is thrown away. */
   readonly run: number
   readonly keys: number
@@ -61,14 +61,14 @@ export interface LoadResult {
 }
 
 /** Figures from inside Quorate's servers and its client. */
-export interface ServerFigures extends WrittenFigures, BusyFigures {
+export interface ServerStats extends WriteStats, UtilizationStats {
   /** CPU time of the client's process per operation, in microseconds. Both figures are NaN (null in JSON) for `redis-benchmark`. */
   readonly clientCpuUs: number
   readonly clientLoopUtilization: number
 }
 
 /** What the servers wrote, over the whole load. */
-export interface WrittenFigures {
+export interface WriteStats {
   /** Operations of the whole cluster per sync of one node (mean of the nodes); null unless all operations are writes. */
   readonly operationsPerSync: number | null
   readonly operationsPerEntry: number | null
@@ -84,7 +84,7 @@ export interface WrittenFigures {
 }
 
 /** How busy the servers were, over the measured time. Lists have one number per server. */
-export interface BusyFigures {
+export interface UtilizationStats {
   readonly eventLoopUtilization: readonly number[]
   /** Shares of one core. */
   readonly cpu: readonly number[]
@@ -94,7 +94,7 @@ export interface BusyFigures {
 }
 
 /** One run of a load on a system. */
-export interface Measurement extends Work, LoadResult {
+export interface Measurement extends LoadSpec, LoadResult {
   readonly system: SystemName
   /** The number of the run, from 1. */
   readonly run: number
@@ -106,7 +106,7 @@ export interface Measurement extends Work, LoadResult {
   readonly leaders: readonly number[]
   readonly shards: number
   readonly keys: number
-  readonly servers: ServerFigures | null
+  readonly servers: ServerStats | null
   /** Share of all CPUs in use just before the run, while every system was idle; null where there is no /proc. */
   readonly foreignCpu: number | null
   /**

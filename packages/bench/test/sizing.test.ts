@@ -1,19 +1,19 @@
 // The formulas of `--sizing`, on measurements whose law is known.
 import { expect, it } from 'vitest'
 import { parseBenchOptions } from '../src/index.ts'
-import { figures, type Point, type Sized } from '../src/sizing/figures.ts'
+import { sizingMetrics, type Point, type SizingResult } from '../src/sizing/metrics.ts'
 import { fit } from '../src/sizing/fit.ts'
 import { formulaTable } from '../src/sizing/tables.ts'
 
 const { sizingPoints, sizingChecks } = parseBenchOptions(['--sizing'])
 
 /** A write takes 200 bytes and three times its value; all other figures are 7. */
-const measured = (point: Point, factor = 1): Sized =>
+const measured = (point: Point, factor = 1): SizingResult =>
   ({
-    ...Object.fromEntries(Object.keys(figures).map((name) => [name, 7])),
+    ...Object.fromEntries(Object.keys(sizingMetrics).map((name) => [name, 7])),
     ...point,
     writeBytes: factor * (200 + 3 * point.valueBytes),
-  }) as Sized
+  }) as SizingResult
 
 it('finds the law behind the default points, and shows how far a check is from it without fitting to the check', () => {
   const table = formulaTable(

@@ -1,7 +1,7 @@
 // A file that grows by one write and one sync at a time. Bytes that come meanwhile share the next write.
 import { fdatasync, openSync, writev } from 'node:fs'
 
-interface Piece {
+interface PendingWrite {
   readonly bytes: Uint8Array
   readonly synced: () => void
 }
@@ -9,7 +9,7 @@ interface Piece {
 /** Returns a function that appends bytes and calls `synced` when they are on disk. A failure ends the process. */
 export function openSyncedFile(file: string): (bytes: Uint8Array, synced: () => void) => void {
   const descriptor = openSync(file, 'w')
-  let waiting: Piece[] = []
+  let waiting: PendingWrite[] = []
   let busy = false
   const proceed = (): void => {
     if (busy || waiting.length === 0) return

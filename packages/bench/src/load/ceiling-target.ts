@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { type CeilingOperation, pack, socketOptions, unpackIds } from '../ceiling/wire.ts'
-import { type Target, type TargetWork, valueOf } from './target.ts'
+import { type Target, type TargetLoad, valueOf } from './target.ts'
 
 const CONNECTIONS_MAX = 8
 
@@ -18,10 +18,10 @@ export async function connectCeiling(address: string): Promise<Target> {
   }
 }
 
-function runBatches(socket: WebSocket, work: TargetWork, outstanding: number): Promise<void> {
+function runBatches(socket: WebSocket, work: TargetLoad, outstanding: number): Promise<void> {
   const value = valueOf(work.valueBytes)
   /** When each operation in flight began, by its identity on this connection. */
-  const begunMs = new Map<number, number>()
+  const startedAtMs = new Map<number, number>()
   let next = 0
   const operations = (count: number): CeilingOperation[] => {
     const nowMs = performance.now()
@@ -30,7 +30,7 @@ function runBatches(socket: WebSocket, work: TargetWork, outstanding: number): P
       const key = work.nextKey()
       if (key === null) break
       const id = next++
-      begunMs.set(id, nowMs)
+      startedAtMs.set(id, nowMs)
       batch.push(work.kind === 'write' ? [id, key, value] : [id, key])
     }
     return batch
@@ -44,15 +44,15 @@ function runBatches(socket: WebSocket, work: TargetWork, outstanding: number): P
     const proceed = (count: number): void => {
       const batch = operations(count)
       if (batch.length > 0) socket.send(pack(batch))
-      else if (begunMs.size === 0) end()
+      else if (startedAtMs.size === 0) end()
     }
     socket.on('close', () => reject(new Error('the ceiling server closed a connection')))
     socket.on('message', (data: Uint8Array) => {
       const ids = unpackIds(data)
       const nowMs = performance.now()
       for (const id of ids) {
-        work.completed(nowMs - (begunMs.get(id) ?? nowMs))
-        begunMs.delete(id)
+        work.completed(nowMs - (startedAtMs.get(id) ?? nowMs))
+        startedAtMs.delete(id)
       }
       proceed(ids.length)
     })

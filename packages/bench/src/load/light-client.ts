@@ -10,7 +10,7 @@ export class LightClient {
   readonly #timer: NodeJS.Timeout
   /** The read in flight. There is at most one. */
   #reading: Promise<void> | null = null
-  #begun = 0
+  #started = 0
   #succeeded = 0
 
   /** `target` has a connection of its own. The reads go through all keys, so that they reach every shard. */
@@ -33,7 +33,7 @@ export class LightClient {
       kind: 'read',
       outstanding: 1,
       valueBytes: 0,
-      nextKey: eachOnce([keyName(this.#begun++ % this.#keys)]),
+      nextKey: eachOnce([keyName(this.#started++ % this.#keys)]),
       completed: () => (this.#succeeded += 1),
       failed: () => {},
     }).finally(() => (this.#reading = null))

@@ -1,26 +1,26 @@
-// The benchmark's side of a load process, which runs `main-load`. Each order is a call of its `Loader`, and is answered once.
+// The benchmark's side of a load process, which runs `main-load`. Each order is a call of its `LoadGenerator`, and is answered once.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { LoadResult, LoadTask } from '../measurement.ts'
-import type { Destination, Loader, Measured } from './loader.ts'
+import type { Destination, LoadGenerator, ClientMeasurement } from './load-generator.ts'
 
 const program = fileURLToPath(new URL('../main-load.js', import.meta.url))
 
 /** The longest time without an answer, beyond what an order is told to take. It is far above what any needs. */
-const SILENCE_MS_MAX = 60_000
+const RESPONSE_TIMEOUT_MS = 60_000
 
-export interface Order {
-  readonly method: keyof Loader
+export interface LoaderRequest {
+  readonly method: keyof LoadGenerator
   readonly given: readonly unknown[]
 }
-export type Answer = { readonly value?: unknown; readonly error?: string }
+export type LoaderResponse = { readonly value?: unknown; readonly error?: string }
 
 /** The steps of a load. Between them, the benchmark can look at the servers. */
 export interface LoadSteps {
   /** `redisAddress` is the port for Redis clients, if the system has one. */
   warm(task: LoadTask, redisAddress: string | null): Promise<void>
-  measure(task: LoadTask, profile: string | null): Promise<Measured>
+  measure(task: LoadTask, profile: string | null): Promise<ClientMeasurement>
   /** Resolves with the number of operations that succeeded in the whole load. */
   drain(): Promise<number>
 }
@@ -69,7 +69,7 @@ export class LoadProcess implements LoadSteps {
     return this.#call(task.warmMs, 'warm', task, redisAddress)
   }
 
-  measure({ measuredMs }: LoadTask, profile: string | null): Promise<Measured> {
+  measure({ measuredMs }: LoadTask, profile: string | null): Promise<ClientMeasurement> {
     return this.#call(measuredMs, 'measure', measuredMs, profile)
   }
 
@@ -82,21 +82,21 @@ export class LoadProcess implements LoadSteps {
     await this.#exited
   }
 
-  async #call<Method extends keyof Loader>(
+  async #call<Method extends keyof LoadGenerator>(
     takesMs: number,
     method: Method,
-    ...given: Parameters<Loader[Method]>
-  ): Promise<Awaited<ReturnType<Loader[Method]>>> {
-    this.#child.send({ method, given } satisfies Order)
-    const signal = AbortSignal.timeout(takesMs + SILENCE_MS_MAX)
-    const { value, error } = await Promise.race<Answer>([
+    ...given: Parameters<LoadGenerator[Method]>
+  ): Promise<Awaited<ReturnType<LoadGenerator[Method]>>> {
+    this.#child.send({ method, given } satisfies LoaderRequest)
+    const signal = AbortSignal.timeout(takesMs + RESPONSE_TIMEOUT_MS)
+    const { value, error } = await Promise.race<LoaderResponse>([
       once(this.#child, 'message', { signal }).then(
-        ([answer]) => answer as Answer,
+        ([answer]) => answer as LoaderResponse,
         () => ({ error: 'timed out' }),
       ),
       this.#exited.then(([code, killedBy]) => ({ error: `it exited with ${code ?? killedBy}` })),
     ])
     if (error !== undefined) throw new Error(`the load process failed to ${method}: ${error}`)
-    return value as Awaited<ReturnType<Loader[Method]>>
+    return value as Awaited<ReturnType<LoadGenerator[Method]>>
   }
 }

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis'
 import { clientsOf, lineName, redisBenchmarkTests } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import type { LoadSteps } from './load-process.ts'
-import type { Measured } from './loader.ts'
+import type { ClientMeasurement } from './load-generator.ts'
 import { valueOf } from './target.ts'
 
 /** The requests for each operation in flight, in the short run that finds the rate. */
@@ -46,7 +46,7 @@ export class RedisBenchmark implements LoadSteps {
     await this.#runFor(task, task.warmMs)
   }
 
-  async measure(task: LoadTask): Promise<Measured> {
+  async measure(task: LoadTask): Promise<ClientMeasurement> {
     const result = await this.#runFor(task, task.measuredMs)
     return { result, cpu: Number.NaN, loopUtilization: Number.NaN }
   }

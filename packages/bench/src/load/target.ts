@@ -4,8 +4,8 @@ import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { Redis } from 'ioredis'
-import type { Work } from '../measurement.ts'
-import type { Access } from '../quorate/secured.ts'
+import type { LoadSpec } from '../measurement.ts'
+import type { Access } from '../quorate/credentials.ts'
 import type { NextKey } from './keys.ts'
 
 /** In a `mix`, one of so many operations is a write. */
@@ -13,7 +13,7 @@ const MIX_PERIOD = 10
 
 type Operation = (key: string) => Promise<unknown>
 
-export interface TargetWork extends Work {
+export interface TargetLoad extends LoadSpec {
   readonly valueBytes: number
   readonly nextKey: NextKey
   /** Is called for every operation that succeeded. */
@@ -22,7 +22,7 @@ export interface TargetWork extends Work {
 }
 
 /** Keeps operations in flight until there is no next key. Resolves when none is in flight any more. */
-export type Target = (work: TargetWork) => Promise<void>
+export type Target = (work: TargetLoad) => Promise<void>
 
 export interface QuorateDestination {
   readonly endpoints: readonly string[]
@@ -70,19 +70,19 @@ export function valueOf(bytes: number): Uint8Array {
   return Uint8Array.from({ length: bytes }, (_, index) => (index * 167 + 13) & 0xff)
 }
 
-function operationOf({ kind }: Work, read: Operation, write: Operation): Operation {
+function operationOf({ kind }: LoadSpec, read: Operation, write: Operation): Operation {
   if (kind !== 'mix') return kind === 'read' || kind === 'lease' ? read : write
   let count = 0
   return (key) => (++count % MIX_PERIOD === 0 ? write(key) : read(key))
 }
 
-async function runWorkers(work: TargetWork, operate: Operation): Promise<void> {
+async function runWorkers(work: TargetLoad, operate: Operation): Promise<void> {
   const worker = async (): Promise<void> => {
     for (let key = work.nextKey(); key !== null; key = work.nextKey()) {
-      const begunMs = performance.now()
+      const startedAtMs = performance.now()
       try {
         await operate(key)
-        work.completed(performance.now() - begunMs)
+        work.completed(performance.now() - startedAtMs)
       } catch (error) {
         work.failed(error, key)
       }

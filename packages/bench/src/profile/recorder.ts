@@ -2,7 +2,7 @@
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 
-export const PROFILE_ENDING = '.cpuprofile'
+export const PROFILE_EXTENSION = '.cpuprofile'
 
 const INTERVAL_US = 500
 const session = new Session()

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { formatTable } from '@quorate/harness'
-import { PROFILE_ENDING } from './recorder.ts'
+import { PROFILE_EXTENSION } from './recorder.ts'
 
 /** The part of V8's format (.cpuprofile) that is read here. */
 interface Profile {
@@ -27,7 +27,7 @@ const COMMON = /^\(| node:| ws\/|^\w+$/
 /** Lists, for every profile in the directory, the functions with the most time of their own and those with the most time below them. */
 export function summariseProfiles(directory: string, lines: number): string {
   return readdirSync(directory)
-    .filter((file) => file.endsWith(PROFILE_ENDING))
+    .filter((file) => file.endsWith(PROFILE_EXTENSION))
     .toSorted()
     .map((file) => {
       const profile = JSON.parse(readFileSync(path.join(directory, file), 'utf8')) as Profile

@@ -1,14 +1,14 @@
 // Three nodes with a user's defaults and a probe in each, and what a benchmark asks of them.
 import { type Machine, QuorateCluster } from '@quorate/harness'
 import type { ProbeAnswers } from './probe.ts'
-import type { BenchCredentials } from './secured.ts'
+import type { BenchCredentials } from './credentials.ts'
 
 const NODES = 3
 /** Long enough to found a thousand shards on a busy computer. */
-export const SERVED_MS_MAX = 180_000
-const STATUS_MS_MAX = 5_000
+export const READY_TIMEOUT_MS = 180_000
+const STATUS_TIMEOUT_MS = 5_000
 /** A profile may take a while. */
-const PROBE_MS_MAX = 30_000
+const PROBE_TIMEOUT_MS = 30_000
 
 interface ClusterPlan {
   readonly directory: string
@@ -16,18 +16,18 @@ interface ClusterPlan {
   /** Default: that of this build. */
   readonly launcher?: string
   readonly environment?: Readonly<Record<string, string>>
-  readonly secured?: BenchCredentials | undefined
+  readonly credentials?: BenchCredentials | undefined
   /** Whether each node listens for Redis clients, on its port `redis`. */
   readonly redis?: boolean
 }
 
 /** Resolves when every shard is served. */
 export async function startCluster({
-  secured,
+  credentials,
   redis = false,
   ...plan
 }: ClusterPlan): Promise<QuorateCluster> {
-  const observer = { ...secured?.admin, timeout: STATUS_MS_MAX }
+  const observer = { ...credentials?.admin, timeout: STATUS_TIMEOUT_MS }
   const cluster = await QuorateCluster.open({
     ...plan,
     nodes: NODES,
@@ -38,10 +38,13 @@ export async function startCluster({
     const probe = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
     cluster.install(machine, {
       nodeArguments: ['--import', probe.href],
-      flags: { ...secured?.enrol(machine), ...(redis ? { redis: machine.address('redis').listen } : {}) },
+      flags: {
+        ...credentials?.provisionNode(machine),
+        ...(redis ? { redis: machine.address('redis').listen } : {}),
+      },
     })
   }
-  await cluster.start(SERVED_MS_MAX)
+  await cluster.start(READY_TIMEOUT_MS)
   return cluster
 }
 
@@ -51,7 +54,7 @@ export async function queryProbe<Route extends keyof ProbeAnswers>(
 ): Promise<ProbeAnswers[Route]> {
   try {
     const url = `http://${machine.address('probe').listen}/${route}`
-    const response = await fetch(url, { signal: AbortSignal.timeout(PROBE_MS_MAX) })
+    const response = await fetch(url, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
     return (await response.json()) as ProbeAnswers[Route]
   } catch (cause) {
     throw new Error(`the probe of ${machine.name} did not respond:\n${machine.logTail()}`, { cause })

@@ -4,21 +4,21 @@ import { clientsOf, redisBenchmarkTests } from '../lines.ts'
 import {
   type LoadKind,
   type Measurement,
-  type ServerFigures,
+  type ServerStats,
   type SystemName,
-  type Work,
+  type LoadSpec,
   median,
 } from '../measurement.ts'
 import { type Results, type Size, pairedRatio, pairedRatios } from './results.ts'
-import { judge, targets } from './targets.ts'
+import { checkGoal, targets } from './targets.ts'
 
 /** Shows rates, latencies and ratios, with one row for each load and system. */
 export function throughputTable(
   results: Results,
-  works: readonly Work[],
+  loadSpecs: readonly LoadSpec[],
   systems: readonly SystemName[],
 ): string {
-  const rows = works.flatMap((work) =>
+  const rows = loadSpecs.flatMap((work) =>
     systems.flatMap((system) => {
       const runs = results.of(system, work)
       if (runs.length === 0) return []
@@ -36,7 +36,7 @@ export function throughputTable(
 
 const rate = ({ perSecond }: Measurement): number => perSecond
 
-const comparedFigures: Readonly<Record<string, (measurement: Measurement) => number>> = {
+const comparedMetrics: Readonly<Record<string, (measurement: Measurement) => number>> = {
   'servers, CPU us/op': ({ serverCpuUs }) => serverCpuUs ?? Number.NaN,
   'client, CPU us/op': ({ servers }) => servers?.clientCpuUs ?? Number.NaN,
   'operations/entry': ({ servers }) => servers?.operationsPerEntry ?? Number.NaN,
@@ -44,9 +44,9 @@ const comparedFigures: Readonly<Record<string, (measurement: Measurement) => num
 }
 
 /** Compares this build with the baseline: the medians of both, and the median and the spread of their ratios, run by run. */
-export function baselineTable(results: Results, works: readonly Work[]): string {
-  const rows = works.flatMap((work) =>
-    Object.entries(comparedFigures).flatMap(([figure, read]) => {
+export function baselineTable(results: Results, loadSpecs: readonly LoadSpec[]): string {
+  const rows = loadSpecs.flatMap((work) =>
+    Object.entries(comparedMetrics).flatMap(([figure, read]) => {
       const [ours, theirs] = [results.of('quorate', work), results.of('baseline', work)]
       const ratios = pairedRatios(ours, theirs, read)
       // For example, reads make no log entries.
@@ -59,8 +59,12 @@ export function baselineTable(results: Results, works: readonly Work[]): string 
 }
 
 /** Compares the rate beside the light client with the rate alone, run by run. */
-export function aloneTable(results: Results, works: readonly Work[], systems: readonly SystemName[]): string {
-  const rows = works.flatMap((work) =>
+export function aloneTable(
+  results: Results,
+  loadSpecs: readonly LoadSpec[],
+  systems: readonly SystemName[],
+): string {
+  const rows = loadSpecs.flatMap((work) =>
     systems.flatMap((system) => {
       const [beside, alone] = [results.runs(system, work, true), results.runs(system, work, false)]
       if (beside.length === 0) return []
@@ -79,13 +83,13 @@ function spreadOf(ratios: readonly number[]): string[] {
 }
 
 /** Compares Quorate at several sizes under the same load, each with the first size. */
-export function sizeTable(results: Results, work: Work, sizes: readonly Required<Size>[]): string {
+export function sizeTable(results: Results, work: LoadSpec, sizes: readonly Required<Size>[]): string {
   const [smallest] = sizes
   const base = smallest === undefined ? [] : results.of('quorate', work, smallest)
   const rows = sizes.map((size) => {
     const runs = results.of('quorate', work, size)
     const ratio = pairedRatio(runs, base, ({ perSecond }) => perSecond)
-    const resident = inside(runs, ({ residentMiB }) => Math.max(...residentMiB))
+    const resident = medianServerStat(runs, ({ residentMiB }) => Math.max(...residentMiB))
     return [
       `${formatNumber(size.shards)} shards, ${formatNumber(size.keys)} keys`,
       ...speed(runs),
@@ -101,11 +105,11 @@ export function sizeTable(results: Results, work: Work, sizes: readonly Required
 }
 
 /** Shows the figures from inside Quorate's servers. */
-export function serverTable(results: Results, works: readonly Work[]): string {
-  const rows = works.flatMap((work) => {
+export function serverTable(results: Results, loadSpecs: readonly LoadSpec[]): string {
+  const rows = loadSpecs.flatMap((work) => {
     const runs = results.of('quorate', work)
     if (runs.length === 0) return []
-    const figure = (read: (figures: ServerFigures) => number | null): string => inside(runs, read)
+    const figure = (read: (figures: ServerStats) => number | null): string => medianServerStat(runs, read)
     return [
       [
         nameOf(work),
@@ -134,9 +138,9 @@ export function targetTable(results: Results): string {
     const goals = [target.first, target.later].flatMap((goal) => [
       `${target.better === 'higher' ? '>=' : '<='} ${goal.bound}`,
       formatNumber(goal.figure(results)),
-      judge(target, goal, results),
+      checkGoal(target, goal, results),
     ])
-    return [target.what, target.unit, ...goals]
+    return [target.label, target.unit, ...goals]
   })
   return formatTable(['target', 'unit', 'first', 'is', '', 'then', 'is', ''], rows)
 }
@@ -152,7 +156,7 @@ const titles: Readonly<Record<LoadKind, string>> = {
   'redis-incr': 'INCR of one key',
 }
 
-export function nameOf(work: Work): string {
+export function nameOf(work: LoadSpec): string {
   const { kind, outstanding } = work
   const clients = clientsOf(work)
   if (kind in redisBenchmarkTests)
@@ -177,7 +181,10 @@ function speed(runs: readonly Measurement[]): string[] {
   ]
 }
 
-function inside(runs: readonly Measurement[], read: (figures: ServerFigures) => number | null): string {
+function medianServerStat(
+  runs: readonly Measurement[],
+  read: (figures: ServerStats) => number | null,
+): string {
   const figures = runs.flatMap(({ servers }) => (servers === null ? [] : (read(servers) ?? [])))
   return formatNumber(median(figures))
 }

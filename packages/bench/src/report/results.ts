@@ -5,7 +5,7 @@ import {
   type Measurement,
   type ScalarMeasurement,
   type SystemName,
-  type Work,
+  type LoadSpec,
   median,
 } from '../measurement.ts'
 
@@ -39,12 +39,12 @@ export class Results {
   }
 
   /** Returns the runs of a line beside the light client, or the runs alone if there are no others. */
-  of(system: SystemName, work: Work, size: Size = {}): Measurement[] {
+  of(system: SystemName, work: LoadSpec, size: Size = {}): Measurement[] {
     const beside = this.runs(system, work, true, size)
     return beside.length > 0 ? beside : this.runs(system, work, false, size)
   }
 
-  runs(system: SystemName, work: Work, lightClient: boolean, { shards, keys }: Size = {}): Measurement[] {
+  runs(system: SystemName, work: LoadSpec, lightClient: boolean, { shards, keys }: Size = {}): Measurement[] {
     return this.loads.filter(
       (one) =>
         one.system === system &&

@@ -1,6 +1,6 @@
 // The targets, and whether the measurements meet them (docs/contributing/performance.md).
 import { percentile } from '@quorate/harness'
-import { type LoadKind, type Measurement, type Work, median } from '../measurement.ts'
+import { type LoadKind, type Measurement, type LoadSpec, median } from '../measurement.ts'
 import { type Results, type Size, pairedRatio } from './results.ts'
 
 export interface Goal {
@@ -10,7 +10,7 @@ export interface Goal {
 }
 
 export interface Target {
-  readonly what: string
+  readonly label: string
   readonly unit: 'x' | 's' | '% of a core'
   readonly better: 'higher' | 'lower'
   readonly first: Goal
@@ -21,18 +21,18 @@ const perSecond = ({ perSecond: rate }: Measurement): number => rate
 
 function against(
   system: 'etcd' | 'ceiling' | 'redis',
-  work: Work,
+  work: LoadSpec,
   read: (measurement: Measurement) => number,
 ) {
   return (results: Results): number | null =>
     pairedRatio(results.of('quorate', work), results.of(system, work), read)
 }
 
-const scaleWork: Work = { kind: 'write', outstanding: 1_024 }
+const scaleLoad: LoadSpec = { kind: 'write', outstanding: 1_024 }
 
 function sizes(large: Size, small: Size) {
   return (results: Results): number | null =>
-    pairedRatio(results.of('quorate', scaleWork, large), results.of('quorate', scaleWork, small), perSecond)
+    pairedRatio(results.of('quorate', scaleLoad, large), results.of('quorate', scaleLoad, small), perSecond)
 }
 
 function gap(summary: (gapsMs: readonly number[]) => number) {
@@ -50,9 +50,9 @@ function orNull(figure: number): number | null {
   return Number.isNaN(figure) ? null : figure
 }
 
-function ratio(what: string, first: number, later: number, figure: Goal['figure']): Target {
+function ratio(label: string, first: number, later: number, figure: Goal['figure']): Target {
   return {
-    what,
+    label,
     unit: 'x',
     better: 'higher',
     first: { bound: first, figure },
@@ -61,27 +61,27 @@ function ratio(what: string, first: number, later: number, figure: Goal['figure'
 }
 
 function lower(
-  what: string,
+  label: string,
   unit: Target['unit'],
   first: number,
   later: number,
   figure: Goal['figure'],
 ): Target {
-  return { what, unit, better: 'lower', first: { bound: first, figure }, later: { bound: later, figure } }
+  return { label, unit, better: 'lower', first: { bound: first, figure }, later: { bound: later, figure } }
 }
 
-const write = (outstanding: number): Work => ({ kind: 'write', outstanding })
+const write = (outstanding: number): LoadSpec => ({ kind: 'write', outstanding })
 
-function besideLightClient(what: string, work: Work): Target {
-  return ratio(`${what} beside a light client, against alone`, 0.9, 0.9, (results) =>
+function besideLightClient(label: string, work: LoadSpec): Target {
+  return ratio(`${label} beside a light client, against alone`, 0.9, 0.9, (results) =>
     pairedRatio(results.runs('quorate', work, true), results.runs('quorate', work, false), perSecond),
   )
 }
 
 /** Returns a target for `redis-benchmark` with 50 connections, which each send `pipeline` commands at once. */
-function redisPort(what: string, kind: LoadKind, pipeline: number, bound: number): Target {
+function redisPort(label: string, kind: LoadKind, pipeline: number, bound: number): Target {
   const work = { kind, outstanding: 50 * pipeline, clients: 50 }
-  return ratio(`Redis port, ${what}, against Redis`, bound, bound, against('redis', work, perSecond))
+  return ratio(`Redis port, ${label}, against Redis`, bound, bound, against('redis', work, perSecond))
 }
 
 export const targets: readonly Target[] = [
@@ -116,7 +116,7 @@ export const targets: readonly Target[] = [
   redisPort('GET with -P 16', 'redis-get', 16, 0.2),
   redisPort('INCR of one key', 'redis-incr', 1, 0.3),
   {
-    what: 'shard downtime after kill -9 of its leader (first: median, then: p99)',
+    label: 'shard downtime after kill -9 of its leader (first: median, then: p99)',
     unit: 's',
     better: 'lower',
     first: { bound: 1, figure: gap(median) },
@@ -136,7 +136,7 @@ export const targets: readonly Target[] = [
 
 export type Verdict = 'met' | 'not met' | 'not measured'
 
-export function judge(target: Target, goal: Goal, results: Results): Verdict {
+export function checkGoal(target: Target, goal: Goal, results: Results): Verdict {
   const figure = goal.figure(results)
   if (figure === null) return 'not measured'
   const met = target.better === 'higher' ? figure >= goal.bound : figure <= goal.bound

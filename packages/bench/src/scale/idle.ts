@@ -16,7 +16,7 @@ const POLL_MS = 1_000
  */
 const SETTLE_FACTOR = 75
 /** The cluster is watched for this many times `measuredMs`, as CPU time is counted in hundredths of a second. */
-const WATCHED_FACTOR = 3
+const OBSERVATION_FACTOR = 3
 const BASE_SHARDS = 8
 const KIB = 1_024
 
@@ -47,7 +47,7 @@ async function idleCluster(
   directory: string,
   shards: number,
 ): Promise<{ readonly cpuPercent: readonly number[]; readonly residentBytes: number }> {
-  const watchedMs = measuredMs * WATCHED_FACTOR
+  const watchedMs = measuredMs * OBSERVATION_FACTOR
   const cluster = await startCluster({ directory, shards })
   try {
     await waitForColocatedLeaders(cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)

@@ -7,15 +7,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { BenchOptions } from '../arguments.ts'
 import { KEY_BYTES } from '../load/keys.ts'
 import { residentBytesMax } from '../quorate/cluster.ts'
-import { readLedger } from '../quorate/server-figures.ts'
+import { readWriteCounters } from '../quorate/server-stats.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { QuorateSystem } from '../systems/quorate.ts'
 
 const POLL_MS = 200
-const MOVED_MS_MAX = 1_800_000
+const MOVE_TIMEOUT_MS = 1_800_000
 const COPIES = 3
-const PIECE_BYTES = 1_048_576
+const CHUNK_BYTES = 1_048_576
 const MEGABYTE = 1_000_000
 
 /** As many shards come as there are: half of all keys move. */
@@ -28,9 +28,9 @@ export async function measureMoves(
   const system = await QuorateSystem.start(directory, { ...options, keys })
   const megabytes = (keys / 2) * ((KEY_BYTES + valueBytes) / MEGABYTE)
   try {
-    const before = await readLedger(system.cluster)
+    const before = await readWriteCounters(system.cluster)
     const moved = await moveHalf(system.cluster, shards)
-    const logMegabytes = ((await readLedger(system.cluster)).logBytes - before.logBytes) / MEGABYTE
+    const logMegabytes = ((await readWriteCounters(system.cluster)).logBytes - before.logBytes) / MEGABYTE
     const copySeconds = await copy(directory, megabytes * MEGABYTE)
     const figures = { ...moved, logMegabytes, megabytes, copySeconds }
     results.addScalar({ system: 'quorate', kind: 'moves', run: 1, shards, keys, ...figures })
@@ -58,14 +58,14 @@ async function moveHalf(
   try {
     const residentBefore = await resident()
     let residentMegabytes = residentBefore
-    const begunMs = performance.now()
+    const startedAtMs = performance.now()
     await cache.admin.apply({ shards: { do: 'add', count } })
     for (;;) {
       const { slots } = await cache.admin.view()
       residentMegabytes = Math.max(residentMegabytes, await resident())
-      const seconds = (performance.now() - begunMs) / 1_000
+      const seconds = (performance.now() - startedAtMs) / 1_000
       if (slots !== undefined && isSettled(slots)) return { seconds, residentBefore, residentMegabytes }
-      if (seconds * 1_000 > MOVED_MS_MAX)
+      if (seconds * 1_000 > MOVE_TIMEOUT_MS)
         throw new Error(`timed out waiting for slots to move: ${JSON.stringify(slots)}`)
       await sleep(POLL_MS)
     }
@@ -82,8 +82,8 @@ async function copy(directory: string, bytes: number): Promise<number> {
   const files = await Promise.all(
     Array.from({ length: COPIES }, (_, at) => open(path.join(directory, `copy-${at}`), 'w')),
   )
-  const piece = Buffer.alloc(PIECE_BYTES, 'x')
-  const begunMs = performance.now()
+  const piece = Buffer.alloc(CHUNK_BYTES, 'x')
+  const startedAtMs = performance.now()
   for (let written = 0; written < bytes; written += piece.length)
     await Promise.all(
       files.map(async (file) => {
@@ -91,7 +91,7 @@ async function copy(directory: string, bytes: number): Promise<number> {
         await file.datasync()
       }),
     )
-  const seconds = (performance.now() - begunMs) / 1_000
+  const seconds = (performance.now() - startedAtMs) / 1_000
   await Promise.all(files.map((file) => file.close()))
   return seconds
 }

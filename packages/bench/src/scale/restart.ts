@@ -4,16 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@quorate/client'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { SERVED_MS_MAX } from '../quorate/cluster.ts'
+import { READY_TIMEOUT_MS } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { taskOf } from '../system.ts'
-import { ANSWER_MS_MAX, QuorateSystem } from '../systems/quorate.ts'
+import { REQUEST_TIMEOUT_MS, QuorateSystem } from '../systems/quorate.ts'
 
 /**
  * The cluster rests for this many times `warmMs`. That is longer than any two checkpoints are apart, so that nothing has to be replayed.
  */
-const REST_FACTOR = 20
+const IDLE_FACTOR = 20
 
 export async function measureRestart(
   options: BenchOptions,
@@ -26,7 +26,7 @@ export async function measureRestart(
   const { cluster } = system
   try {
     for (let run = 1; run <= options.runs; run++) {
-      await sleep(options.warmMs * REST_FACTOR)
+      await sleep(options.warmMs * IDLE_FACTOR)
       const restedSeconds = await restart(cluster)
       await system.load(taskOf({ kind: 'write', outstanding: 1_024 }, 0, sized))
       const writtenSeconds = await restart(cluster)
@@ -46,10 +46,10 @@ export async function measureRestart(
 /** Kills all servers. Returns the seconds from their new start until every shard has answered. */
 export async function restart(cluster: QuorateCluster): Promise<number> {
   await Promise.all(cluster.machines.map((machine) => machine.kill()))
-  const begunMs = performance.now()
-  await cluster.start(SERVED_MS_MAX)
+  const startedAtMs = performance.now()
+  await cluster.start(READY_TIMEOUT_MS)
   await untilAnswered(cluster)
-  return (performance.now() - begunMs) / 1_000
+  return (performance.now() - startedAtMs) / 1_000
 }
 
 /**
@@ -57,7 +57,7 @@ export async function restart(cluster: QuorateCluster): Promise<number> {
  * apply what was written before it was started.
  */
 async function untilAnswered({ endpoints, shards }: QuorateCluster): Promise<void> {
-  const cache = await connect(endpoints, { timeout: ANSWER_MS_MAX })
+  const cache = await connect(endpoints, { timeout: REQUEST_TIMEOUT_MS })
   try {
     const answered = new Set<number | null>()
     const observer = ({ group }: { readonly group: number | null }): void => void answered.add(group)

@@ -2,24 +2,24 @@
 import path from 'node:path'
 import { printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import type { Work } from '../measurement.ts'
+import type { LoadSpec } from '../measurement.ts'
 import { nameOf, sizeTable } from '../report/report.ts'
 import type { Results, Size } from '../report/results.ts'
-import { measure, settle } from '../system.ts'
+import { measure, warmUp } from '../system.ts'
 import { QuorateSystem } from '../systems/quorate.ts'
 import { measureIdle } from './idle.ts'
 import { measureMoves } from './move-slots.ts'
 import { measureRestart } from './restart.ts'
 
 /** The cost of a turn shows with fewer operations in flight, and the cost of an operation with more. */
-const works: readonly Work[] = [
+const loadSpecs: readonly LoadSpec[] = [
   { kind: 'write', outstanding: 256 },
   { kind: 'write', outstanding: 1_024 },
   { kind: 'read', outstanding: 256 },
 ]
 
 export async function scale(given: BenchOptions, directory: string, results: Results): Promise<void> {
-  const options = { ...given, works }
+  const options = { ...given, loadSpecs }
   const { shards, keys } = options
   const byShards = options.scaleShards.map((count) => ({ shards: count, keys }))
   const byKeys = options.scaleKeys.map((count) => ({ shards, keys: count }))
@@ -31,7 +31,7 @@ export async function scale(given: BenchOptions, directory: string, results: Res
       await measureSize({ ...options, ...size, profile: undefined }, place, run, results)
     }
   // A single size has nothing to be compared with.
-  for (const work of works) {
+  for (const work of loadSpecs) {
     if (byShards.length > 1) printLine(`${sizeTable(results, work, byShards)}\n`)
     if (byKeys.length > 1) printLine(`${sizeTable(results, work, byKeys)}\n`)
   }
@@ -51,8 +51,8 @@ async function measureSize(
   const { shards, keys } = options
   const system = await QuorateSystem.start(directory, options)
   try {
-    await settle(system, works, options)
-    for (const work of works) {
+    await warmUp(system, loadSpecs, options)
+    for (const work of loadSpecs) {
       const measured = await measure(system, work, run, options)
       results.addLoad(measured)
       progress(`${shards} shards, ${keys} keys, ${nameOf(work)}, run ${run}: ${measured.perSecond}/s`)

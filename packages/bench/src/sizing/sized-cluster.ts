@@ -8,16 +8,16 @@ import type { LoadKind } from '../measurement.ts'
 import { thisBuild } from '../quorate/build.ts'
 import { sampleAll } from '../quorate/cluster.ts'
 import { taskOf } from '../system.ts'
-import type { Figure, Point } from './figures.ts'
+import type { SizingMetric, Point } from './metrics.ts'
 
 const OUTSTANDING = 256
 /** A peak that is shorter than this may be missed. */
 const PEAK_POLL_MS = 200
 
-type Some<Names extends Figure> = Readonly<Record<Names, number>>
+type MetricValues<Names extends SizingMetric> = Readonly<Record<Names, number>>
 
 /** What the nodes have used for each operation. */
-interface Use {
+interface CostPerOperation {
   /** For each node. */
   readonly cpuUs: readonly number[]
   readonly networkBytes: number
@@ -36,7 +36,7 @@ export class SizedCluster {
   /** Writes all keys as fast as the cluster takes them, then overwrites and reads keys at random. */
   async load(
     options: BenchOptions,
-  ): Promise<Some<'writeBytes' | 'readBytes' | `${'leader' | 'follower'}WriteUs` | 'leaderReadUs'>> {
+  ): Promise<MetricValues<'writeBytes' | 'readBytes' | `${'leader' | 'follower'}WriteUs` | 'leaderReadUs'>> {
     const watch = setInterval(() => this.space(), PEAK_POLL_MS)
     const { endpoints } = this.cluster
     let client: LoadProcess | undefined
@@ -61,17 +61,17 @@ export class SizedCluster {
   }
 
   /** Watches the nodes while no client is connected. */
-  async idle(ms: number): Promise<Some<'idleBytesPerSecond' | 'idleCpuPercent'>> {
+  async idle(ms: number): Promise<MetricValues<'idleBytesPerSecond' | 'idleCpuPercent'>> {
     await this.cluster.close()
-    const [bytesBefore, begunMs] = [await this.#networkBytes(), performance.now()]
+    const [bytesBefore, startedAtMs] = [await this.#networkBytes(), performance.now()]
     const { cores } = await this.#coresDuring(() => sleep(ms))
     const bytes = (await this.#networkBytes()) - bytesBefore
-    const seconds = (performance.now() - begunMs) / 1_000
+    const seconds = (performance.now() - startedAtMs) / 1_000
     return { idleBytesPerSecond: bytes / seconds, idleCpuPercent: 100 * Math.max(...cores) }
   }
 
   /** Returns memory and disk of now, and the most that any call has seen. */
-  space(): Some<'memoryMB' | 'diskMB' | 'memoryPeakMB' | 'diskPeakMB'> {
+  space(): MetricValues<'memoryMB' | 'diskMB' | 'memoryPeakMB' | 'diskPeakMB'> {
     const running = this.cluster.machines.filter((machine) => machine.running)
     const memoryMB = Math.max(...running.map(({ pid }) => anonymousBytes(pid))) / 1e6
     const diskMB = Math.max(...running.map(({ disk }) => allocatedBytes(disk.directory))) / 1e6
@@ -80,7 +80,7 @@ export class SizedCluster {
     return { memoryMB, diskMB, ...this.#peak }
   }
 
-  async #operate(client: LoadProcess, kind: LoadKind, options: BenchOptions): Promise<Use> {
+  async #operate(client: LoadProcess, kind: LoadKind, options: BenchOptions): Promise<CostPerOperation> {
     const task = taskOf({ kind, outstanding: OUTSTANDING }, 1, { ...options, ...this.point })
     // Bytes are counted from rest to rest, so that they fit the count of operations. CPU time is counted once the code is warm.
     const bytesBefore = await this.#networkBytes()
@@ -100,9 +100,9 @@ export class SizedCluster {
   /** Returns the share of a core that each node takes during `work`. It is read from outside, as a question would make a node work. */
   async #coresDuring<Value>(work: () => Promise<Value>): Promise<{ cores: number[]; value: Value }> {
     const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
-    const [before, begunMs] = [cpuMs(), performance.now()]
+    const [before, startedAtMs] = [cpuMs(), performance.now()]
     const value = await work()
-    const elapsedMs = performance.now() - begunMs
+    const elapsedMs = performance.now() - startedAtMs
     return { cores: cpuMs().map((ms, at) => (ms - (before[at] ?? Number.NaN)) / elapsedMs), value }
   }
 }

@@ -10,7 +10,7 @@ import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { waitForColocatedLeaders } from '../scale/idle.ts'
 import { restart } from '../scale/restart.ts'
-import type { Point, Sized } from './figures.ts'
+import type { Point, SizingResult } from './metrics.ts'
 import { SizedCluster } from './sized-cluster.ts'
 import { formulaTable, measuredTable } from './tables.ts'
 
@@ -19,7 +19,7 @@ const ENVIRONMENT = { MALLOC_ARENA_MAX: '2' }
 /** Leaders may come together for this many times `settleMs`. An operation costs another amount while they are spread. */
 const COLOCATION_TIMEOUT_FACTOR = 3
 /** The idle nodes are watched for this many times `measuredMs`, as CPU time is counted in hundredths of a second. */
-const WATCHED_FACTOR = 5
+const OBSERVATION_FACTOR = 5
 
 const describe = ({ keys, valueBytes, shards }: Point): string =>
   `${formatNumber(keys)} values of ${formatNumber(valueBytes)} bytes in ${shards} shards`
@@ -49,7 +49,7 @@ export async function sizing(options: BenchOptions, directory: string, results: 
   }
 }
 
-async function measureAll(clusters: readonly SizedCluster[], options: BenchOptions): Promise<Sized[]> {
+async function measureAll(clusters: readonly SizedCluster[], options: BenchOptions): Promise<SizingResult[]> {
   const { settleMs, measuredMs } = options
   const loaded = []
   for (const one of clusters) {
@@ -65,11 +65,11 @@ async function measureAll(clusters: readonly SizedCluster[], options: BenchOptio
   await sleep(settleMs)
   const rested = await Promise.all(
     loaded.map(async ({ one, load }) => {
-      const idle = await one.idle(measuredMs * WATCHED_FACTOR)
+      const idle = await one.idle(measuredMs * OBSERVATION_FACTOR)
       return { cluster: one.cluster, found: { ...one.point, ...load, ...idle, ...one.space() } }
     }),
   )
-  const sized: Sized[] = []
+  const sized: SizingResult[] = []
   for (const { cluster, found } of rested) {
     sized.push({ ...found, restartSeconds: await restart(cluster) })
     await cluster.kill()

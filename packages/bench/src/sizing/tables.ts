@@ -1,18 +1,25 @@
 // The tables that `--sizing` prints: the measurements, and the formulas with their errors.
 import { formatTable } from '@quorate/harness'
 import { formatNumber } from '../report/report.ts'
-import { type Figure, figures, type Point, type Sized, type Term, terms } from './figures.ts'
+import {
+  type SizingMetric,
+  sizingMetrics,
+  type Point,
+  type SizingResult,
+  type Term,
+  terms,
+} from './metrics.ts'
 import { fit, sumOfProducts } from './fit.ts'
 
-const names = Object.keys(figures) as Figure[]
+const names = Object.keys(sizingMetrics) as SizingMetric[]
 
 /** Has a column for each point. */
-export function measuredTable(sized: readonly Sized[]): string {
-  const row = (title: string, name: keyof Sized): string[] => [
+export function measuredTable(sized: readonly SizingResult[]): string {
+  const row = (title: string, name: keyof SizingResult): string[] => [
     title,
     ...sized.map((one) => formatNumber(one[name])),
   ]
-  const rows = names.map((name) => row(figures[name].title, name))
+  const rows = names.map((name) => row(sizingMetrics[name].title, name))
   return formatTable(row('keys', 'keys'), [
     row('bytes per value', 'valueBytes'),
     row('shards', 'shards'),
@@ -21,9 +28,9 @@ export function measuredTable(sized: readonly Sized[]): string {
 }
 
 /** Fits each figure to the `fitted` points, and compares the formula with the `checked` points, which it has not seen. */
-export function formulaTable(fitted: readonly Sized[], checked: readonly Sized[]): string {
+export function formulaTable(fitted: readonly SizingResult[], checked: readonly SizingResult[]): string {
   const rows = names.map((name) => {
-    const letters: readonly Term[] = figures[name].terms
+    const letters: readonly Term[] = sizingMetrics[name].terms
     const termsAt = (point: Point): number[] => letters.map((letter) => terms[letter].of(point))
     // The errors are those of the formula as it is printed.
     const factors = fit(
@@ -31,7 +38,7 @@ export function formulaTable(fitted: readonly Sized[], checked: readonly Sized[]
       fitted.map((one) => one[name]),
     ).map((factor) => Number(factor.toPrecision(3)))
     const predicted = (point: Point): number => sumOfProducts(termsAt(point), factors)
-    const error = (one: Sized): number => predicted(one) / one[name] - 1
+    const error = (one: SizingResult): number => predicted(one) / one[name] - 1
     const worst = fitted.map(error).reduce((most, one) => (Math.abs(one) > Math.abs(most) ? one : most), 0)
     const formula = letters.flatMap((letter, at) => (factors[at] ? `${factors[at]} ${letter}`.trim() : []))
     const checks = checked.flatMap((one) => [
@@ -39,7 +46,7 @@ export function formulaTable(fitted: readonly Sized[], checked: readonly Sized[]
       formatNumber(one[name]),
       percent(error(one)),
     ])
-    return [figures[name].title, formula.join(' + ') || '0', percent(worst), ...checks]
+    return [sizingMetrics[name].title, formula.join(' + ') || '0', percent(worst), ...checks]
   })
   const header = [
     '',

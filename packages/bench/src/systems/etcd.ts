@@ -10,7 +10,7 @@ import type { System } from '../system.ts'
 const GOPATH = '/usr/share/gocode'
 const source = fileURLToPath(new URL('../../etcd-load/main.go', import.meta.url))
 /** The time that the members have to elect a leader. Each key to write gets a millisecond more. */
-const START_MS_MAX = 60_000
+const START_TIMEOUT_MS = 60_000
 
 export const etcdPackages: Readonly<Record<string, string>> = {
   ...etcd.packages,
@@ -29,7 +29,7 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
   const program = await buildLoader(directory)
   const common = { endpoints: servers.endpoints.join(), keys, value: valueBytes }
   // It writes through every member, and waits for each to serve.
-  await outputOf(program, flagsOf({ ...common, kind: 'fill' }), { timeout: START_MS_MAX + keys })
+  await outputOf(program, flagsOf({ ...common, kind: 'fill' }), { timeout: START_TIMEOUT_MS + keys })
   return {
     name: 'etcd',
     version: /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version',

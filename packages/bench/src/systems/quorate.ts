@@ -9,15 +9,20 @@ import { KEY_BYTES } from '../load/keys.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import { RedisBenchmark } from '../load/redis-benchmark.ts'
 import type { LoadKind, LoadTask } from '../measurement.ts'
-import { PROFILE_ENDING } from '../profile/recorder.ts'
+import { PROFILE_EXTENSION } from '../profile/recorder.ts'
 import { thisBuild } from '../quorate/build.ts'
 import { queryProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
-import { BenchCredentials } from '../quorate/secured.ts'
-import { busyBetween, nothingWritten, readLedger, writtenBetween } from '../quorate/server-figures.ts'
-import type { Loaded, System } from '../system.ts'
+import { BenchCredentials } from '../quorate/credentials.ts'
+import {
+  utilizationBetween,
+  emptyWriteStats,
+  readWriteCounters,
+  writeStatsBetween,
+} from '../quorate/server-stats.ts'
+import type { SystemLoadResult, System } from '../system.ts'
 
 /** The longest deadline that the client takes. */
-export const ANSWER_MS_MAX = 60_000
+export const REQUEST_TIMEOUT_MS = 60_000
 
 /** The bytes of a key in the lines that only write values. `redis-benchmark` makes keys like `key:000000000001`. */
 const writtenKeyBytes: Partial<Record<LoadKind, number>> = {
@@ -59,22 +64,22 @@ export class QuorateSystem implements System {
   ): Promise<QuorateSystem> {
     const baseline = name === 'baseline' ? options.against : undefined
     const build = baseline?.build ?? thisBuild()
-    const secured = name === 'quorate-tls' ? new BenchCredentials(directory) : undefined
+    const credentials = name === 'quorate-tls' ? new BenchCredentials(directory) : undefined
     const cluster = await startCluster({
       directory,
       shards: baseline?.shards ?? options.shards,
       launcher: build.launcher,
-      secured,
-      redis: options.works.some(usesRedisProtocol),
+      credentials,
+      redis: options.loadSpecs.some(usesRedisProtocol),
     })
     const { endpoints } = cluster
     if (name === 'quorate-even') await spreadLeaders(endpoints)
-    const access = (await secured?.admitClient(endpoints)) ?? {}
+    const access = (await credentials?.createClientAccess(endpoints)) ?? {}
     const client = await LoadProcess.start(
       { to: 'quorate', endpoints, module: build.client, access },
       options,
     )
-    if (options.works.some(usesRedisBenchmark))
+    if (options.loadSpecs.some(usesRedisBenchmark))
       await RedisBenchmark.fill(await redisAddressOf(cluster), options)
     // A profiler costs CPU time, so two builds that are compared both have it.
     const profiles = name === 'quorate' || name === 'baseline' ? options.profile : undefined
@@ -85,7 +90,7 @@ export class QuorateSystem implements System {
     return this.cluster.machines
   }
 
-  load(task: LoadTask): Promise<Loaded> {
+  load(task: LoadTask): Promise<SystemLoadResult> {
     return this.#client.withLightClient(task, () => this.#load(task))
   }
 
@@ -94,23 +99,23 @@ export class QuorateSystem implements System {
     await this.cluster.kill()
   }
 
-  async #load(task: LoadTask): Promise<Omit<Loaded, 'lightReads'>> {
+  async #load(task: LoadTask): Promise<Omit<SystemLoadResult, 'lightReads'>> {
     const { cluster } = this
     const steps = usesRedisBenchmark(task) ? this.#redisBenchmark : this.#client
     const profiled = this.machines.flatMap((machine) => {
       const file = this.#profileOf(task, machine.name)
       return file === null ? [] : [{ machine, file }]
     })
-    const before = await readLedger(cluster)
+    const before = await readWriteCounters(cluster)
     await steps.warm(task, usesRedisProtocol(task) ? await redisAddressOf(cluster) : null)
     for (const { machine } of profiled) await queryProbe(machine, 'beginProfile')
-    const begun = await sampleAll(cluster)
+    const started = await sampleAll(cluster)
     const { result, cpu, loopUtilization } = await steps.measure(task, this.#profileOf(task, 'client'))
     const ended = await sampleAll(cluster)
     for (const { machine, file } of profiled)
       writeFileSync(file, JSON.stringify(await queryProbe(machine, 'endProfile')))
     const operations = await steps.drain()
-    const after = await readLedger(cluster)
+    const after = await readWriteCounters(cluster)
     const keyBytes = writtenKeyBytes[task.kind]
     return {
       result,
@@ -118,12 +123,12 @@ export class QuorateSystem implements System {
       leaders: (await shardsLed(cluster)).map(({ length }) => length),
       shards: cluster.shards,
       servers: {
-        ...busyBetween(begun, ended),
+        ...utilizationBetween(started, ended),
         clientCpuUs: (cpu * 1_000_000) / result.perSecond,
         clientLoopUtilization: loopUtilization,
         ...(keyBytes === undefined
-          ? nothingWritten
-          : writtenBetween(before, after, operations, operations * (keyBytes + task.valueBytes))),
+          ? emptyWriteStats
+          : writeStatsBetween(before, after, operations, operations * (keyBytes + task.valueBytes))),
       },
     }
   }
@@ -131,9 +136,12 @@ export class QuorateSystem implements System {
   /** Returns the file for the profile of one process; null if none is wanted. */
   #profileOf(task: LoadTask, process: string): string | null {
     if (this.#profiles === undefined || task.run === 0) return null
-    const whose = this.name === 'baseline' ? `baseline-${process}` : process
+    const processLabel = this.name === 'baseline' ? `baseline-${process}` : process
     const alone = task.lightClient ? '' : '-alone'
-    return path.join(this.#profiles, `${lineName(task)}-${task.run}-${whose}${alone}${PROFILE_ENDING}`)
+    return path.join(
+      this.#profiles,
+      `${lineName(task)}-${task.run}-${processLabel}${alone}${PROFILE_EXTENSION}`,
+    )
   }
 }
 
@@ -144,7 +152,7 @@ async function redisAddressOf(cluster: QuorateCluster): Promise<string> {
 }
 
 async function spreadLeaders(endpoints: readonly string[]): Promise<void> {
-  const cache = await connect(endpoints, { timeout: ANSWER_MS_MAX })
+  const cache = await connect(endpoints, { timeout: REQUEST_TIMEOUT_MS })
   await cache.admin.apply({ leaders: 'even' })
   await cache.close()
 }

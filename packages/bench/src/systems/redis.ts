@@ -5,7 +5,7 @@ import type { BenchOptions } from '../arguments.ts'
 import { usesRedisBenchmark } from '../lines.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import { RedisBenchmark, redisBenchmarkPackages } from '../load/redis-benchmark.ts'
-import type { Work } from '../measurement.ts'
+import type { LoadSpec } from '../measurement.ts'
 import type { System } from '../system.ts'
 
 export const redisPackages: Readonly<Record<string, string>> = {
@@ -33,7 +33,7 @@ export async function startRedis(
   const address = servers.endpoints[0] ?? ''
   const client = await LoadProcess.start({ to: 'redis', address }, options)
   const benchmark = new RedisBenchmark()
-  if (name === 'redis-benchmark' || options.works.some(usesRedisBenchmark))
+  if (name === 'redis-benchmark' || options.loadSpecs.some(usesRedisBenchmark))
     await RedisBenchmark.fill(address, options)
   return {
     name,
@@ -52,6 +52,6 @@ export async function startRedis(
 }
 
 /** Returns the load with a connection for each operation in flight. */
-function asRedisBenchmark({ kind, outstanding }: Work): Work {
+function asRedisBenchmark({ kind, outstanding }: LoadSpec): LoadSpec {
   return { kind: kind === 'write' ? 'redis-set' : 'redis-get', outstanding, clients: outstanding }
 }

@@ -10,45 +10,45 @@ import type { Results } from './report/results.ts'
 /** How long writes flow before a kill. */
 const WARMUP_MS = 500
 /** How long the shards are watched at least. One that stands still shows it within this time. */
-const WATCHED_MS_MIN = 2_000
-const BACK_MS_MAX = 60_000
+const OBSERVATION_MS_MIN = 2_000
+const RECOVERY_TIMEOUT_MS = 60_000
 const POLL_MS = 50
 /** A shard is back if its last answer is no older than this. */
-const LIVELY_MS = 250
+const RECOVERED_WITHIN_MS = 250
 /** A single writer that waits for its deadline would hide that the shard is back. */
 const WRITERS_PER_SHARD = 2
 /** Bounds the search for one key of every shard. So many keys are enough, however the hash spreads them. */
 const KEYS_PER_SHARD = 64
 
 /** Adds one measurement per kill. Its `gapsMs` has a number for every shard that the killed server led. */
-export async function measureGaps(
+export async function measureFailover(
   cluster: QuorateCluster,
   { kills, keys, shards }: BenchOptions,
   results: Results,
 ): Promise<void> {
   for (let run = 1; run <= kills; run++) {
-    const pulse = await Pulse.start(cluster.endpoints, shards)
+    const probe = await AvailabilityProbe.start(cluster.endpoints, shards)
     await sleep(WARMUP_MS)
     const led = await shardsLed(cluster)
     const groups = led.reduce((most, one) => (one.length > most.length ? one : most))
     const busiest = cluster.machines[led.indexOf(groups)]
     if (busiest === undefined || groups.length === 0) throw new Error('no node leads a shard')
-    pulse.forgetGaps()
+    probe.resetGaps()
     await busiest.kill()
-    await sleep(WATCHED_MS_MIN)
-    await pulse.untilLively(groups)
-    const gapsMs = groups.map((group) => Math.round(pulse.longestMs(group)))
-    await pulse.stop()
-    await cluster.start(BACK_MS_MAX)
+    await sleep(OBSERVATION_MS_MIN)
+    await probe.waitForRecovery(groups)
+    const gapsMs = groups.map((group) => Math.round(probe.longestMs(group)))
+    await probe.stop()
+    await cluster.start(RECOVERY_TIMEOUT_MS)
     results.addScalar({ system: 'quorate', kind: 'gap', run, shards, keys, killed: busiest.name, gapsMs })
     progress(`kill ${run}: gaps ${JSON.stringify(gapsMs)} ms`)
   }
 }
 
 /** A steady pulse of writes to every shard. */
-class Pulse {
+class AvailabilityProbe {
   readonly #cache: Cache
-  /** When each group last answered, and the longest time between two of its answers since `forgetGaps`. */
+  /** When each group last answered, and the longest time between two of its answers since `resetGaps`. */
   readonly #lastMs = new Map<number, number>()
   readonly #longestMs = new Map<number, number>()
   readonly #writers: Promise<void>[] = []
@@ -63,7 +63,7 @@ class Pulse {
     }
   }
 
-  static async start(endpoints: readonly string[], shards: number): Promise<Pulse> {
+  static async start(endpoints: readonly string[], shards: number): Promise<AvailabilityProbe> {
     const cache = await connect(endpoints)
     const keys = new Map<number, string>()
     for (let number = 0; keys.size < shards; number++) {
@@ -75,10 +75,10 @@ class Pulse {
         },
       })
     }
-    return new Pulse(cache, keys)
+    return new AvailabilityProbe(cache, keys)
   }
 
-  forgetGaps(): void {
+  resetGaps(): void {
     this.#longestMs.clear()
   }
 
@@ -87,11 +87,11 @@ class Pulse {
     return Math.max(this.#longestMs.get(group) ?? 0, this.#silentMs(group))
   }
 
-  async untilLively(groups: readonly number[]): Promise<void> {
-    const deadlineMs = performance.now() + BACK_MS_MAX
-    while (groups.some((group) => this.#silentMs(group) > LIVELY_MS)) {
+  async waitForRecovery(groups: readonly number[]): Promise<void> {
+    const deadlineMs = performance.now() + RECOVERY_TIMEOUT_MS
+    while (groups.some((group) => this.#silentMs(group) > RECOVERED_WITHIN_MS)) {
       if (performance.now() > deadlineMs)
-        throw new Error(`a shard has been unavailable for ${BACK_MS_MAX} ms`)
+        throw new Error(`a shard has been unavailable for ${RECOVERY_TIMEOUT_MS} ms`)
       await sleep(POLL_MS)
     }
   }

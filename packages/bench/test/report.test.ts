@@ -9,7 +9,7 @@ import {
   baselineTable,
   everyKeyOnce,
   formatNumber,
-  judge,
+  checkGoal,
   lineName,
   median,
   pairedRatio,
@@ -72,42 +72,42 @@ test("skewed keys follow Zipf's law, and stay within the range", () => {
 
 test('a line names its kind, its clients and the operations that each has in flight', () => {
   const names = ['write-256', 'write-16x64', 'redis-pipeline-8', 'redis-get-50', 'redis-set-50x16']
-  const { works } = parseBenchOptions(['--lines', names.join()])
-  expect(works).toEqual([
+  const { loadSpecs } = parseBenchOptions(['--lines', names.join()])
+  expect(loadSpecs).toEqual([
     { kind: 'write', outstanding: 256 },
     { kind: 'write', outstanding: 1_024, clients: 16 },
     { kind: 'redis-pipeline', outstanding: 8 },
     { kind: 'redis-get', outstanding: 50, clients: 50 },
     { kind: 'redis-set', outstanding: 800, clients: 50 },
   ])
-  expect(works.map(lineName)).toEqual(names)
+  expect(loadSpecs.map(lineName)).toEqual(names)
 })
 
 test('runs beside the light client are compared with the runs alone of the same line', () => {
   const results = new Results(undefined, {})
-  const { works } = parseBenchOptions(['--alone-too'])
-  for (const [index, work] of works.entries()) {
+  const { loadSpecs } = parseBenchOptions(['--alone-too'])
+  for (const [index, work] of loadSpecs.entries()) {
     results.addLoad({ ...measured('quorate', 1, 95 - 40 * index), ...work })
     results.addLoad({ ...measured('quorate', 1, 100), ...work, lightClient: false })
   }
-  expect(aloneTable(results, works, ['quorate'])).toMatch(/16 clients +quorate +55 +100 +0\.550 /)
+  expect(aloneTable(results, loadSpecs, ['quorate'])).toMatch(/16 clients +quorate +55 +100 +0\.550 /)
   const figures = targets
-    .filter(({ what }) => what.includes('light client'))
+    .filter(({ label }) => label.includes('light client'))
     .map(({ first }) => first.figure(results))
   expect(figures).toEqual([0.95, 0.55, 0.15])
 })
 
 test('the default lines run beside the light client, and measure every target of the Redis port', () => {
   const results = new Results(undefined, {})
-  const { works, lightClient } = parseBenchOptions([])
+  const { loadSpecs, lightClient } = parseBenchOptions([])
   expect([lightClient, parseBenchOptions(['--alone']).lightClient]).toEqual([true, false])
-  for (const work of works) {
+  for (const work of loadSpecs) {
     results.addLoad({ ...measured('quorate', 1, 35), ...work })
     results.addLoad({ ...measured('redis', 1, 100), ...work })
   }
   const verdicts = targets
-    .filter(({ what }) => what.startsWith('Redis port'))
-    .map((target) => judge(target, target.first, results))
+    .filter(({ label }) => label.startsWith('Redis port'))
+    .map((target) => checkGoal(target, target.first, results))
   expect(verdicts).toEqual(['met', 'not met', 'met', 'met', 'met'])
 })
 
@@ -141,11 +141,11 @@ test('a target is met, not met, or said to be not measured', () => {
   const results = new Results(undefined, {})
   const [writes] = targets
   if (writes === undefined) throw new Error('no target')
-  expect(judge(writes, writes.first, results)).toBe('not measured')
+  expect(checkGoal(writes, writes.first, results)).toBe('not measured')
   results.addLoad(measured('quorate', 1, 50))
   results.addLoad(measured('etcd', 1, 10))
-  expect(judge(writes, writes.first, results)).toBe('met')
-  expect(judge(writes, writes.later, results)).toBe('not met')
+  expect(checkGoal(writes, writes.first, results)).toBe('met')
+  expect(checkGoal(writes, writes.later, results)).toBe('not met')
 })
 
 test('the gap target takes the median first and the p99 then, over all kills and shards', () => {
@@ -153,10 +153,10 @@ test('the gap target takes the median first and the p99 then, over all kills and
   const gap = { system: 'quorate', kind: 'gap', shards: 8, keys: 1 } as const
   results.addScalar({ ...gap, run: 1, gapsMs: [400, 500] })
   results.addScalar({ ...gap, run: 2, gapsMs: [1_500] })
-  const target = targets.find(({ what }) => what.startsWith('shard downtime'))
+  const target = targets.find(({ label }) => label.startsWith('shard downtime'))
   if (target === undefined) throw new Error('no target')
-  expect(judge(target, target.first, results)).toBe('met')
-  expect(judge(target, target.later, results)).toBe('not met')
+  expect(checkGoal(target, target.first, results)).toBe('met')
+  expect(checkGoal(target, target.later, results)).toBe('not met')
 })
 
 test('every measurement is one line of JSON with the settings, there as soon as it is made', () => {

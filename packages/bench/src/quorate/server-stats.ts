@@ -1,13 +1,13 @@
 // Figures from inside the servers: what they wrote between two moments of rest, and how busy they were over the measured time.
 import type { QuorateCluster } from '@quorate/harness'
 import { writtenToDisk } from '../host.ts'
-import type { BusyFigures, WrittenFigures } from '../measurement.ts'
+import type { UtilizationStats, WriteStats } from '../measurement.ts'
 import type { ProbeSample } from './probe.ts'
 
 const MIB = 1_048_576
 
 /** What all servers together have written so far. It is read at rest, so that it fits the count of operations exactly. */
-export interface Ledger {
+export interface WriteCounters {
   readonly nodes: number
   readonly syncs: number
   readonly batches: number
@@ -17,7 +17,7 @@ export interface Ledger {
   readonly diskBytes: number | null
 }
 
-export async function readLedger(cluster: QuorateCluster): Promise<Ledger> {
+export async function readWriteCounters(cluster: QuorateCluster): Promise<WriteCounters> {
   const statuses = await cluster.statuses()
   if (statuses.length !== cluster.machines.length) throw new Error('a node did not report its status')
   return {
@@ -32,7 +32,7 @@ export async function readLedger(cluster: QuorateCluster): Promise<Ledger> {
 }
 
 /** The figures of reads, which write nothing. */
-export const nothingWritten: WrittenFigures = {
+export const emptyWriteStats: WriteStats = {
   operationsPerSync: null,
   operationsPerEntry: null,
   entriesPerAppend: null,
@@ -40,13 +40,13 @@ export const nothingWritten: WrittenFigures = {
   diskBytesPerUserByte: null,
 }
 
-export function writtenBetween(
-  before: Ledger,
-  after: Ledger,
+export function writeStatsBetween(
+  before: WriteCounters,
+  after: WriteCounters,
   operations: number,
   userBytes: number,
-): WrittenFigures {
-  const perNode = (figure: keyof Ledger): number =>
+): WriteStats {
+  const perNode = (figure: keyof WriteCounters): number =>
     ((after[figure] ?? Number.NaN) - (before[figure] ?? Number.NaN)) / after.nodes
   return {
     operationsPerSync: operations / perNode('syncs'),
@@ -57,7 +57,10 @@ export function writtenBetween(
   }
 }
 
-export function busyBetween(before: readonly ProbeSample[], after: readonly ProbeSample[]): BusyFigures {
+export function utilizationBetween(
+  before: readonly ProbeSample[],
+  after: readonly ProbeSample[],
+): UtilizationStats {
   const fraction = (figure: keyof ProbeSample): number[] =>
     after.map((sample, index) => {
       const earlier = before[index]

@@ -31,7 +31,7 @@ export const terms: Readonly<
   },
 }
 
-export type Figure =
+export type SizingMetric =
   | `${'memory' | 'disk'}${'' | 'Peak'}MB`
   | `${'write' | 'read'}Bytes`
   | `${'leaderWrite' | 'followerWrite' | 'leaderRead'}Us`
@@ -40,20 +40,21 @@ export type Figure =
   | 'restartSeconds'
 
 /** Memory and disk are of the node that has the most. The network is that of the whole cluster and its client, without TCP's headers. */
-export const figures: Readonly<Record<Figure, { readonly title: string; readonly terms: readonly Term[] }>> =
-  {
-    memoryMB: { title: 'idle memory, MB', terms: ['', 'S', 'K', 'C'] },
-    memoryPeakMB: { title: 'peak memory, MB', terms: ['', 'S', 'K', 'C'] },
-    diskMB: { title: 'idle disk usage, MB', terms: ['', 'D'] },
-    diskPeakMB: { title: 'peak disk usage, MB', terms: ['', 'D'] },
-    writeBytes: { title: 'network per write, bytes', terms: ['', 'S', 'V'] },
-    readBytes: { title: 'network per read, bytes', terms: ['', 'S', 'V'] },
-    idleBytesPerSecond: { title: 'network while idle, bytes/s', terms: ['', 'S'] },
-    leaderWriteUs: { title: "leader's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
-    followerWriteUs: { title: "follower's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
-    leaderReadUs: { title: "leader's CPU per read, us", terms: ['', 'S', 'K', 'V'] },
-    idleCpuPercent: { title: 'CPU while idle, % of a core', terms: ['', 'S'] },
-    restartSeconds: { title: 'restart of all nodes, s', terms: ['', 'S', 'K', 'D'] },
-  }
+export const sizingMetrics: Readonly<
+  Record<SizingMetric, { readonly title: string; readonly terms: readonly Term[] }>
+> = {
+  memoryMB: { title: 'idle memory, MB', terms: ['', 'S', 'K', 'C'] },
+  memoryPeakMB: { title: 'peak memory, MB', terms: ['', 'S', 'K', 'C'] },
+  diskMB: { title: 'idle disk usage, MB', terms: ['', 'D'] },
+  diskPeakMB: { title: 'peak disk usage, MB', terms: ['', 'D'] },
+  writeBytes: { title: 'network per write, bytes', terms: ['', 'S', 'V'] },
+  readBytes: { title: 'network per read, bytes', terms: ['', 'S', 'V'] },
+  idleBytesPerSecond: { title: 'network while idle, bytes/s', terms: ['', 'S'] },
+  leaderWriteUs: { title: "leader's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
+  followerWriteUs: { title: "follower's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
+  leaderReadUs: { title: "leader's CPU per read, us", terms: ['', 'S', 'K', 'V'] },
+  idleCpuPercent: { title: 'CPU while idle, % of a core', terms: ['', 'S'] },
+  restartSeconds: { title: 'restart of all nodes, s', terms: ['', 'S', 'K', 'D'] },
+}
 
-export type Sized = Point & Readonly<Record<Figure, number>>
+export type SizingResult = Point & Readonly<Record<SizingMetric, number>>

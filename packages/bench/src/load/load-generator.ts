@@ -15,7 +15,7 @@ import {
   connectRedis,
   type QuorateDestination,
   type Target,
-  type TargetWork,
+  type TargetLoad,
 } from './target.ts'
 
 const FILL_OUTSTANDING = 512
@@ -30,14 +30,14 @@ export type Destination =
   | ({ readonly to: 'quorate' } & QuorateDestination)
   | { readonly to: 'ceiling' | 'redis'; readonly address: string }
 
-export interface Measured {
+export interface ClientMeasurement {
   readonly result: LoadResult
   /** The share of one core that this process took. */
   readonly cpu: number
   readonly loopUtilization: number
 }
 
-export class Loader {
+export class LoadGenerator {
   #connect: () => Promise<Target> = () => Promise.reject(new Error('call `connect` first'))
   /** The clients by their names. Each connects at its first use, and stays connected. */
   readonly #targets = new Map<string, Promise<Target>>()
@@ -99,7 +99,7 @@ export class Loader {
     const randomKey = (task.kind === 'mix' ? skewedKeys : randomKeys)(task.keys, task.seed)
     this.#succeeded = 0
     this.#isLoading = true
-    const work: TargetWork = {
+    const work: TargetLoad = {
       ...task,
       outstanding: task.outstanding / targets.length,
       nextKey: () => (this.#isLoading ? randomKey() : null),
@@ -116,7 +116,7 @@ export class Loader {
   }
 
   /** Measures the load that is under way, and begins no operation afterwards. `profile` names a file for a CPU profile. */
-  async measure(measuredMs: number, profile: string | null): Promise<Measured> {
+  async measure(measuredMs: number, profile: string | null): Promise<ClientMeasurement> {
     const latencies = this.#latencies
     if (profile !== null) await beginProfile()
     latencies.reset()

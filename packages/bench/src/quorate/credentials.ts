@@ -24,7 +24,7 @@ export class BenchCredentials {
   }
 
   /** Gives a machine its certificate and the operator's token. Returns the flags with which its node uses them. */
-  enrol(machine: Machine): Flags {
+  provisionNode(machine: Machine): Flags {
     const { name } = machine
     this.#certify('node', name)
     // Nodes keep a token that is there. With the same one for all, it does not matter which node answers.
@@ -39,7 +39,7 @@ export class BenchCredentials {
   }
 
   /** Resolves with the access of the client under measurement: a token that reads and writes. */
-  async admitClient(endpoints: readonly string[]): Promise<Access> {
+  async createClientAccess(endpoints: readonly string[]): Promise<Access> {
     const cache = await connect(endpoints, this.admin)
     const token = await cache.admin.createToken('bench', { rights: ['read', 'write'] })
     await cache.close()

@@ -1,7 +1,7 @@
 // Parses what people type: addresses, durations, numbers, values. Refuses everything else, and names the form that is wanted.
 import { messageOf } from '@quorate/runtime'
 import { limits } from '@quorate/protocol'
-import { isWildcard, parseOrigin, readAddress } from '@quorate/transport'
+import { isWildcard, parseOrigin, normalizeAddress } from '@quorate/transport'
 import { InvalidArgumentError, Option } from 'commander'
 
 const defaultPort = 7400
@@ -92,7 +92,7 @@ export function parseNodeLabels(text: string): Readonly<Record<string, string>> 
 
 function tryReadAddress(text: string): string | null {
   try {
-    return readAddress(text)
+    return normalizeAddress(text)
   } catch {
     return null
   }

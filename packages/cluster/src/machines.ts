@@ -63,7 +63,7 @@ export function selectBootstrapNodes<Listed extends { readonly address: string }
 
 /**
  * Returns the host in a peer address; null for one that means another machine to each node, as loopback does. Nodes tell their addresses in one
- * form (`readAddress` of the transport), so that only few spellings are left.
+ * form (`normalizeAddress` of the transport), so that only few spellings are left.
  */
 function routableHost(address: string): string | null {
   const written = address.slice(0, address.lastIndexOf(':')).toLowerCase().replace(/\.$/, '')

@@ -26,7 +26,7 @@ export function formatAddress(host: string, port: number): string {
  * Returns the one form in which an address is compared and told to others, however people wrote it: letter case and white space around it
  * mean nothing, IPv6 has a short form, and `:7400` is every address of this machine. Throws as `parseAddress`.
  */
-export function readAddress(text: string): string {
+export function normalizeAddress(text: string): string {
   const { host, port } = parseAddress(text.trim().replace(/^(?=:\d+$)/, '[::]'))
   const written = formatAddress(host, 0).slice(0, -':0'.length)
   // The URL parser refuses some names, such as `db.5`; those stay as they are written.
@@ -40,7 +40,7 @@ export function isLoopback(address: string): boolean {
   return host === 'localhost' || host === '[::1]' || /^127(?:\.\d{1,3}){3}$/.test(host)
 }
 
-/** True for an address, as `readAddress` returns it, that means all of a machine. Another machine cannot reach such an address. */
+/** True for an address, as `normalizeAddress` returns it, that means all of a machine. Another machine cannot reach such an address. */
 export function isWildcard(address: string): boolean {
   return /^(?:0\.0\.0\.0|\[::(?:ffff:0:0)?\]):/.test(address)
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { formatAddress, isWildcard, parseAddress, readAddress } from '../src/address.ts'
+import { formatAddress, isWildcard, parseAddress, normalizeAddress } from '../src/address.ts'
 
 test('addresses are host:port with IPv6 in brackets', () => {
   expect(parseAddress('127.0.0.1:7400')).toEqual({ host: '127.0.0.1', port: 7400 })
@@ -34,20 +34,20 @@ test.each([
   ['DB.5:7400', 'db.5:7400'],
   [':7400', '[::]:7400'],
 ])('%j is read as %j', (text, address) => {
-  expect(readAddress(text)).toBe(address)
-  expect(readAddress(address)).toBe(address)
+  expect(normalizeAddress(text)).toBe(address)
+  expect(normalizeAddress(address)).toBe(address)
 })
 
 test('what means every address of a machine is known, however it is written', () => {
   const everywhere = ['0.0.0.0:1', '0:1', '[::]:1', '[0:0::0]:1', '[::ffff:0.0.0.0]:1', ':1']
-  expect(everywhere.filter((text) => !isWildcard(readAddress(text)))).toEqual([])
+  expect(everywhere.filter((text) => !isWildcard(normalizeAddress(text)))).toEqual([])
   const somewhere = ['10.0.0.0:1', '[::1]:1', 'localhost:1', '0.0.0.0.example:1', '[::ffff:10.0.0.1]:1']
-  expect(somewhere.filter((text) => isWildcard(readAddress(text)))).toEqual([])
+  expect(somewhere.filter((text) => isWildcard(normalizeAddress(text)))).toEqual([])
 })
 
 test.each(['', ' ', ':', '::1:7400', 'n1', 'n 1:7400', 'http://n1:7400', 'n1:7400,n2:7400'])(
   '%j is no address, however generously it is read',
   (text) => {
-    expect(() => readAddress(text)).toThrow(expect.objectContaining({ code: 'EINVAL' }))
+    expect(() => normalizeAddress(text)).toThrow(expect.objectContaining({ code: 'EINVAL' }))
   },
 )

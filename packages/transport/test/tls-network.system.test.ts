@@ -240,9 +240,9 @@ describe('a certificate of an authority that is not Quorate’s', () => {
   const at = (wallMs: number) => ({ monotonicMs: () => 0, wallMs: () => wallMs })
   const judged = (
     files: TlsOptions,
-    shownTo: 'nodes' | 'clients' = 'nodes',
+    presentedTo: 'nodes' | 'clients' = 'nodes',
     wallMs: number = Date.now(),
-  ): readonly string[] => new Credentials(files, { shownTo, trusted: ca }, at(wallMs)).objections
+  ): readonly string[] => new Credentials(files, { presentedTo, trusted: ca }, at(wallMs)).objections
   const root = createAuthority({ name: 'root', days: 9, authoritiesBelow: 1 })
 
   it('is found fit exactly if TLS takes it on both sides, and what is wrong is told beforehand', async () => {
@@ -291,20 +291,17 @@ describe('a certificate of an authority that is not Quorate’s', () => {
       expect.stringContaining('common name is not used'),
     ])
     // Who signs for clients alone may be known to them alone.
-    expect(new Credentials(files, { shownTo: 'clients' }).objections).toEqual([])
+    expect(new Credentials(files, { presentedTo: 'clients' }).objections).toEqual([])
     const credentials = new Credentials(files)
-    expect(['127.0.0.1', 'localhost', '10.0.0.1', 'n1'].map((host) => credentials.isFor(host))).toEqual([
-      true,
-      true,
-      false,
-      false,
-    ])
+    expect(['127.0.0.1', 'localhost', '10.0.0.1', 'n1'].map((host) => credentials.matchesHost(host))).toEqual(
+      [true, true, false, false],
+    )
   })
 
   it('ends with its authority', async () => {
     const short = await createAuthority({ name: 'short', days: 3 })
     const long = await certified({ days: 30 }, short)
-    const credentials = new Credentials({ ...long, ca: short.cert }, { shownTo: 'nodes' })
+    const credentials = new Credentials({ ...long, ca: short.cert }, { presentedTo: 'nodes' })
     expect([credentials.daysLeft, credentials.authorityDaysLeft]).toEqual([29, 2])
     expect(judged({ ...long, ca: short.cert }, 'nodes', Date.now() + 4 * day)).toEqual([
       expect.stringMatching(/"CN=short".* expired on /),
@@ -335,7 +332,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     write(node)
     let now = 0
     const use = {
-      shownTo: 'nodes',
+      presentedTo: 'nodes',
       taken: () => void reported.push('taken'),
       refused: (reason: string) => void reported.push(reason),
     } as const

@@ -2,7 +2,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'
-import { bearerOf, PageGuard } from '@quorate/transport'
+import { bearerOf, OriginGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageFile } from '../page/files.ts'
 import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
@@ -34,7 +34,7 @@ export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
   const secret = randomBytes(24).toString('base64url')
   const server = await openHttpPort({
     address,
-    pages: new PageGuard([], () => undefined),
+    pages: new OriginGuard([], () => undefined),
     hosts: new HostGuard([address], deps.allowHosts, () => undefined),
     tls: null,
     answer: (request) => handleRequest(request, { ...deps, monitor, load, secret }),

@@ -47,7 +47,7 @@ async function probe(address: string, signal: AbortSignal, { tls, token }: Acces
   const secure = {
     credentials: credentials ?? new Credentials({}),
     between: 'clients',
-    believesLoopback: skipsVerification,
+    skipsVerifyOnLoopback: skipsVerification,
   } as const
   const isSafe = answer === 'tls' ? !skipsVerification : tls === false || isLoopback(address)
   const network = createWebSocketNetwork({

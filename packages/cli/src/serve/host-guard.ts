@@ -2,7 +2,7 @@
 // port for the page's server and shows the page its answers. It still sends the page's name in `Host`, so the guard refuses
 // unknown names.
 import { isIP } from 'node:net'
-import { onceForEach, shownName } from '@quorate/transport'
+import { onceForEach, sanitizeName } from '@quorate/transport'
 import { InvalidArgumentError } from 'commander'
 
 /**
@@ -49,7 +49,7 @@ export class HostGuard {
   refusalOf(host: string | undefined): string | null {
     // Browsers always send a host; old load balancers do not.
     if (!host || this.#isAllowed(hostOf(host))) return null
-    const shown = shownName(host)
+    const shown = sanitizeName(host)
     this.#refused(shown)
     return `the host name ${shown} is not allowed; add it with --allow-host\n`
   }

@@ -1,6 +1,11 @@
 // A port that answers HTTP: its limits, whom it refuses before it looks at a request, and the headers of all answers.
 import { messageOf, openSockets } from '@quorate/runtime'
-import { type NetworkTls, createHttpListener, createHttpsListener, type PageGuard } from '@quorate/transport'
+import {
+  type NetworkTls,
+  createHttpListener,
+  createHttpsListener,
+  type OriginGuard,
+} from '@quorate/transport'
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
@@ -29,7 +34,7 @@ export interface Reply {
 export interface HttpPortDeps {
   /** `host:port`. */
   readonly address: string
-  readonly pages: PageGuard
+  readonly pages: OriginGuard
   readonly hosts: HostGuard
   /** Null for answers that are not encrypted. */
   readonly tls: NetworkTls | null
@@ -66,8 +71,8 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
   }
   const listener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
-  openSockets.bound(listener.front, { connectionsMax })
-  const bound = await listen(listener.front, address)
+  openSockets.bound(listener.tcpServer, { connectionsMax })
+  const bound = await listen(listener.tcpServer, address)
   return {
     address: bound,
     close: () => new Promise((resolve) => listener.close(resolve)),

@@ -2,7 +2,7 @@
 // nothing that a client says is kept.
 import type { IncomingMessage } from 'node:http'
 import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
-import { bearerOf, type NetworkTls, PageGuard } from '@quorate/transport'
+import { bearerOf, type NetworkTls, OriginGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageHeaders } from '../page/files.ts'
 import { isLocalRequest } from './local-request.ts'
@@ -50,7 +50,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
   })
   const port = await openHttpPort({
     address,
-    pages: new PageGuard(deps.allowOrigins, (origin) => log({ code: 'origin_refused', origin, address })),
+    pages: new OriginGuard(deps.allowOrigins, (origin) => log({ code: 'origin_refused', origin, address })),
     hosts: new HostGuard([address, ...deps.ownNames], deps.allowHosts, (host) =>
       log({ code: 'host_refused', host, address }),
     ),

@@ -9,7 +9,7 @@ export interface NodeCertificate {
   readonly between: 'nodes' | 'clients'
   readonly credentials: Pick<
     Credentials,
-    'context' | 'daysLeft' | 'authorityDaysLeft' | 'objections' | 'isFor'
+    'context' | 'daysLeft' | 'authorityDaysLeft' | 'objections' | 'matchesHost'
   >
 }
 
@@ -66,7 +66,7 @@ export class CertificateMonitor {
   }
 
   #problemsOf({ between, credentials }: NodeCertificate): readonly string[] {
-    if (between === 'nodes' || credentials.isFor(this.#host)) return credentials.objections
+    if (between === 'nodes' || credentials.matchesHost(this.#host)) return credentials.objections
     return [
       ...credentials.objections,
       `the advertised host ${this.#host} is not among the certificate's subject alternative names`,

@@ -1,7 +1,7 @@
 // The address at which this node listens, and the one at which others reach it. They differ behind a proxy, in a container, or if a name
 // stands for the machine.
 import { QuorateError } from '@quorate/protocol'
-import { isWildcard, readAddress } from '@quorate/transport'
+import { isWildcard, normalizeAddress } from '@quorate/transport'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
 import type { NodeEvent } from '../event.ts'
 
@@ -106,7 +106,7 @@ export class NodeAddresses {
 
 function isDialable(address: string): boolean {
   try {
-    return !isWildcard(readAddress(address)) && !address.endsWith(':0')
+    return !isWildcard(normalizeAddress(address)) && !address.endsWith(':0')
   } catch {
     return false
   }

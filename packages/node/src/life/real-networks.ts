@@ -37,7 +37,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
   const certificates: NodeCertificate[] = []
   const secure = (between: NetworkTls['between'], files: TlsOptions): Network => {
     const credentials = new Credentials(files, {
-      shownTo: between,
+      presentedTo: between,
       trusted: tls.ca,
       taken: () => emit({ code: 'certificate_taken', between }),
       refused: (reason) => emit({ code: 'certificate_refused', between, reason }),

@@ -4,7 +4,7 @@ import zlib from 'node:zlib'
 import { parseKeyspaceEvents } from '@quorate/protocol'
 import { createRealRuntime } from '@quorate/runtime'
 import { openLevelStateStore } from '@quorate/storage'
-import { readAddress } from '@quorate/transport'
+import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { realNetworks } from './real-networks.ts'
 import type { NodeOptions } from '../node.ts'
@@ -71,7 +71,7 @@ function realDeps(
  */
 function written(address: string): string {
   try {
-    return readAddress(address)
+    return normalizeAddress(address)
   } catch {
     return address
   }

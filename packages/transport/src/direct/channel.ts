@@ -13,7 +13,7 @@ interface Receiver {
 }
 
 /** The frames on their way in one direction. The receiver gets a prefix of them: a gap could hide a recall (docs/correctness.md, rule 28). */
-class Lane {
+class DirectQueue {
   /** The total length of the frames in `#frames`. */
   bytes = 0
   readonly #frames: Uint8Array[] = []
@@ -89,17 +89,17 @@ class Lane {
  * Decides when frames are delivered. The first delivery of a turn follows the sender's stack at once, so that a request takes no more turns
  * than over a socket. Later frames wait for the end of the turn: otherwise two sides that answer each other would starve timers and I/O.
  */
-class Courier {
-  readonly #lanes: readonly Lane[]
+class DeliveryScheduler {
+  readonly #queues: readonly DirectQueue[]
   /** A delivery is scheduled for the end of the turn. True whenever a lane is due, except during a delivery. */
   #isArmed = false
 
-  constructor(lanes: readonly Lane[]) {
-    this.#lanes = lanes
+  constructor(queues: readonly DirectQueue[]) {
+    this.#queues = queues
   }
 
   wake(): void {
-    if (this.#isArmed || !this.#lanes.some((lane) => lane.isDue)) return
+    if (this.#isArmed || !this.#queues.some((queue) => queue.isDue)) return
     this.#isArmed = true
     timers.endOfTurn(this.#endOfTurn)
     // A test's fake timers may hold back `queueMicrotask`, but not a promise.
@@ -116,26 +116,26 @@ class Courier {
   }
 
   readonly #deliver = (): void => {
-    for (const lane of this.#lanes) lane.deliver()
+    for (const queue of this.#queues) queue.deliver()
   }
 }
 
 /** One end of a channel. No method calls a receiver. */
 export class DirectEnd {
-  readonly #incoming: Lane
-  readonly #outgoing: Lane
-  readonly #courier: Courier
+  readonly #incoming: DirectQueue
+  readonly #outgoing: DirectQueue
+  readonly #scheduler: DeliveryScheduler
 
   static pair(): readonly [DirectEnd, DirectEnd] {
-    const [there, back] = [new Lane(), new Lane()]
-    const courier = new Courier([there, back])
-    return [new DirectEnd(back, there, courier), new DirectEnd(there, back, courier)]
+    const [there, back] = [new DirectQueue(), new DirectQueue()]
+    const scheduler = new DeliveryScheduler([there, back])
+    return [new DirectEnd(back, there, scheduler), new DirectEnd(there, back, scheduler)]
   }
 
-  private constructor(incoming: Lane, outgoing: Lane, courier: Courier) {
+  private constructor(incoming: DirectQueue, outgoing: DirectQueue, scheduler: DeliveryScheduler) {
     this.#incoming = incoming
     this.#outgoing = outgoing
-    this.#courier = courier
+    this.#scheduler = scheduler
   }
 
   /** Bytes that this end has sent and the other end has not been given yet. */
@@ -151,12 +151,12 @@ export class DirectEnd {
   /** Begins to deliver frames, including those that were sent before. */
   open(receive: (frame: Uint8Array) => void): void {
     this.#incoming.open(receive)
-    this.#courier.wake()
+    this.#scheduler.wake()
   }
 
   send(frame: Uint8Array): void {
     this.#outgoing.add(frame)
-    this.#courier.wake()
+    this.#scheduler.wake()
   }
 
   /** Stops receiving and sending. Calls `drained` when the other end has been given all frames, or has gone. */

@@ -15,7 +15,7 @@ export interface Pairable {
 const offers = new Map<string, Pairable>()
 
 /** Offers calls to the accepting side of a socket that has just connected. Returns a function that withdraws the offer. */
-export function offerCalls(socket: Socket, maxFrameBytes: number, dialling: Pairable): () => void {
+export function offerDirectChannel(socket: Socket, maxFrameBytes: number, dialling: Pairable): () => void {
   const key = keyOf(localOf(socket), remoteOf(socket), maxFrameBytes)
   if (key !== null) offers.set(key, dialling)
   return () => {
@@ -27,7 +27,7 @@ export function offerCalls(socket: Socket, maxFrameBytes: number, dialling: Pair
  * Pairs an accepted socket with its dialling side, if that has made an offer. Call it before either side can send a frame: frames on two
  * paths would lose their order.
  */
-export function acceptCalls(socket: Socket, maxFrameBytes: number, accepting: Pairable): void {
+export function acceptDirectChannel(socket: Socket, maxFrameBytes: number, accepting: Pairable): void {
   const key = keyOf(remoteOf(socket), localOf(socket), maxFrameBytes)
   const dialling = key === null ? undefined : offers.get(key)
   if (dialling !== undefined) [dialling.direct, accepting.direct] = DirectEnd.pair()
@@ -38,10 +38,11 @@ function keyOf(from: string | null, to: string | null, maxFrameBytes: number): s
   return from === null || to === null ? null : `${from} ${to} ${maxFrameBytes}`
 }
 
-const localOf = ({ localAddress, localPort }: Socket): string | null => placeOf(localAddress, localPort)
-const remoteOf = ({ remoteAddress, remotePort }: Socket): string | null => placeOf(remoteAddress, remotePort)
+const localOf = ({ localAddress, localPort }: Socket): string | null => endpointKey(localAddress, localPort)
+const remoteOf = ({ remoteAddress, remotePort }: Socket): string | null =>
+  endpointKey(remoteAddress, remotePort)
 
 /** Returns null for a socket that is gone. A socket that listens for both families puts `::ffff:` before IPv4 addresses. */
-function placeOf(host: string | undefined, port: number | undefined): string | null {
+function endpointKey(host: string | undefined, port: number | undefined): string | null {
   return host === undefined || port === undefined ? null : `${host.replace(/^::ffff:(?=\d+\.)/i, '')} ${port}`
 }

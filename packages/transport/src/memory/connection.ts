@@ -101,7 +101,7 @@ export class MemoryConnection implements Link {
     const { faults, find, address } = this.#dial
     const here = near.owner.host
     const there = this.#host()
-    this.#hanging = faults.isSevered(here, there) || faults.isSevered(there, here)
+    this.#hanging = faults.isPartitioned(here, there) || faults.isPartitioned(there, here)
     if (this.#hanging) return
     const bound = find()
     if (bound === undefined) return this.#end(near, `ECONNREFUSED: nothing is listening at ${address}`)
@@ -141,7 +141,7 @@ export class MemoryConnection implements Link {
       scribble,
       from: from.owner.host,
       to: to.owner.host,
-      isHoled: () => faults.isHoled(info, from.owner.host, to.owner.host),
+      isBlackHoled: () => faults.isBlackHoled(info, from.owner.host, to.owner.host),
       receive: (frame) => {
         if (!to.closing && to.owner.alive) to.handlers?.frame(frame)
       },

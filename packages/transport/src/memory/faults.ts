@@ -16,7 +16,7 @@ export interface ConnectionInfo {
 }
 
 /** Returns whether frames of this connection from one host to the other are swallowed. */
-export type HolePredicate = (connection: ConnectionInfo, from: string, to: string) => boolean
+export type BlackHolePredicate = (connection: ConnectionInfo, from: string, to: string) => boolean
 
 /** One life of a process. */
 export interface Incarnation {
@@ -39,15 +39,15 @@ export interface Faults {
   /** How long opening and closing take between two hosts. */
   readonly latencyMs: number
   isLossy(from: string, to: string): boolean
-  isSevered(from: string, to: string): boolean
+  isPartitioned(from: string, to: string): boolean
   /** Called several times for each frame, so the facts are gathered only while a black hole is open. */
-  isHoled(connection: () => ConnectionInfo, from: string, to: string): boolean
+  isBlackHoled(connection: () => ConnectionInfo, from: string, to: string): boolean
   add(link: Link): void
   remove(link: Link): void
   each(visit: (link: Link) => void): void
   set(fault: FrameFault | null, lossy: LinkPredicate | undefined): void
   partition(severed: LinkPredicate | null): void
-  blackHole(holed: HolePredicate | null): void
+  blackHole(holed: BlackHolePredicate | null): void
 }
 
 const never: LinkPredicate = () => false
@@ -58,7 +58,7 @@ export function createFaults(latencyMs: number): Faults {
   let fault: FrameFault | null = null
   let lossy: LinkPredicate = never
   let severed: LinkPredicate = never
-  let holed: HolePredicate | null = null
+  let holed: BlackHolePredicate | null = null
 
   const each = (visit: (link: Link) => void): void => {
     // Visits a copy: a visit may close connections, and closing may dial.
@@ -68,8 +68,8 @@ export function createFaults(latencyMs: number): Faults {
     latencyMs,
     delays: (from, to, frame) => (fault === null ? [latencyMs] : fault(from, to, frame)),
     isLossy: (from, to) => lossy(from, to),
-    isSevered: (from, to) => severed(from, to),
-    isHoled: (connection, from, to) => holed !== null && holed(connection(), from, to),
+    isPartitioned: (from, to) => severed(from, to),
+    isBlackHoled: (connection, from, to) => holed !== null && holed(connection(), from, to),
     add: (link) => void links.add(link),
     remove: (link) => void links.delete(link),
     each,

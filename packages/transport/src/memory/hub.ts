@@ -5,7 +5,7 @@ import { type Bound, MemoryConnection } from './connection.ts'
 import {
   createFaults,
   type FrameFault,
-  type HolePredicate,
+  type BlackHolePredicate,
   type Incarnation,
   type LinkPredicate,
 } from './faults.ts'
@@ -43,7 +43,7 @@ export interface MemoryHub {
    * As a partition, for one direction of single connections: others between the same hosts go on. A later dial gets through, unless the
    * predicate returns true for it as well. null heals everything.
    */
-  blackHole(holed: HolePredicate | null): void
+  blackHole(holed: BlackHolePredicate | null): void
   /** Crashes a process: its listeners vanish, its handlers are never called again, and the other sides see a close. */
   disconnect(host: string): void
   /** Breaks every connection between two hosts for which the predicate returns true: both sides see a close. */
@@ -86,12 +86,12 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
       },
       listen: async (address, accept) => {
         if (!owner.alive) return new Promise(() => undefined)
-        const place = placeFor(address, bound, ports)
-        bound.set(place, { owner, accept })
+        const boundAddress = allocateAddress(address, bound, ports)
+        bound.set(boundAddress, { owner, accept })
         return {
-          address: place,
+          address: boundAddress,
           close: () => {
-            if (bound.get(place)?.accept === accept) bound.delete(place)
+            if (bound.get(boundAddress)?.accept === accept) bound.delete(boundAddress)
             return Promise.resolve()
           },
         }
@@ -117,7 +117,11 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
 }
 
 /** Returns the address to bind: the given one, or for port 0 the next free one. */
-function placeFor(address: string, bound: ReadonlyMap<string, Bound>, ports: { last: number }): string {
+function allocateAddress(
+  address: string,
+  bound: ReadonlyMap<string, Bound>,
+  ports: { last: number },
+): string {
   const { host, port } = parseAddress(address)
   if (port !== 0) {
     if (bound.has(address)) throw new NetworkError('EADDRINUSE', `${address} is in use`)
@@ -125,8 +129,8 @@ function placeFor(address: string, bound: ReadonlyMap<string, Bound>, ports: { l
   }
   for (let tries = PORT_FIRST; tries <= PORT_LAST; tries += 1) {
     ports.last = ports.last === PORT_LAST ? PORT_FIRST : ports.last + 1
-    const place = formatAddress(host, ports.last)
-    if (!bound.has(place)) return place
+    const boundAddress = formatAddress(host, ports.last)
+    if (!bound.has(boundAddress)) return boundAddress
   }
   throw new NetworkError('EADDRINUSE', `no free port at ${host}`)
 }

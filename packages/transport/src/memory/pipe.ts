@@ -32,7 +32,7 @@ export interface PipeOptions {
   readonly to: string
   readonly scribble: boolean
   /** True while this direction of this connection is severed by itself. */
-  readonly isHoled: () => boolean
+  readonly isBlackHoled: () => boolean
   readonly receive: (frame: Uint8Array) => void
 }
 
@@ -46,8 +46,8 @@ export function createPipe(options: PipeOptions): Pipe {
   const armed = new Set<Timer>()
   let stopped = false
 
-  const isSevered = (): boolean => faults.isSevered(from, to) || options.isHoled()
-  const hand = (copy: Uint8Array): void => {
+  const isPartitioned = (): boolean => faults.isPartitioned(from, to) || options.isBlackHoled()
+  const deliverFrame = (copy: Uint8Array): void => {
     options.receive(copy)
     if (options.scribble) copy.fill(SCRIBBLE)
   }
@@ -60,7 +60,7 @@ export function createPipe(options: PipeOptions): Pipe {
   }
   const drain = (): void => {
     // Each delivery may change everything: stop the pipe, or partition its hosts.
-    for (let head = queue[0]; head?.due === true && !isSevered(); head = queue[0]) {
+    for (let head = queue[0]; head?.due === true && !isPartitioned(); head = queue[0]) {
       queue.shift()
       head.deliver()
     }
@@ -81,14 +81,14 @@ export function createPipe(options: PipeOptions): Pipe {
         for (const delay of delays) {
           const copy = copyOf(frame)
           later(delay, () => {
-            if (!isSevered()) hand(copy)
+            if (!isPartitioned()) deliverFrame(copy)
           })
         }
         return true
       }
       if (delays.length === 0) return false
       const copy = copyOf(frame)
-      enqueue(copy.byteLength, Math.max(...delays), () => hand(copy))
+      enqueue(copy.byteLength, Math.max(...delays), () => deliverFrame(copy))
       return true
     },
     finish: (arrived) => {
@@ -105,7 +105,7 @@ export function createPipe(options: PipeOptions): Pipe {
       queue = queue.filter((item) => item.bytes === 0)
     },
     get heldBytes() {
-      return queue.length > 0 && isSevered() ? queue.reduce((bytes, item) => bytes + item.bytes, 0) : 0
+      return queue.length > 0 && isPartitioned() ? queue.reduce((bytes, item) => bytes + item.bytes, 0) : 0
     },
   }
 }

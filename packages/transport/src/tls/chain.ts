@@ -15,9 +15,9 @@ const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
 /** A certificate, then who signed it, then who signed that, as far as they are there. */
 export interface Chain {
-  readonly own: X509Certificate
+  readonly leaf: X509Certificate
   /** Certificates between the own one and its authority. */
-  readonly between: readonly X509Certificate[]
+  readonly intermediates: readonly X509Certificate[]
   /** Null if none of those that others trust has signed the last one. */
   readonly authority: X509Certificate | null
   /** False where others may trust more authorities than are known here. */
@@ -26,94 +26,94 @@ export interface Chain {
 
 // oxlint-disable-next-line no-restricted-globals -- this reads a date, and no clock
 const parsed = (date: string): number => Date.parse(date)
-const endOf = ({ validTo }: X509Certificate): number => parsed(validTo)
-const beginOf = ({ validFrom }: X509Certificate): number => parsed(validFrom)
+const notAfterOf = ({ validTo }: X509Certificate): number => parsed(validTo)
+const notBeforeOf = ({ validFrom }: X509Certificate): number => parsed(validFrom)
 
 /** Also true for an issuer that may not sign others, which is a mistake of its own. */
 const hasSigned = (issuer: X509Certificate, signed: X509Certificate): boolean =>
   signed.issuer === issuer.subject && signed.verify(issuer.publicKey)
 
 export function chainOf(
-  own: X509Certificate,
+  leaf: X509Certificate,
   others: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
   isKnown: boolean,
 ): Chain {
-  const between: X509Certificate[] = []
+  const intermediates: X509Certificate[] = []
   // An authority that was renewed with the same key is there twice: the one that holds longer counts.
-  const trusted = authorities.toSorted((one, other) => endOf(other) - endOf(one))
-  for (let last = own; ;) {
+  const trusted = authorities.toSorted((one, other) => notAfterOf(other) - notAfterOf(one))
+  for (let last = leaf; ;) {
     const current = last
     const authority = trusted.find(
       (one) => hasSigned(one, current) || one.fingerprint256 === current.fingerprint256,
     )
-    if (authority !== undefined) return { own, between, authority, isKnown }
-    const next = others.find((one) => one !== own && !between.includes(one) && hasSigned(one, current))
-    if (next === undefined) return { own, between, authority: null, isKnown }
-    between.push(next)
+    if (authority !== undefined) return { leaf, intermediates, authority, isKnown }
+    const next = others.find((one) => one !== leaf && !intermediates.includes(one) && hasSigned(one, current))
+    if (next === undefined) return { leaf, intermediates, authority: null, isKnown }
+    intermediates.push(next)
     last = next
   }
 }
 
 /** Returns for how many whole days all of these certificates still hold; Infinity for none. */
 export const daysLeftOf = (certificates: readonly X509Certificate[], wallMs: number): number =>
-  Math.floor((Math.min(Infinity, ...certificates.map(endOf)) - wallMs) / DAY_MS)
+  Math.floor((Math.min(Infinity, ...certificates.map(notAfterOf)) - wallMs) / DAY_MS)
 
 /**
  * Returns why others will not believe the certificate, as sentences; none if they will. They say nothing but a code when they hang up, so that
  * people read it here.
  */
-export function objectionsTo(chain: Chain, shownTo: 'nodes' | 'clients', wallMs: number): string[] {
-  const { own, between, authority } = chain
+export function chainProblems(chain: Chain, presentedTo: 'nodes' | 'clients', wallMs: number): string[] {
+  const { leaf, intermediates, authority } = chain
   return [
-    ...usesMissingIn(own, shownTo),
-    ...namesMissingIn(own, shownTo),
-    ...signersMissingIn(chain),
-    ...[own, ...between, ...(authority === null ? [] : [authority])].flatMap((one) =>
-      datesWrongIn(one, own, wallMs),
+    ...keyUsageProblems(leaf, presentedTo),
+    ...altNameProblems(leaf, presentedTo),
+    ...issuerProblems(chain),
+    ...[leaf, ...intermediates, ...(authority === null ? [] : [authority])].flatMap((one) =>
+      validityProblems(one, leaf, wallMs),
     ),
   ]
 }
 
-function usesMissingIn({ keyUsage: uses }: X509Certificate, shownTo: 'nodes' | 'clients'): string[] {
+function keyUsageProblems({ keyUsage: uses }: X509Certificate, presentedTo: 'nodes' | 'clients'): string[] {
   // Without a list it may be used for everything. Node's types do not say so.
   if ((uses as readonly string[] | undefined) === undefined) return []
-  const needed = { serverAuth: SERVER_AUTH, ...(shownTo === 'nodes' && { clientAuth: CLIENT_AUTH }) }
+  const needed = { serverAuth: SERVER_AUTH, ...(presentedTo === 'nodes' && { clientAuth: CLIENT_AUTH }) }
   const missing = Object.entries(needed).flatMap(([name, id]) => (uses.includes(id) ? [] : name))
   if (missing.length === 0) return []
-  const why = shownTo === 'nodes' ? ': nodes use it as both a server and a client certificate' : ''
+  const why = presentedTo === 'nodes' ? ': nodes use it as both a server and a client certificate' : ''
   return [`its extended key usage lacks ${missing.join(' and ')}${why}`]
 }
 
-function namesMissingIn(own: X509Certificate, shownTo: 'nodes' | 'clients'): string[] {
-  if (shownTo === 'nodes')
-    return nodeNamesIn(own).length > 0
+function altNameProblems(leaf: X509Certificate, presentedTo: 'nodes' | 'clients'): string[] {
+  if (presentedTo === 'nodes')
+    return nodeNamesIn(leaf).length > 0
       ? []
       : ['its subject alternative names include no node name, such as URI:quorate:node:n1']
-  return /\b(?:DNS|IP Address):/.test(own.subjectAltName ?? '')
+  return /\b(?:DNS|IP Address):/.test(leaf.subjectAltName ?? '')
     ? []
     : [
         'its subject alternative names include no host name or IP address for clients to verify; the common name is not used',
       ]
 }
 
-function signersMissingIn({ own, between, authority, isKnown }: Chain): string[] {
-  const last = between.at(-1) ?? own
+function issuerProblems({ leaf, intermediates, authority, isKnown }: Chain): string[] {
+  const last = intermediates.at(-1) ?? leaf
   // Clients may trust an authority that this node has never heard of. A public one says where its own certificate is.
   if (authority === null && !isKnown && !last.infoAccess?.includes('CA Issuers')) return []
   if (authority === null)
     return [
       `it is not signed by a trusted CA: add "${oneLine(last.issuer)}" to the CA file, or add the missing intermediate certificate to the certificate file`,
     ]
-  return authority.ca || authority === own || authority.fingerprint256 === own.fingerprint256
+  return authority.ca || authority === leaf || authority.fingerprint256 === leaf.fingerprint256
     ? []
     : [`its issuer "${oneLine(authority.subject)}" is not a CA (basic constraints lack CA:TRUE)`]
 }
 
-function datesWrongIn(one: X509Certificate, own: X509Certificate, wallMs: number): string[] {
-  const which = one === own ? 'it' : `the certificate of its issuer "${oneLine(one.subject)}"`
-  if (endOf(one) < wallMs) return [`${which} expired on ${one.validTo}`]
-  return beginOf(one) > wallMs ? [`${which} is not valid until ${one.validFrom}: check the clocks`] : []
+function validityProblems(one: X509Certificate, leaf: X509Certificate, wallMs: number): string[] {
+  const which = one === leaf ? 'it' : `the certificate of its issuer "${oneLine(one.subject)}"`
+  if (notAfterOf(one) < wallMs) return [`${which} expired on ${one.validTo}`]
+  return notBeforeOf(one) > wallMs ? [`${which} is not valid until ${one.validFrom}: check the clocks`] : []
 }
 
 const oneLine = (name: string): string => name.replaceAll('\n', ', ')

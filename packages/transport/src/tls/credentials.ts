@@ -3,13 +3,13 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { createSecureContext, rootCertificates, type SecureContextOptions } from 'node:tls'
 import { type Clock, createRealClock, messageOf, type PemSource, type TlsOptions } from '@quorate/runtime'
-import { type Chain, chainOf, daysLeftOf, objectionsTo } from './chain.ts'
+import { type Chain, chainOf, daysLeftOf, chainProblems } from './chain.ts'
 import { certificatesIn, type Pem, readPem } from './pem.ts'
 
 /** To whom the own certificate is shown, and what is told of files that were replaced. */
 export interface CredentialsUse {
   /** It is looked at as these would. Undefined: nobody looks at it. */
-  readonly shownTo?: 'nodes' | 'clients'
+  readonly presentedTo?: 'nodes' | 'clients'
   /** The authorities that those trust, where this side itself needs none. Undefined: public ones, and perhaps others. */
   readonly trusted?: PemSource | undefined
   readonly taken?: () => void
@@ -51,7 +51,7 @@ export class Credentials {
     try {
       const found = load(this.#options, this.#use, this.#loaded)
       if (found !== this.#loaded) {
-        const [objection] = this.#objectionsTo(found)
+        const [objection] = this.#problemsOf(found)
         // What nobody believed before can only become better.
         if (objection !== undefined && this.objections.length === 0) throw new RangeError(objection)
         this.#loaded = found
@@ -70,7 +70,7 @@ export class Credentials {
   /** For how many days the own certificate still holds, with those between it and its authority; Infinity without one. */
   get daysLeft(): number {
     const { chain } = this.#loaded
-    return daysLeftOf(chain === null ? [] : [chain.own, ...chain.between], this.#clock.wallMs())
+    return daysLeftOf(chain === null ? [] : [chain.leaf, ...chain.intermediates], this.#clock.wallMs())
   }
 
   /** The same for the authority; Infinity if it is not known. Nobody believes a certificate for longer. */
@@ -81,24 +81,30 @@ export class Credentials {
 
   /** Why the others will not believe the own certificate, as sentences. */
   get objections(): readonly string[] {
-    return this.#objectionsTo(this.#loaded)
+    return this.#problemsOf(this.#loaded)
   }
 
   /** Returns true if the own certificate is for this host; also without one. */
-  isFor(host: string): boolean {
-    const own = this.#loaded.chain?.own
+  matchesHost(host: string): boolean {
+    const own = this.#loaded.chain?.leaf
     if (own === undefined) return true
     return (isIP(host) === 0 ? own.checkHost(host, { subject: 'never' }) : own.checkIP(host)) !== undefined
   }
 
-  #objectionsTo({ chain }: Loaded): readonly string[] {
-    const { shownTo } = this.#use
-    return chain === null || shownTo === undefined ? [] : objectionsTo(chain, shownTo, this.#clock.wallMs())
+  #problemsOf({ chain }: Loaded): readonly string[] {
+    const { presentedTo } = this.#use
+    return chain === null || presentedTo === undefined
+      ? []
+      : chainProblems(chain, presentedTo, this.#clock.wallMs())
   }
 }
 
 /** Returns `before` if the files say the same as then. */
-function load({ cert, key, ca }: TlsOptions, { shownTo, trusted }: CredentialsUse, before?: Loaded): Loaded {
+function load(
+  { cert, key, ca }: TlsOptions,
+  { presentedTo, trusted }: CredentialsUse,
+  before?: Loaded,
+): Loaded {
   if ((cert === undefined) !== (key === undefined))
     throw new RangeError('a certificate and its private key must be given together')
   const caPem = ca === undefined ? null : readPem(ca, 'certificate')
@@ -109,12 +115,12 @@ function load({ cert, key, ca }: TlsOptions, { shownTo, trusted }: CredentialsUs
       ? before
       : { context: checked(trust), chain: null }
   const [certPem, keyPem] = [readPem(cert, 'certificate'), readPem(key, 'private key')]
-  const { own, others } = ownFirst(certPem, keyPem)
+  const { own, others } = leafFirst(certPem, keyPem)
   const given = { cert: own.text, key: keyPem.text, ...trust }
   if (before !== undefined && sameContext(given, before.context)) return before
   const context = checked(given)
-  if (shownTo === undefined)
-    return { context, chain: { own: own.certificate, between: [], authority: null, isKnown: false } }
+  if (presentedTo === undefined)
+    return { context, chain: { leaf: own.certificate, intermediates: [], authority: null, isKnown: false } }
   const isKnown = caPem !== null || trusted !== undefined
   const known =
     caPem !== null
@@ -125,17 +131,17 @@ function load({ cert, key, ca }: TlsOptions, { shownTo, trusted }: CredentialsUs
   return { context, chain: chainOf(own.certificate, others, known, isKnown) }
 }
 
-interface Own {
+interface LeafCertificate {
   readonly certificate: X509Certificate
   /** All certificates of the file, the own one first, as TLS sends them. */
   readonly text: string
 }
 
 /** Finds the certificate of the key. Some authorities write those that have signed it before it. */
-function ownFirst(
+function leafFirst(
   cert: Pem,
   keyPem: Pem,
-): { readonly own: Own; readonly others: readonly X509Certificate[] } {
+): { readonly own: LeafCertificate; readonly others: readonly X509Certificate[] } {
   const first = certificateIn(cert)
   const key = keyIn(keyPem)
   if (first.checkPrivateKey(key)) {
@@ -148,7 +154,7 @@ function ownFirst(
   const at = all.findIndex((one) => one.checkPrivateKey(key))
   const certificate = all[at]
   if (certificate === undefined)
-    throw new RangeError(`the key in ${keyPem.place} does not match any certificate in ${cert.place}`)
+    throw new RangeError(`the key in ${keyPem.label} does not match any certificate in ${cert.label}`)
   const text = [pemBlocks[at], ...pemBlocks.toSpliced(at, 1)].join('\n')
   return { own: { certificate, text }, others: all.toSpliced(at, 1) }
 }
@@ -161,9 +167,9 @@ function readable(text: string): X509Certificate[] {
   }
 }
 
-let publicOnes: readonly X509Certificate[] | undefined
+let cachedRoots: readonly X509Certificate[] | undefined
 const publicAuthorities = (): readonly X509Certificate[] =>
-  (publicOnes ??= rootCertificates.map((text) => new X509Certificate(text)))
+  (cachedRoots ??= rootCertificates.map((text) => new X509Certificate(text)))
 
 /** Lets OpenSSL read all of it, as each connection does: a file may be whole only as far as its first certificate. */
 function checked(context: SecureContextOptions): SecureContextOptions {
@@ -175,11 +181,11 @@ function checked(context: SecureContextOptions): SecureContextOptions {
   }
 }
 
-function certificateIn({ place, text }: Pem): X509Certificate {
+function certificateIn({ label, text }: Pem): X509Certificate {
   try {
     return new X509Certificate(text)
   } catch (error) {
-    throw new RangeError(`${place} contains no readable certificate: ${messageOf(error)}`, {
+    throw new RangeError(`${label} contains no readable certificate: ${messageOf(error)}`, {
       cause: error,
     })
   }
@@ -188,19 +194,19 @@ function certificateIn({ place, text }: Pem): X509Certificate {
 /** Node takes authorities that it cannot read for none, and then trusts nobody. */
 function authoritiesIn(pem: Pem): X509Certificate[] {
   const pemBlocks = certificatesIn(pem.text)
-  if (pemBlocks.length === 0) throw new RangeError(`${pem.place} contains no CA certificate`)
+  if (pemBlocks.length === 0) throw new RangeError(`${pem.label} contains no CA certificate`)
   return pemBlocks.map((text) => certificateIn({ ...pem, text }))
 }
 
-function keyIn({ place, text }: Pem): KeyObject {
+function keyIn({ label, text }: Pem): KeyObject {
   try {
     return createPrivateKey(text)
   } catch (error) {
-    const isLocked = text.includes('ENCRYPTED')
-    const why = isLocked
+    const isEncrypted = text.includes('ENCRYPTED')
+    const why = isEncrypted
       ? 'it has a passphrase, which is not supported; remove it with "openssl pkey -in KEY -out NEW_KEY"'
       : messageOf(error)
-    throw new RangeError(`${place} contains no readable private key: ${why}`, { cause: error })
+    throw new RangeError(`${label} contains no readable private key: ${why}`, { cause: error })
   }
 }
 

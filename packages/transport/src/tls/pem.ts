@@ -5,17 +5,17 @@ import { messageOf, type PemSource } from '@quorate/runtime'
 
 export interface Pem {
   /** What people are told: the path, or that it was given as text. */
-  readonly place: string
+  readonly label: string
   readonly text: string
 }
 
 /** @throws RangeError for a file that cannot be read, or that holds something else. */
 export function readPem(source: PemSource, what: string): Pem {
   const isText = typeof source !== 'string' || isPem(source)
-  const place = isText ? `the ${what} that was given as text` : source
+  const label = isText ? `the ${what} that was given as text` : source
   const text = isText ? textOf(source) : textOf(readFile(source, what))
-  if (!isPem(text)) throw new RangeError(`${place} is not a ${what} in PEM format (no -----BEGIN line)`)
-  return { place, text }
+  if (!isPem(text)) throw new RangeError(`${label} is not a ${what} in PEM format (no -----BEGIN line)`)
+  return { label, text }
 }
 
 /** Returns the certificates of a text, each as PEM. Text between them is a comment, as OpenSSL writes it. */

@@ -1,6 +1,6 @@
 // Says in words why a node does not believe the certificate of another side. OpenSSL has a code for that, and Node tells the other side nothing.
 
-const words: Readonly<Record<string, string>> = {
+const descriptions: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: 'its extended key usage lacks clientAuth, or its key usage lacks digitalSignature',
   CERT_HAS_EXPIRED: 'it or its CA has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet: check the clocks',
@@ -15,4 +15,4 @@ const words: Readonly<Record<string, string>> = {
 
 /** `code`: why OpenSSL does not believe the certificate. */
 export const certificateRefusal = (code: string): string =>
-  `its certificate was rejected: ${words[code] === undefined ? code : `${words[code]} (${code})`}`
+  `its certificate was rejected: ${descriptions[code] === undefined ? code : `${descriptions[code]} (${code})`}`

@@ -16,7 +16,7 @@ export interface SocketBinding {
 }
 
 /** Sends frames, and keeps them until the connection is open. Also opens and closes the wire's channel for calls, if it has one. */
-class Outlet {
+class WebSocketSender {
   readonly #socket: WebSocket
   readonly #wire: Wire
   /** Takes the frames that arrive by calls. */
@@ -74,18 +74,18 @@ class Outlet {
 }
 
 /** What the other side has told of itself before the first frame. */
-export type OtherSide = Pick<Connection, 'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token'>
+export type RemoteInfo = Pick<Connection, 'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token'>
 
 export interface SocketDeps {
   /** This and `wire` may learn more until the connection is open. */
-  readonly other: OtherSide
+  readonly other: RemoteInfo
   readonly wire: Wire
   readonly settings: WebSocketSettings
 }
 
 export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketDeps): SocketBinding {
   let handlers: ConnectionHandlers | null = null
-  const outlet = new Outlet(socket, wire, (frame) => handlers?.frame(frame))
+  const sender = new WebSocketSender(socket, wire, (frame) => handlers?.frame(frame))
   let closing = false
   let ended = false
   let failure = ''
@@ -94,12 +94,12 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketD
   const end = (reason: string): void => {
     if (ended) return
     ended = true
-    outlet.ended()
+    sender.ended()
     handlers?.closed(reason)
   }
   socket.on('open', () => {
     if (closing) return
-    outlet.opened()
+    sender.opened()
     handlers?.opened?.()
   })
   socket.on('message', (data, isBinary) => {
@@ -126,19 +126,19 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketD
       return other.isReached ?? false
     },
     get bufferedBytes() {
-      return ended ? 0 : outlet.bufferedBytes
+      return ended ? 0 : sender.bufferedBytes
     },
     get isEnding() {
       return socket.readyState > WebSocket.OPEN || wire.direct?.isEnding === true
     },
     send: (frame) => {
       assertLength(frame, settings)
-      if (!closing && !ended) outlet.send(frame)
+      if (!closing && !ended) sender.send(frame)
     },
     close: () => {
       if (closing || ended) return
       closing = true
-      outlet.close()
+      sender.close()
       // Sent frames still drain behind this, and a dead peer keeps nobody waiting. Never called from inside `close`: a promise puts it
       // after the caller's stack, as a test's fake timers may hold back `queueMicrotask`.
       void Promise.resolve().then(() => end('closed by this side'))

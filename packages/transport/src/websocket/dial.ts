@@ -4,8 +4,8 @@ import { type PeerCertificate, type SecureContextOptions, TLSSocket } from 'node
 import { type Connection, type ConnectionHandlers, createRealTimers, messageOf } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { formatAddress, isLoopback, parseAddress } from '../address.ts'
-import { offerCalls } from '../direct/pairing.ts'
-import { shownText } from '../page-guard.ts'
+import { offerDirectChannel } from '../direct/pairing.ts'
+import { sanitizeText } from '../origin-guard.ts'
 import { nodeNamesIn } from '../tls/node-names.ts'
 import { bindSocket, SPEAKS_PLAIN } from './connection.ts'
 import { commonOptions, type NetworkTls, type WebSocketSettings } from './options.ts'
@@ -32,7 +32,7 @@ export class Dialler {
     if (tls?.optional !== true) return dial(address, handlers, this.#settings, tls)
     const isPlain = this.#plain.has(address)
     let isOpen = false
-    const noting: ConnectionHandlers = {
+    const trackingHandlers: ConnectionHandlers = {
       opened: () => {
         isOpen = true
         handlers.opened?.()
@@ -45,7 +45,7 @@ export class Dialler {
         handlers.closed(reason)
       },
     }
-    return dial(address, noting, this.#settings, isPlain ? null : tls)
+    return dial(address, trackingHandlers, this.#settings, isPlain ? null : tls)
   }
 }
 
@@ -67,7 +67,7 @@ function dial(
   const token = settings.token(address)
   const other: { remote: string; nodeNames?: readonly string[]; isReached?: boolean } = { remote: address }
   /** The other side has seen the certificate of this node, and has not answered yet. */
-  let isShown = false
+  let hasSentCertificate = false
   const wire = new Wire(null)
   const socket = new WebSocket(url, {
     ...commonOptions(settings),
@@ -81,10 +81,10 @@ function dial(
           .once('connect', () => {
             other.isReached = true
             if (!settings.direct) return
-            const withdraw = offerCalls(raw, settings.maxFrameBytes, wire)
+            const withdraw = offerDirectChannel(raw, settings.maxFrameBytes, wire)
             socket.once('open', withdraw).once('close', withdraw)
           })
-          .once('secureConnect', () => (isShown = tls?.between === 'nodes')),
+          .once('secureConnect', () => (hasSentCertificate = tls?.between === 'nodes')),
       )
       request.end()
     },
@@ -95,10 +95,12 @@ function dial(
     frame: (bytes) => handlers.frame(bytes),
     // In TLS 1.3 a side that refuses the certificate of the dialling side can only hang up.
     closed: (reason) =>
-      handlers.closed(isShown && reason.startsWith('ECONNRESET') ? `${reason}; ${REFUSED}` : reason),
+      handlers.closed(
+        hasSentCertificate && reason.startsWith('ECONNRESET') ? `${reason}; ${REFUSED}` : reason,
+      ),
   })
   socket.once('upgrade', ({ socket: raw }) => {
-    isShown = false
+    hasSentCertificate = false
     wire.socket = raw
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })
@@ -117,12 +119,12 @@ type SecureOptions = SecureContextOptions & {
 }
 
 function secureOptions(
-  { credentials, between, believesLoopback }: NetworkTls,
+  { credentials, between, skipsVerifyOnLoopback }: NetworkTls,
   address: string,
 ): SecureOptions {
   const { context } = credentials
   if (between === 'clients')
-    return believesLoopback === true && isLoopback(address)
+    return skipsVerifyOnLoopback === true && isLoopback(address)
       ? { ...context, rejectUnauthorized: false }
       : context
   // Said here, as a variable of the environment could turn it off.
@@ -152,8 +154,8 @@ async function readRefusal(response: IncomingMessage, abort: (reason: string) =>
   } catch {
     // What came until then says enough.
   }
-  const words = shownText(text.trim())
-  abort(`Unexpected server response: ${response.statusCode}${words === '' ? '' : `: ${words}`}`)
+  const description = sanitizeText(text.trim())
+  abort(`Unexpected server response: ${response.statusCode}${description === '' ? '' : `: ${description}`}`)
 }
 
 function deadConnection(remote: string, handlers: ConnectionHandlers, reason: string): Connection {

@@ -10,7 +10,7 @@ import { createServer as createSecureServer } from 'node:https'
 import { createServer as createFront, type Server as Front, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { shownText } from '../page-guard.ts'
+import { sanitizeText } from '../origin-guard.ts'
 import { certificateRefusal } from '../tls/refusal.ts'
 import type { NetworkTls } from './options.ts'
 
@@ -22,7 +22,7 @@ export interface HttpHandlers {
 
 export interface HttpListener {
   /** The server that is to listen. */
-  readonly front: Front
+  readonly tcpServer: Front
   /** Stops listening, and ends what has not become a WebSocket. `ended` is called when the last connection is gone. */
   readonly close: (ended?: () => void) => void
 }
@@ -34,8 +34,8 @@ const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddre
 const TLS_HANDSHAKE = 22
 
 export function createHttpListener(options: ServerOptions, handlers: HttpHandlers): HttpListener {
-  const server = serving(createServer(options), handlers)
-  return { front: server, close: (ended) => shut(server, ended) }
+  const server = withHandlers(createServer(options), handlers)
+  return { tcpServer: server, close: (ended) => closeServer(server, ended) }
 }
 
 /** Opens a door for TLS. Others are let in if it is optional, and else are told what this port speaks. */
@@ -47,40 +47,43 @@ export function createHttpsListener(
   const { credentials, between, optional = false } = tls
   const handshakeTimeout = options.headersTimeout ?? 0
   let { context } = credentials
-  const proof = between === 'nodes' ? { requestCert: true, rejectUnauthorized: true } : {}
-  const secure = serving(createSecureServer({ ...options, ...context, ...proof, handshakeTimeout }), handlers)
-  const plain = serving(createServer(options), optional ? handlers : refusing)
-  const greeted = new Map<string, Socket>()
-  const front = createFront(
+  const clientAuth = between === 'nodes' ? { requestCert: true, rejectUnauthorized: true } : {}
+  const secure = withHandlers(
+    createSecureServer({ ...options, ...context, ...clientAuth, handshakeTimeout }),
+    handlers,
+  )
+  const plain = withHandlers(createServer(options), optional ? handlers : tlsOnlyHandlers)
+  const handshaking = new Map<string, Socket>()
+  const tcpServer = createFront(
     { keepAlive: options.keepAlive === true, keepAliveInitialDelay: options.keepAliveInitialDelay ?? 0 },
     (socket) => {
       const name = nameOf(socket)
       const late = (): void => void socket.destroy()
-      greeted.set(name, socket)
+      handshaking.set(name, socket)
       // Somebody may always go away. Without this the process would end with him.
-      socket.on('error', () => undefined).once('close', () => greeted.delete(name))
+      socket.on('error', () => undefined).once('close', () => handshaking.delete(name))
       socket.setTimeout(handshakeTimeout, late).once('data', (first: Buffer) => {
         socket.setTimeout(0).off('timeout', late).pause().unshift(first)
         if (credentials.context !== context) secure.setSecureContext((context = credentials.context))
         const isSecure = first[0] === TLS_HANDSHAKE
-        if (!isSecure) greeted.delete(name)
+        if (!isSecure) handshaking.delete(name)
         ;(isSecure ? secure : plain).emit('connection', socket)
         process.nextTick(() => socket.resume())
       })
     },
   )
-  secure.on('secureConnection', (socket) => greeted.delete(nameOf(socket)))
+  secure.on('secureConnection', (socket) => handshaking.delete(nameOf(socket)))
   secure.on('tlsClientError', (error, socket) =>
-    tls.failed?.({ host: socket.remoteAddress ?? 'unknown', reason: shownText(reasonOf(error, socket)) }),
+    tls.failed?.({ host: socket.remoteAddress ?? 'unknown', reason: sanitizeText(reasonOf(error, socket)) }),
   )
   // Both look for requests that take too long from the moment at which they listen, which is that of the front.
-  front.on('listening', () => [secure, plain].map((server) => server.emit('listening')))
+  tcpServer.on('listening', () => [secure, plain].map((server) => server.emit('listening')))
   const close = (ended?: () => void): void => {
-    front.close(ended)
-    for (const socket of greeted.values()) socket.destroy()
-    for (const server of [secure, plain]) shut(server)
+    tcpServer.close(ended)
+    for (const socket of handshaking.values()) socket.destroy()
+    for (const server of [secure, plain]) closeServer(server)
   }
-  return { front, close }
+  return { tcpServer, close }
 }
 
 /** Node hangs up on a side whose certificate it does not believe, and tells that as an error of the connection. */
@@ -90,19 +93,19 @@ function reasonOf(error: Error & { readonly reason?: string }, { authorizationEr
   return typeof code === 'string' ? certificateRefusal(code) : (error.reason ?? error.message)
 }
 
-function serving<Kind extends Server>(server: Kind, { request, upgrade }: HttpHandlers): Kind {
+function withHandlers<Kind extends Server>(server: Kind, { request, upgrade }: HttpHandlers): Kind {
   server.on('request', request)
   if (upgrade !== undefined) server.on('upgrade', upgrade)
   return server
 }
 
-function shut(server: Server, ended?: () => void): void {
+function closeServer(server: Server, ended?: () => void): void {
   server.close(ended)
   server.closeAllConnections()
 }
 
 const REFUSAL = 'this port speaks TLS only\n'
-const refusing: HttpHandlers = {
+const tlsOnlyHandlers: HttpHandlers = {
   request: (_, response) => {
     response.writeHead(400, { 'content-type': 'text/plain', connection: 'close' }).end(REFUSAL)
   },

@@ -11,9 +11,9 @@ import {
 } from '@quorate/runtime'
 import { WebSocketServer } from 'ws'
 import { formatAddress, parseAddress } from '../address.ts'
-import { acceptCalls } from '../direct/pairing.ts'
-import { PageGuard } from '../page-guard.ts'
-import { bindSocket, type OtherSide } from './connection.ts'
+import { acceptDirectChannel } from '../direct/pairing.ts'
+import { OriginGuard } from '../origin-guard.ts'
+import { bindSocket, type RemoteInfo } from './connection.ts'
 import { Dialler, nodeNamesOf } from './dial.ts'
 import { type HttpHandlers, createHttpListener, createHttpsListener } from './http-listener.ts'
 import {
@@ -52,7 +52,7 @@ async function listen(
   const { host, port } = parseAddress(address)
   let bound = address
   let listensAt: string | undefined
-  const pages = new PageGuard(settings.allowOrigins, (origin) =>
+  const originGuard = new OriginGuard(settings.allowOrigins, (origin) =>
     settings.pageRefused({ origin, address: bound }),
   )
   const sockets = new WebSocketServer({
@@ -60,7 +60,7 @@ async function listen(
     noServer: true,
     clientTracking: false,
     verifyClient: ({ req }, decide) => {
-      const refusal = pages.refusalOf(req.headers)
+      const refusal = originGuard.refusalOf(req.headers)
       if (refusal === null) decide(true)
       else decide(false, 403, refusal, plainText)
     },
@@ -75,12 +75,12 @@ async function listen(
     keepAliveInitialDelay: KEEP_ALIVE_MS,
   }
   const handlers = {
-    request: onlyWebSocket(pages),
+    request: onlyWebSocket(originGuard),
     upgrade: (request, socket, head) => {
       sockets.handleUpgrade(request, socket, head, (opened) => {
         const other = { ...callerOf(request, settings), listensAt }
         const wire = new Wire(socket)
-        if (settings.direct) acceptCalls(request.socket, settings.maxFrameBytes, wire)
+        if (settings.direct) acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
         const { connection, attach } = bindSocket(opened, { other, wire, settings })
         attach(accept(connection))
       })
@@ -89,13 +89,13 @@ async function listen(
   const { connectionsMax, tls } = settings
   const httpListener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
-  const { front } = httpListener
-  openSockets.bound(front, {
+  const { tcpServer } = httpListener
+  openSockets.bound(tcpServer, {
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
   })
-  await bind(front, host, port)
-  const own = front.address() as AddressInfo
+  await bind(tcpServer, host, port)
+  const own = tcpServer.address() as AddressInfo
   bound = formatAddress(host, own.port)
   listensAt = isEveryAddress(own) ? undefined : own.address
   return {
@@ -114,9 +114,9 @@ const isEveryAddress = ({ address }: AddressInfo): boolean => address === '0.0.0
 
 /** Answers whoever asks for a page. */
 const onlyWebSocket =
-  (pages: PageGuard): RequestListener =>
+  (originGuard: OriginGuard): RequestListener =>
   (request, response) => {
-    const refusal = pages.refusalOf(request.headers)
+    const refusal = originGuard.refusalOf(request.headers)
     const headers = { ...plainText, connection: 'close' }
     response.writeHead(refusal === null ? 426 : 403, headers).end(refusal ?? 'This port speaks WebSocket.\n')
   }
@@ -139,7 +139,7 @@ export const bearerOf = ({ authorization = '' }: IncomingHttpHeaders): string | 
   /^Bearer +(\S+)$/i.exec(authorization)?.[1]
 
 /** Returns what the dialling side has told of itself and proved. */
-function callerOf({ socket, headers }: IncomingMessage, { tls }: WebSocketSettings): OtherSide {
+function callerOf({ socket, headers }: IncomingMessage, { tls }: WebSocketSettings): RemoteInfo {
   const token = bearerOf(headers)
   return {
     remote: formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0),

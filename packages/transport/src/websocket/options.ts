@@ -1,6 +1,6 @@
 import { limits } from '@quorate/protocol'
 import { openSockets } from '@quorate/runtime'
-import { parseOrigin } from '../page-guard.ts'
+import { parseOrigin } from '../origin-guard.ts'
 import type { Credentials } from '../tls/credentials.ts'
 
 export interface WebSocketNetworkOptions {
@@ -39,7 +39,7 @@ export interface NetworkTls {
   /** Speaks with others without TLS, too, as long as they know none. Default false. */
   readonly optional?: boolean
   /** Takes any certificate at a loopback address. Only for questions without a secret. Default false. */
-  readonly believesLoopback?: boolean
+  readonly skipsVerifyOnLoopback?: boolean
   /** Called for each connection that ended before both sides believed each other. */
   readonly failed?: (handshake: FailedHandshake) => void
 }

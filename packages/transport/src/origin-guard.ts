@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 /** A refused page can make up new names as fast as it can ask. */
 const REPORTED_MAX = 100
 /** No real name is longer, but a header may hold anything. */
-const SHOWN_MAX = 255
+const SANITIZED_LENGTH_MAX = 255
 
 /**
  * Returns the origin as browsers write it: `https://host`, with the port only if it is not the scheme's own. Accepts what people copy:
@@ -23,7 +23,7 @@ export function parseOrigin(text: string): string {
 }
 
 /** Refuses requests of web pages whose origin is not allowed; `refused` is called once for each origin. */
-export class PageGuard {
+export class OriginGuard {
   readonly #allowed: ReadonlySet<string>
   readonly #refused: (origin: string) => void
 
@@ -42,7 +42,7 @@ export class PageGuard {
   refusalOf(headers: IncomingHttpHeaders): string | null {
     const origin = originOf(headers)
     if (origin === null || this.#allowed.has(origin)) return null
-    const shown = shownName(origin)
+    const shown = sanitizeName(origin)
     this.#refused(shown)
     return `web pages may not connect from the origin ${shown}; to allow it, use --allow-origin (allowOrigins of createNode)\n`
   }
@@ -71,7 +71,9 @@ export function onceForEach(report: (name: string) => void): (name: string) => v
 }
 
 /** Makes a name that a stranger gave fit for a log and a terminal. */
-export const shownName = (name: string): string => name.slice(0, SHOWN_MAX).replaceAll(/[^\x21-\x7E]/g, '?')
+export const sanitizeName = (name: string): string =>
+  name.slice(0, SANITIZED_LENGTH_MAX).replaceAll(/[^\x21-\x7E]/g, '?')
 
 /** Does the same for words, which have spaces. */
-export const shownText = (text: string): string => text.slice(0, SHOWN_MAX).replaceAll(/[^\x20-\x7E]/g, '?')
+export const sanitizeText = (text: string): string =>
+  text.slice(0, SANITIZED_LENGTH_MAX).replaceAll(/[^\x20-\x7E]/g, '?')

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { PageGuard, parseOrigin } from '../src/index.ts'
+import { OriginGuard, parseOrigin } from '../src/index.ts'
 
 describe('an origin is written as browsers write it', () => {
   test.each([
@@ -31,7 +31,7 @@ describe('an origin is written as browsers write it', () => {
 
 describe('a guard against web pages', () => {
   test('lets in who is no web page, and the pages of allowed origins, and nobody else', () => {
-    const guard = new PageGuard(['http://LOCALHOST:3000/'], () => undefined)
+    const guard = new OriginGuard(['http://LOCALHOST:3000/'], () => undefined)
     expect(guard.refusalOf({})).toBe(null)
     expect(guard.refusalOf({ origin: 'http://localhost:3000' })).toBe(null)
     for (const origin of [
@@ -47,7 +47,7 @@ describe('a guard against web pages', () => {
 
   test('tells once of each origin, in letters that a terminal can show, and not for ever', () => {
     const reported: string[] = []
-    const guard = new PageGuard([], (origin) => reported.push(origin))
+    const guard = new OriginGuard([], (origin) => reported.push(origin))
     for (let round = 0; round < 3; round += 1) guard.refusalOf({ origin: 'http://evil\u009B31m' })
     expect(reported).toEqual(['http://evil?31m'])
     for (let page = 0; page < 10_000; page += 1) guard.refusalOf({ origin: `http://${page}.evil` })

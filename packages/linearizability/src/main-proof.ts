@@ -19,10 +19,10 @@ const { values } = parseArgs({
   },
 })
 
-let kept = true
-function say(what: string, isKept: boolean, figures: string): void {
-  kept &&= isKept
-  process.stdout.write(`${isKept ? 'kept  ' : 'BROKEN'}  ${what.padEnd(46)} ${figures}\n`)
+let allPassed = true
+function report(what: string, passed: boolean, stats: string): void {
+  allPassed &&= passed
+  process.stdout.write(`${passed ? 'kept  ' : 'BROKEN'}  ${what.padEnd(46)} ${stats}\n`)
 }
 
 function median(numbers: readonly number[]): number {
@@ -31,11 +31,11 @@ function median(numbers: readonly number[]): number {
 
 for (const model of models) {
   const { checked, illegal, differing } = compareWithBruteForce(model, Number(values.histories))
-  const figures = `${checked} histories, ${illegal} illegal, ${differing.length} differ`
-  say(
+  const stats = `${checked} histories, ${illegal} illegal, ${differing.length} differ`
+  report(
     `${model.name} agrees with brute force`,
     differing.length === 0,
-    `${figures} ${differing.slice(0, 5).join(' ')}`,
+    `${stats} ${differing.slice(0, 5).join(' ')}`,
   )
 }
 for (const name of ['register', 'cas-register']) {
@@ -44,9 +44,9 @@ for (const name of ['register', 'cas-register']) {
   )
   const slowest = Math.max(...results.map(({ seconds }) => seconds))
   const decided = results.filter(({ verdict }) => verdict !== 'unknown').length
-  const pointed = results.filter(({ pointsAtIt }) => pointsAtIt).length
+  const pointed = results.filter(({ isPinpointed }) => isPinpointed).length
   const confirmed = results.filter(({ confirmed: isConfirmed }) => isConfirmed).length
-  say(
+  report(
     `${name}, 2,000 operations, a wrong read`,
     decided === results.length && slowest < WRONG_READ_SECONDS_MAX && pointed === results.length,
     `${decided}/${results.length} decided, ${pointed} pinpointed, ${confirmed} confirmed, slowest ${slowest.toFixed(2)} s`,
@@ -57,10 +57,10 @@ for (const positions of [false, true]) {
   const seconds = median(runs.map((run) => run.seconds))
   const memory = median(runs.map(({ rssMiB }) => rssMiB))
   const cpu = median(runs.map(({ cpuSeconds }) => cpuSeconds))
-  say(
+  report(
     `${values.operations} operations on one key, ${positions ? 'witness' : 'no positions'}`,
     runs.every(({ verdict }) => verdict === 'ok') && cpu < LONG_SECONDS_MAX && memory < LONG_MIB_MAX,
     `${runs[0]?.engine}, median ${seconds.toFixed(1)} s (${cpu.toFixed(1)} s of CPU), ${memory.toFixed(0)} MiB`,
   )
 }
-process.exitCode = kept ? 0 : 1
+process.exitCode = allPassed ? 0 : 1

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { problemOf } from '../src/engines/problem.ts'
-import { subjectOf } from '../src/history/subject.ts'
+import { keyHistoryOf } from '../src/history/key-history.ts'
 import { checkHistory, models } from '../src/index.ts'
 import { randomHistory } from '../src/proof/random-history.ts'
 import { checkWrongRead, compareWithBruteForce, namedModel } from '../src/proof/measurements.ts'
@@ -26,7 +26,7 @@ describe.each(names)('%s', (name) => {
         if (made === null) return
         const { history } = made
         const [rows = new Int32Array()] = history.rowsByKey()
-        expect(bruteForce(problemOf(subjectOf(history, rows)))).toBe(
+        expect(bruteForce(problemOf(keyHistoryOf(history, rows)))).toBe(
           isLinearizableByDefinition(history) ? 'ok' : 'illegal',
         )
       }),
@@ -55,11 +55,11 @@ test.each(['register', 'cas-register'])(
   'a wrong read among 2,000 operations on a %s is found and blamed alone',
   (name) => {
     for (const seed of [1, 2, 3, 4, 5, 6]) {
-      const { verdict, pointsAtIt, confirmed } = checkWrongRead(namedModel(name), seed)
-      expect({ seed, verdict, pointsAtIt, confirmed }).toEqual({
+      const { verdict, isPinpointed, confirmed } = checkWrongRead(namedModel(name), seed)
+      expect({ seed, verdict, isPinpointed, confirmed }).toEqual({
         seed,
         verdict: 'illegal',
-        pointsAtIt: true,
+        isPinpointed: true,
         confirmed: true,
       })
     }

@@ -105,8 +105,8 @@ test('lines are the same however the bytes arrive', () => {
     fc.property(
       fc.array(fc.string({ unit: 'grapheme', maxLength: 9 })),
       fc.integer({ min: 1, max: 7 }),
-      (texts, bytes) => {
-        const lines = texts.map((text) => `x${text.replaceAll('\n', ' ')}`)
+      (strings, bytes) => {
+        const lines = strings.map((text) => `x${text.replaceAll('\n', ' ')}`)
         const all = Buffer.from(lines.join('\n'))
         const seen: [string, number][] = []
         const splitter = new LineSplitter((text, line) => seen.push([text, line]))

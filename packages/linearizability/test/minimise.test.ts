@@ -2,11 +2,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
-import { subjectOf } from '../src/history/subject.ts'
+import { keyHistoryOf } from '../src/history/key-history.ts'
 import { models } from '../src/index.ts'
 import { randomHistory } from '../src/proof/random-history.ts'
 import { bruteForce } from '../src/verdict/brute-force.ts'
-import { beginning, leaveOut } from '../src/verdict/minimise.ts'
+import { prefixUntil, leaveOut } from '../src/verdict/minimise.ts'
 import { type OperationRef, SubHistories } from '../src/verdict/sub-histories.ts'
 
 const names = models.map(({ name }) => name)
@@ -19,7 +19,7 @@ function legalSubHistories(
   const made = model === undefined ? null : randomHistory(model, seed, 8)
   if (made === null) return null
   const [rows = new Int32Array()] = made.history.rowsByKey()
-  const histories = new SubHistories(subjectOf(made.history, rows))
+  const histories = new SubHistories(keyHistoryOf(made.history, rows))
   const all = histories.all()
   return bruteForce(histories.problem(all)) === 'ok' ? { histories, all } : null
 }
@@ -35,7 +35,7 @@ test.each(names)('what is left of a legal history of a %s is legal', (name) => {
         const effect = histories.effect(part)
         return effect !== null && effect.leadsTo >= 0 && isIn(loose, at) ? { ...part, loose: true } : part
       })
-      const begun = beginning(histories, looser, end % (2 * all.length))
+      const begun = prefixUntil(histories, looser, end % (2 * all.length))
       const left = leaveOut(histories, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
       expect(bruteForce(histories.problem(left))).toBe('ok')
     }),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { runCheck } from '../src/command/run-check.ts'
-import { evenScale, trueScale } from '../src/report/lane-scale.ts'
+import { ordinalScale, linearScale } from '../src/report/lane-scale.ts'
 import { done, open, record, type PartialRecord } from './support/histories.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-report-'))
@@ -127,12 +127,12 @@ test('a fault that ends before it begins is refused with its line', () => {
 
 test('a drawing shows either true time, or each step of the order with the same room', () => {
   const moments = [0, 10, 1_000, 1_010]
-  expect(moments.map(evenScale(moments, 0, 2_000).at)).toEqual([0, 0.25, 0.5, 0.75])
-  expect(moments.map(trueScale(0, 2_000).at)).toEqual([0, 0.005, 0.5, 0.505])
+  expect(moments.map(ordinalScale(moments, 0, 2_000).at)).toEqual([0, 0.25, 0.5, 0.75])
+  expect(moments.map(linearScale(0, 2_000).at)).toEqual([0, 0.005, 0.5, 0.505])
   // A fault may begin before the first operation, between two, or behind the last one.
-  expect([-5, 505, 9_000].map(evenScale(moments, 0, 2_000).at)).toEqual([0, 0.375, 1])
+  expect([-5, 505, 9_000].map(ordinalScale(moments, 0, 2_000).at)).toEqual([0, 0.375, 1])
   expect(
-    trueScale(0, 8_000_000)
+    linearScale(0, 8_000_000)
       .ticks.map(({ label }) => label)
       .slice(0, 3),
   ).toEqual(['+0 ms', '+1 ms', '+2 ms'])

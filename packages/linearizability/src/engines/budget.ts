@@ -11,9 +11,9 @@ export interface BudgetOptions {
 }
 
 export class Budget {
-  #left: number
+  #stepsLeft: number
   readonly #now: () => number
-  readonly #until: number
+  readonly #deadlineMs: number
   #nextClockCheck: number
   /** Why the budget is used up; null while it is not. */
   exhausted: string | null = null
@@ -23,20 +23,20 @@ export class Budget {
     seconds = SEARCH_SECONDS,
     now = () => performance.now(),
   }: BudgetOptions) {
-    this.#left = steps
+    this.#stepsLeft = steps
     this.#now = now
-    this.#until = now() + seconds * 1_000
+    this.#deadlineMs = now() + seconds * 1_000
     this.#nextClockCheck = steps - STEPS_PER_CLOCK_CHECK
   }
 
   /** Takes a step from the budget. Returns true if nothing is left. */
   spend(): boolean {
-    this.#left -= 1
-    if (this.#left <= this.#nextClockCheck) {
-      this.#nextClockCheck = this.#left - STEPS_PER_CLOCK_CHECK
-      if (this.#now() > this.#until) this.exhausted ??= 'out of time'
+    this.#stepsLeft -= 1
+    if (this.#stepsLeft <= this.#nextClockCheck) {
+      this.#nextClockCheck = this.#stepsLeft - STEPS_PER_CLOCK_CHECK
+      if (this.#now() > this.#deadlineMs) this.exhausted ??= 'out of time'
     }
-    if (this.#left < 0) this.exhausted ??= 'out of steps'
+    if (this.#stepsLeft < 0) this.exhausted ??= 'out of steps'
     return this.exhausted !== null
   }
 }

@@ -1,6 +1,6 @@
 // The engines behind the witness, in order: operations that nobody saw are dropped, unique values are judged by their zones, and
 // the rest is searched.
-import type { Subject } from '../history/subject.ts'
+import type { KeyHistory } from '../history/key-history.ts'
 import type { Budget } from './budget.ts'
 import { placeRejecting } from './place-rejecting.ts'
 import { type Finding, problemOf } from './problem.ts'
@@ -25,9 +25,9 @@ export interface ConflictOperation {
   readonly loose: boolean
 }
 
-export function decide(subject: Subject, budget: Budget): Decision {
-  const values = valueProblemOf(subject)
-  if (values === null) return { ...search(problemOf(subject), budget), engine: 'search' }
+export function decide(keyHistory: KeyHistory, budget: Budget): Decision {
+  const values = valueProblemOf(keyHistory)
+  if (values === null) return { ...search(problemOf(keyHistory), budget), engine: 'search' }
   return decideValues(values, budget)
 }
 

@@ -1,6 +1,6 @@
 // The calls and returns that are still to be explained, as a linked list. Taking an operation out and putting it back where it
 // was cost the same few writes (Wing and Gong 1993).
-import { type Interval, OPEN } from '../history/subject.ts'
+import { type Interval, OPEN } from '../history/key-history.ts'
 
 /** Node 0 is the head. Node 1 + 2i is the call of the i-th operation of the list, node 2 + 2i its return. */
 export class EventList {

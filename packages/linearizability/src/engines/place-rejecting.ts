@@ -64,14 +64,14 @@ class InsertionPoints {
   }
 
   find(operation: ValueOperation, notBefore: number): number | null {
-    let place = Math.max(notBefore, this.#firstBehind(operation.call))
+    let place = Math.max(notBefore, this.#firstAfter(operation.call))
     if (this.#states[place] === operation.rejects) place = this.#nextChange[place] ?? place
     if (place >= this.#states.length) return null
     return (this.#latestCall[place] ?? 0) > operation.return ? null : place
   }
 
   /** Returns the first place behind everything that ended before the moment. */
-  #firstBehind(moment: number): number {
+  #firstAfter(moment: number): number {
     let [low, high] = [0, this.#earliestEnd.length - 1]
     while (low < high) {
       const middle = (low + high) >>> 1

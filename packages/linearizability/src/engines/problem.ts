@@ -1,5 +1,5 @@
 // What the engines work on: operations as intervals, in the order of their calls, and a step from state to state.
-import { type Interval, OPEN, type Subject } from '../history/subject.ts'
+import { type Interval, OPEN, type KeyHistory } from '../history/key-history.ts'
 import type { ValueEffect } from '../models/model.ts'
 
 export interface Problem {
@@ -9,7 +9,7 @@ export interface Problem {
   /** Returns the state after the operation with this index, or REFUSED. */
   step(state: number, index: number): number
   /** Returns a text. Two operations with equal texts have the same step function. Called for open operations only. */
-  likeness(index: number): string
+  equivalenceKey(index: number): string
   /** Present if every state is a value 0..values-1: what each operation needs, rejects and leads to. */
   readonly effects?: { readonly of: readonly ValueEffect[]; readonly values: number }
 }
@@ -20,7 +20,7 @@ export type Finding =
   | { readonly kind: 'illegal' }
   | { readonly kind: 'unknown'; readonly reason: string }
 
-export function problemOf({ machine, operations }: Subject): Problem {
+export function problemOf({ machine, operations }: KeyHistory): Problem {
   return {
     operations,
     initial: machine.initial,
@@ -29,7 +29,7 @@ export function problemOf({ machine, operations }: Subject): Problem {
       if (operation === undefined) throw new RangeError(`there is no operation ${index}`)
       return machine.step(state, operation)
     },
-    likeness: (index) => {
+    equivalenceKey: (index) => {
       const operation = operations[index]
       if (operation === undefined) return ''
       const { kind, argument, extra, result, clock } = operation

@@ -8,7 +8,7 @@ import {
   type ValueOperation,
   type ValueProblem,
 } from './value-problem.ts'
-import { OPEN } from '../history/subject.ts'
+import { OPEN } from '../history/key-history.ts'
 import { UNKNOWN } from '../models/model.ts'
 
 /** Gives an end to operations that were seen, and drops those that nobody saw. */

@@ -78,7 +78,7 @@ class Search {
         cursor.open = 0
       } else if (cursor.open === this.#open.length && !events.isCall(cursor.node)) {
         if (this.#depth === 0) return { kind: 'illegal' }
-        this.#turnBack(cursor)
+        this.#backtrack(cursor)
       }
     }
     return { kind: 'order', order: this.#order() }
@@ -164,7 +164,7 @@ class Search {
     return taken
   }
 
-  #turnBack(cursor: Cursor): void {
+  #backtrack(cursor: Cursor): void {
     const taken = this.#undo()
     const events = this.#events
     if (taken >= 0) {
@@ -187,9 +187,9 @@ class Search {
 function twins(problem: Problem, open: Int32Array): Int32Array {
   const latest = new Map<string, number>()
   return open.map((index, operation) => {
-    const likeness = problem.likeness(index)
-    const twin = latest.get(likeness) ?? -1
-    latest.set(likeness, operation)
+    const equivalenceKey = problem.equivalenceKey(index)
+    const twin = latest.get(equivalenceKey) ?? -1
+    latest.set(equivalenceKey, operation)
     return twin
   })
 }

@@ -21,11 +21,11 @@ export function checkUniqueValues(problem: ValueProblem): UniqueFinding | null {
 
 function isApplicable(problem: ValueProblem): boolean {
   return (
-    problem.operations.every(mustSimplyHappen) &&
+    problem.operations.every(isCertainAndNotRejecting) &&
     countWriters(problem).every((writers, value) => (value === 0 ? writers === 0 : writers <= 1))
   )
 }
 
-function mustSimplyHappen(operation: ValueOperation): boolean {
+function isCertainAndNotRejecting(operation: ValueOperation): boolean {
   return operation.rejects < 0 && !isOpen(operation)
 }

@@ -62,7 +62,7 @@ export function chainBlocks(problem: ValueProblem): Blocks | { readonly conflict
     (value) => previous[value] === -1 && (value === 0 || (writer[value] ?? -1) >= 0),
   )
   const blocks = { writer, next, previous, firstEnd, lastCall, heads }
-  const conflict = findCircle(blocks) ?? findBackwardChain(problem, blocks)
+  const conflict = findCycle(blocks) ?? findBackwardChain(problem, blocks)
   return conflict === null ? blocks : { conflict }
 }
 
@@ -83,18 +83,18 @@ export function chainBetween(blocks: Blocks, from: number, to: number): Conflict
 }
 
 /** Finds compare-and-sets that each replace what another one of them wrote, so that none can be the first. */
-function findCircle(blocks: Blocks): Conflict | null {
+function findCycle(blocks: Blocks): Conflict | null {
   const reached = new Uint8Array(blocks.writer.length)
   for (const head of blocks.heads) for (const value of valuesOf(blocks, head)) reached[value] = 1
   for (let start = 0; start < reached.length; start += 1) {
     if (reached[start] === 1 || (blocks.writer[start] ?? -1) < 0) continue
-    const circle: number[] = []
+    const cycle: number[] = []
     let value = start
     do {
-      circle.push(blocks.writer[value] ?? -1)
+      cycle.push(blocks.writer[value] ?? -1)
       value = blocks.next[value] ?? -1
     } while (value !== start && value !== -1)
-    return conflictOf(circle).conflict
+    return conflictOf(cycle).conflict
   }
   return null
 }

@@ -1,5 +1,5 @@
 // The problem of a register: a state is one value, and an operation needs a value, rejects one, or leads to one.
-import { OPEN, type Subject } from '../history/subject.ts'
+import { OPEN, type KeyHistory } from '../history/key-history.ts'
 import { REFUSED, UNKNOWN, type ValueEffect } from '../models/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 
@@ -20,7 +20,7 @@ export interface ValueProblem {
 }
 
 /** Returns null if the model's states are more than one value. Gives the values small numbers of their own. */
-export function valueProblemOf({ machine, operations }: Subject): ValueProblem | null {
+export function valueProblemOf({ machine, operations }: KeyHistory): ValueProblem | null {
   const { effectOf } = machine
   if (effectOf === undefined) return null
   const numbers = new Map<number, number>([
@@ -63,7 +63,7 @@ export function asProblem({ operations, values }: ValueProblem): Problem {
       const operation = operations[index]
       return operation === undefined ? REFUSED : stepValue(state, operation)
     },
-    likeness: (index) => {
+    equivalenceKey: (index) => {
       const operation = operations[index]
       return operation === undefined ? '' : `${operation.needs} ${operation.rejects} ${operation.leadsTo}`
     },

@@ -2,7 +2,7 @@
 // which is checked against the model and real time. A witness that fails proves nothing against the history: the other engines
 // decide.
 import type { History } from '../history/history.ts'
-import { OPEN, type Operation, type Subject } from '../history/subject.ts'
+import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
 import { REFUSED } from '../models/model.ts'
 import { isOpen } from './problem.ts'
 
@@ -16,8 +16,8 @@ export type WitnessFinding =
   /** The order does not explain the operation at this index. */
   | { readonly kind: 'refuted'; readonly index: number; readonly reason: string }
 
-export function followWitness(history: History, subject: Subject): WitnessFinding {
-  const { machine, operations } = subject
+export function followWitness(history: History, keyHistory: KeyHistory): WitnessFinding {
+  const { machine, operations } = keyHistory
   const proposed: number[] = []
   const open: number[] = []
   for (const [index, operation] of operations.entries()) {
@@ -28,7 +28,7 @@ export function followWitness(history: History, subject: Subject): WitnessFindin
   }
   proposed.sort((a, b) => compare(history, operations, a, b))
   const earliestReturn = earliestReturns(operations, proposed)
-  const gaps = new Gaps(subject, open)
+  const gaps = new GapFiller(keyHistory, open)
   const order: number[] = []
   let state = machine.initial
   let latestCall = -1
@@ -37,7 +37,7 @@ export function followWitness(history: History, subject: Subject): WitnessFindin
     let next = machine.step(state, operation)
     if (next === REFUSED) {
       const filled = gaps.fill(state, operation, earliestReturn[at] ?? OPEN)
-      if (filled === null) return { kind: 'refuted', index, reason: refusal(subject, state, operation) }
+      if (filled === null) return { kind: 'refuted', index, reason: refusal(keyHistory, state, operation) }
       for (const filler of filled.indexes)
         latestCall = Math.max(latestCall, operationAt(operations, filler).call)
       order.push(...filled.indexes)
@@ -63,17 +63,17 @@ interface Filled {
 }
 
 /** Puts operations of unknown outcome where an answer shows that something is missing. */
-class Gaps {
-  readonly #subject: Subject
+class GapFiller {
+  readonly #keyHistory: KeyHistory
   readonly #open: readonly number[]
   readonly #used: Uint8Array
   #tries: number
 
-  constructor(subject: Subject, open: readonly number[]) {
-    this.#subject = subject
+  constructor(keyHistory: KeyHistory, open: readonly number[]) {
+    this.#keyHistory = keyHistory
     this.#open = open
     this.#used = new Uint8Array(open.length)
-    this.#tries = TRIES_PER_OPERATION * subject.operations.length
+    this.#tries = TRIES_PER_OPERATION * keyHistory.operations.length
   }
 
   /**
@@ -84,9 +84,9 @@ class Gaps {
     return this.#fill(state, operation, end, false) ?? this.#fill(state, operation, end, true)
   }
 
-  /** `together`: takes several, one after another, as increments of a counter add up. */
-  #fill(state: number, operation: Operation, end: number, together: boolean): Filled | null {
-    const { machine, operations } = this.#subject
+  /** `cumulative`: takes several, one after another, as increments of a counter add up. */
+  #fill(state: number, operation: Operation, end: number, cumulative: boolean): Filled | null {
+    const { machine, operations } = this.#keyHistory
     const taken: number[] = []
     let reached = state
     for (let at = end - 1; at >= 0 && this.#tries > 0; at -= 1) {
@@ -94,13 +94,13 @@ class Gaps {
       if (this.#used[at] === 1) continue
       const between = machine.step(reached, operationAt(operations, this.#open[at] ?? 0))
       if (between === REFUSED) continue
-      if (together) {
+      if (cumulative) {
         taken.push(at)
         reached = between
       }
       const next = machine.step(between, operation)
       if (next === REFUSED) continue
-      const used = together ? taken : [at]
+      const used = cumulative ? taken : [at]
       for (const each of used) this.#used[each] = 1
       return { indexes: used.map((each) => this.#open[each] ?? 0), state: next }
     }
@@ -111,7 +111,7 @@ class Gaps {
     let [low, high] = [0, this.#open.length]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (operationAt(this.#subject.operations, this.#open[middle] ?? 0).call < moment) low = middle + 1
+      if (operationAt(this.#keyHistory.operations, this.#open[middle] ?? 0).call < moment) low = middle + 1
       else high = middle
     }
     return low
@@ -133,15 +133,15 @@ function compare(history: History, operations: readonly Operation[], a: number, 
 /** Returns, for each place in the order, the earliest end of its operation and of all that follow. */
 function earliestReturns(operations: readonly Operation[], order: readonly number[]): Int32Array {
   const earliest = new Int32Array(order.length)
-  let least: number = OPEN
+  let min: number = OPEN
   for (let at = order.length - 1; at >= 0; at -= 1) {
-    least = Math.min(least, operationAt(operations, order[at] ?? 0).return)
-    earliest[at] = least
+    min = Math.min(min, operationAt(operations, order[at] ?? 0).return)
+    earliest[at] = min
   }
   return earliest
 }
 
-function refusal({ machine }: Subject, state: number, operation: Operation): string {
+function refusal({ machine }: KeyHistory, state: number, operation: Operation): string {
   return `${machine.showOperation(operation)} is not possible in state ${machine.showState(state)}`
 }
 

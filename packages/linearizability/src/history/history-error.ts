@@ -16,7 +16,7 @@ export class HistoryError extends Error {
 }
 
 /** Thrown for a field that a model cannot understand. A caller that knows the line turns it into a `HistoryError`. */
-export class FieldProblem extends Error {
+export class HistoryFieldError extends Error {
   override readonly name = 'FieldProblem'
   readonly field: string
 

@@ -1,6 +1,6 @@
 // Keeps a history in columns: a few bytes per operation, so that a million of them fit beside a search.
 import type { Coded, Machine, Model } from '../models/model.ts'
-import { FieldProblem, HistoryError } from './history-error.ts'
+import { HistoryFieldError, HistoryError } from './history-error.ts'
 import type { HistoryRecord } from './record.ts'
 import { Values } from './values.ts'
 
@@ -146,7 +146,7 @@ export class History {
       // An operation that certainly did not happen has no result to check.
       return this.machine.encode(record.type === 'fail' ? { ...record, type: 'info' } : record)
     } catch (error) {
-      if (error instanceof FieldProblem) throw new HistoryError(line, error.field, error.message)
+      if (error instanceof HistoryFieldError) throw new HistoryError(line, error.field, error.message)
       throw error
     }
   }

@@ -47,10 +47,10 @@ export function parseRecord(text: string, line: number): HistoryRecord {
     result: fields['result'],
     call,
     return: returned(fields, type, call, line),
-    epoch: whole(fields, 'epoch', line),
-    version: whole(fields, 'version', line),
-    clock: whole(fields, 'clock', line),
-    ttl: whole(fields, 'ttl', line),
+    epoch: optionalInteger(fields, 'epoch', line),
+    version: optionalInteger(fields, 'version', line),
+    clock: optionalInteger(fields, 'clock', line),
+    ttl: optionalInteger(fields, 'ttl', line),
   }
   if ((record.epoch === undefined) !== (record.version === undefined))
     throw new HistoryError(line, 'version', 'epoch and version must be given together')
@@ -107,7 +107,7 @@ function returned(fields: Fields, type: Outcome, call: number, line: number): nu
   return value
 }
 
-function whole(fields: Fields, field: string, line: number): number | undefined {
+function optionalInteger(fields: Fields, field: string, line: number): number | undefined {
   const value = fields[field]
   if (value === undefined || value === null) return undefined
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value

@@ -2,7 +2,7 @@
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { IDS_MAX } from '../limits.ts'
-import { list, requiredResult, storedValue, unknownFunction, wholeNumber } from './fields.ts'
+import { list, requiredResult, storedValue, unknownFunction, requiredInteger } from './fields.ts'
 import { type Coded, type Machine, type Model, REFUSED, UNKNOWN } from './model.ts'
 
 const GET = 0
@@ -78,7 +78,7 @@ function encode(record: HistoryRecord, values: Values, lists: Lists): Coded {
   }
   if (kind !== APPEND) throw unknownFunction(record, functions)
   const hasResult = certain && record.result !== undefined && record.result !== null
-  const result = hasResult ? wholeNumber(record.result, 'result') : UNKNOWN
+  const result = hasResult ? requiredInteger(record.result, 'result') : UNKNOWN
   const argument = values.id(storedValue(record))
   return { kind, argument, extra: UNKNOWN, result, clock: UNKNOWN, changes: true }
 }

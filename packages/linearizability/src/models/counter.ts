@@ -1,8 +1,8 @@
 // A counter, which counts as 0 while it is absent. A state is the number of its value.
-import { FieldProblem } from '../history/history-error.ts'
+import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
-import { optionalFlag, requiredResult, unknownFunction, wholeNumber } from './fields.ts'
+import { optionalFlag, requiredResult, unknownFunction, requiredInteger } from './fields.ts'
 import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
 
 const GET = 0
@@ -38,12 +38,12 @@ function encode(record: HistoryRecord, values: Values): Coded {
     case GET: {
       if (record.type === 'info') return code(UNKNOWN, UNKNOWN, false)
       const result = requiredResult(record)
-      return code(UNKNOWN, values.id(result === null ? null : wholeNumber(result, 'result')), false)
+      return code(UNKNOWN, values.id(result === null ? null : requiredInteger(result, 'result')), false)
     }
     case INCR: {
-      const by = values.id(wholeNumber(record.value, 'value'))
+      const by = values.id(requiredInteger(record.value, 'value'))
       const result =
-        known && record.result !== null ? values.id(wholeNumber(record.result, 'result')) : UNKNOWN
+        known && record.result !== null ? values.id(requiredInteger(record.result, 'result')) : UNKNOWN
       return code(by, result, true)
     }
     case DEL: {
@@ -64,7 +64,7 @@ function step(state: number, { kind, argument, result }: Coded, values: Values):
     case INCR: {
       const next = count(state, values) + count(argument, values)
       if (!Number.isSafeInteger(next))
-        throw new FieldProblem('value', 'the counter exceeds the safe integer range')
+        throw new HistoryFieldError('value', 'the counter exceeds the safe integer range')
       const id = values.id(next)
       return result === UNKNOWN || result === id ? id : REFUSED
     }

@@ -2,7 +2,7 @@
 import type { JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
-import { requiredFlag, requiredResult, unknownFunction, wholeNumber } from './fields.ts'
+import { requiredFlag, requiredResult, unknownFunction, requiredInteger } from './fields.ts'
 import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
 import { StateTable } from './state-table.ts'
 
@@ -83,7 +83,7 @@ function mayBe(state: State, token: number): boolean {
 function encode(record: HistoryRecord, values: Values): Coded {
   const kind = functions.indexOf(record.f)
   const certain = record.type === 'ok'
-  const token = (value: JsonValue | undefined, field: string) => values.id(wholeNumber(value, field))
+  const token = (value: JsonValue | undefined, field: string) => values.id(requiredInteger(value, field))
   const answer = () => {
     if (!certain) return UNKNOWN
     const result = requiredResult(record)

@@ -1,5 +1,5 @@
 // Reads the fields of a record that several models have in common.
-import { FieldProblem } from '../history/history-error.ts'
+import { HistoryFieldError } from '../history/history-error.ts'
 import { isList, type JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { FALSE, TRUE, UNKNOWN } from './model.ts'
@@ -7,13 +7,14 @@ import { FALSE, TRUE, UNKNOWN } from './model.ts'
 /** Returns the argument as a value to store. `null` means "nothing there" and cannot be stored. */
 export function storedValue(record: HistoryRecord): JsonValue {
   const { value } = record
-  if (value === undefined || value === null) throw new FieldProblem('value', 'expected a non-null value')
+  if (value === undefined || value === null) throw new HistoryFieldError('value', 'expected a non-null value')
   return value
 }
 
 /** Returns the answer of an operation that must have one. */
 export function requiredResult(record: HistoryRecord): JsonValue {
-  if (record.result === undefined) throw new FieldProblem('result', `an ok ${record.f} must have a result`)
+  if (record.result === undefined)
+    throw new HistoryFieldError('result', `an ok ${record.f} must have a result`)
   return record.result
 }
 
@@ -21,28 +22,29 @@ export function requiredResult(record: HistoryRecord): JsonValue {
 export function optionalFlag(record: HistoryRecord): number {
   const { result } = record
   if (record.type === 'info' || result === undefined || result === null) return UNKNOWN
-  if (typeof result !== 'boolean') throw new FieldProblem('result', 'expected true or false')
+  if (typeof result !== 'boolean') throw new HistoryFieldError('result', 'expected true or false')
   return result ? TRUE : FALSE
 }
 
 export function requiredFlag(record: HistoryRecord): number {
   const flag = optionalFlag(record)
-  if (flag === UNKNOWN && record.type === 'ok') throw new FieldProblem('result', 'expected true or false')
+  if (flag === UNKNOWN && record.type === 'ok')
+    throw new HistoryFieldError('result', 'expected true or false')
   return flag
 }
 
-export function wholeNumber(value: JsonValue | undefined, field: string): number {
+export function requiredInteger(value: JsonValue | undefined, field: string): number {
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value
-  throw new FieldProblem(field, 'expected an integer')
+  throw new HistoryFieldError(field, 'expected an integer')
 }
 
 /** Returns a list; `null` is the empty one. */
 export function list(value: JsonValue, field: string): readonly JsonValue[] {
   if (value === null) return []
-  if (!isList(value)) throw new FieldProblem(field, 'expected a list')
+  if (!isList(value)) throw new HistoryFieldError(field, 'expected a list')
   return value
 }
 
-export function unknownFunction(record: HistoryRecord, known: readonly string[]): FieldProblem {
-  return new FieldProblem('f', `${JSON.stringify(record.f)} is not one of ${known.join(', ')}`)
+export function unknownFunction(record: HistoryRecord, known: readonly string[]): HistoryFieldError {
+  return new HistoryFieldError('f', `${JSON.stringify(record.f)} is not one of ${known.join(', ')}`)
 }

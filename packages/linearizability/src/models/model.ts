@@ -30,7 +30,7 @@ export interface Coded {
  */
 export interface Machine {
   readonly initial: number
-  /** Throws `FieldProblem` if the record does not fit this model. */
+  /** Throws `HistoryFieldError` if the record does not fit this model. */
   encode(record: HistoryRecord): Coded
   /** Returns the state after the operation, or REFUSED. */
   step(state: number, operation: Coded): number

@@ -1,5 +1,5 @@
 // Registers: a key holds one value or nothing. `register` knows get, set, del and evict; `cas-register` also cas by value.
-import { FieldProblem } from '../history/history-error.ts'
+import { HistoryFieldError } from '../history/history-error.ts'
 import { isList } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
@@ -71,7 +71,7 @@ function encode(record: HistoryRecord, values: Values, known: readonly string[])
     case CAS: {
       const { value } = record
       if (!isList(value) || value.length !== 2 || value[1] === null)
-        throw new FieldProblem(
+        throw new HistoryFieldError(
           'value',
           'expected [old value, new value], where only the old value may be null',
         )

@@ -1,5 +1,5 @@
 // A set. A state is the number of its sorted members; what adding and removing lead to is remembered for each state.
-import { FieldProblem } from '../history/history-error.ts'
+import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { IDS_MAX } from '../limits.ts'
@@ -71,7 +71,7 @@ function encode(record: HistoryRecord, values: Values, sets: StateTable<Members>
       if (record.type === 'info') return code(UNKNOWN, UNKNOWN, false)
       const members = list(requiredResult(record), 'result').map((member) => values.id(member))
       if (new Set(members).size < members.length)
-        throw new FieldProblem('result', 'contains a duplicate member')
+        throw new HistoryFieldError('result', 'contains a duplicate member')
       return code(UNKNOWN, sets.id(members.toSorted((a, b) => a - b)), false)
     }
     case CONTAINS:

@@ -1,7 +1,7 @@
 // A key that may expire. Time is the system's own clock, which each answer carries and which never goes back on a key: an entry
 // is there before its deadline and gone from it on. An operation of unknown outcome took effect at an unknown time. The deadline
 // is then known only within bounds, which every answer that follows narrows.
-import { FieldProblem } from '../history/history-error.ts'
+import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
 import { optionalFlag, requiredFlag, requiredResult, storedValue, unknownFunction } from './fields.ts'
@@ -112,7 +112,7 @@ function encode(record: HistoryRecord, values: Values): Coded {
   const kind = functions.indexOf(record.f)
   const certain = record.type === 'ok'
   if (certain && record.clock === undefined)
-    throw new FieldProblem('clock', 'required for ok operations in the ttl-key model')
+    throw new HistoryFieldError('clock', 'required for ok operations in the ttl-key model')
   const clock = certain ? (record.clock ?? UNKNOWN) : UNKNOWN
   const code = (argument: number, extra: number, result: number, changes: boolean): Coded => ({
     kind,
@@ -150,7 +150,7 @@ const TTL_MAX = 2 ** 31 - 1
 
 function ttlOf({ ttl }: HistoryRecord): number {
   if (ttl === undefined) return UNKNOWN
-  if (ttl < 1 || ttl > TTL_MAX) throw new FieldProblem('ttl', `must be between 1 and ${TTL_MAX} ms`)
+  if (ttl < 1 || ttl > TTL_MAX) throw new HistoryFieldError('ttl', `must be between 1 and ${TTL_MAX} ms`)
   return ttl
 }
 

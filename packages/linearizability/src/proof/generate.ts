@@ -2,9 +2,9 @@
 // return. If its outcome is unknown, it may take effect later or never.
 import type { HistoryRecord } from '../history/record.ts'
 import type { Random } from './random.ts'
-import { type Reference, type Request, referenceFor, type Vocabulary } from './reference.ts'
+import { type Reference, type Request, referenceFor, type OperationMix } from './reference.ts'
 
-export interface HistoryShape extends Vocabulary {
+export interface HistoryShape extends OperationMix {
   readonly model: string
   readonly operations: number
   readonly clients: number
@@ -39,7 +39,7 @@ export function generateHistory(shape: HistoryShape, random: Random): HistoryRec
   const versions = new Int32Array(shape.keys)
   const records = planned
     .toSorted((a, b) => a.effect - b.effect)
-    .map((operation) => carryOut(operation, objects, versions, shape, random))
+    .map((operation) => execute(operation, objects, versions, shape, random))
   return records
     .map((record, at) => ({ record, at, when: record.return ?? planned[at]?.effect ?? 0 }))
     .toSorted((a, b) => a.when - b.when)
@@ -70,7 +70,7 @@ function plan(shape: HistoryShape, random: Random): Planned[] {
   return planned
 }
 
-function carryOut(
+function execute(
   operation: Planned,
   objects: readonly Reference[],
   versions: Int32Array,

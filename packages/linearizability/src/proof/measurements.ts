@@ -7,7 +7,7 @@ import process from 'node:process'
 import { problemOf } from '../engines/problem.ts'
 import { History } from '../history/history.ts'
 import type { HistoryRecord } from '../history/record.ts'
-import { subjectOf } from '../history/subject.ts'
+import { keyHistoryOf } from '../history/key-history.ts'
 import type { Model } from '../models/model.ts'
 import { modelNamed } from '../models/models.ts'
 import { bruteForce } from '../verdict/brute-force.ts'
@@ -34,7 +34,7 @@ export function compareWithBruteForce(model: Model, histories: number): Agreemen
     checked += 1
     const { verdict } = checkHistory(made.history)
     const [rows = new Int32Array()] = made.history.rowsByKey()
-    const truth = bruteForce(problemOf(subjectOf(made.history, rows)))
+    const truth = bruteForce(problemOf(keyHistoryOf(made.history, rows)))
     if (truth === 'illegal') illegal += 1
     if (verdict !== truth || (made.madeLegal && truth !== 'ok')) differing.push(seed)
   }
@@ -58,7 +58,7 @@ export interface WrongRead {
   readonly seconds: number
   readonly verdict: string
   /** Whether the report blames the read that was changed, and nothing else. */
-  readonly pointsAtIt: boolean
+  readonly isPinpointed: boolean
   readonly confirmed: boolean
 }
 
@@ -75,8 +75,8 @@ export function checkWrongRead(model: Model, seed: number, operations: number = 
   const [key] = keys
   const evidence = key?.verdict === 'illegal' ? key.evidence : null
   const lines = evidence?.suspects.map((row) => history.row(row).line) ?? []
-  const pointsAtIt = lines.length === 1 && lines[0] === damaged.at + 1
-  return { seconds, verdict, pointsAtIt, confirmed: evidence?.confirmed === true }
+  const isPinpointed = lines.length === 1 && lines[0] === damaged.at + 1
+  return { seconds, verdict, isPinpointed, confirmed: evidence?.confirmed === true }
 }
 
 export interface LongRun {

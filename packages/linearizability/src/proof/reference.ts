@@ -21,7 +21,7 @@ export interface Reference {
   apply(request: Request, clock: number): Answer
 }
 
-export interface Vocabulary {
+export interface OperationMix {
   /** Values are 1..values, drawn again and again; 0: each value is written once. */
   readonly values: number
   /** The share of operations that only read. */
@@ -30,27 +30,27 @@ export interface Vocabulary {
   readonly removals: boolean
 }
 
-export function referenceFor(model: string, vocabulary: Vocabulary): Reference {
+export function referenceFor(model: string, mix: OperationMix): Reference {
   const reference = references[model]
   if (reference === undefined) throw new Error(`no reference implementation for model ${model}`)
-  return reference(vocabulary)
+  return reference(mix)
 }
 
-const references: Readonly<Record<string, (vocabulary: Vocabulary) => Reference>> = {
-  register: (vocabulary) => new Register(vocabulary, false),
-  'cas-register': (vocabulary) => new Register(vocabulary, true),
-  counter: (vocabulary) => new Counter(vocabulary),
-  'append-list': (vocabulary) => new AppendList(vocabulary),
-  set: (vocabulary) => new MemberSet(vocabulary),
-  'ttl-key': (vocabulary) => new TtlKey(vocabulary),
-  'fenced-lock': (vocabulary) => new FencedLock(vocabulary),
+const references: Readonly<Record<string, (mix: OperationMix) => Reference>> = {
+  register: (mix) => new Register(mix, false),
+  'cas-register': (mix) => new Register(mix, true),
+  counter: (mix) => new Counter(mix),
+  'append-list': (mix) => new AppendList(mix),
+  set: (mix) => new MemberSet(mix),
+  'ttl-key': (mix) => new TtlKey(mix),
+  'fenced-lock': (mix) => new FencedLock(mix),
 }
 
 class FreshValues {
   readonly #values: number
   #last = 0
 
-  constructor({ values }: Vocabulary) {
+  constructor({ values }: OperationMix) {
     this.#values = values
   }
 
@@ -61,21 +61,21 @@ class FreshValues {
 }
 
 class Register implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   readonly #fresh: FreshValues
   readonly #cas: boolean
   #value: number | null = null
   #recent: (number | null)[] = [null]
 
-  constructor(vocabulary: Vocabulary, cas: boolean) {
-    this.#vocabulary = vocabulary
-    this.#fresh = new FreshValues(vocabulary)
+  constructor(mix: OperationMix, cas: boolean) {
+    this.#mix = mix
+    this.#fresh = new FreshValues(mix)
     this.#cas = cas
   }
 
   draw(random: Random): Request {
-    if (random.chance(this.#vocabulary.reads)) return { f: 'get' }
-    if (this.#vocabulary.removals && random.chance(0.2)) return { f: random.pick(['del', 'evict']) }
+    if (random.chance(this.#mix.reads)) return { f: 'get' }
+    if (this.#mix.removals && random.chance(0.2)) return { f: random.pick(['del', 'evict']) }
     if (!this.#cas || random.chance(0.3)) return { f: 'set', value: this.#fresh.draw(random) }
     // Expects a recent value, like a client that looked a moment ago.
     return { f: 'cas', value: [random.pick(this.#recent), this.#fresh.draw(random)] }
@@ -97,16 +97,16 @@ class Register implements Reference {
 }
 
 class Counter implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   #value: number | null = null
 
-  constructor(vocabulary: Vocabulary) {
-    this.#vocabulary = vocabulary
+  constructor(mix: OperationMix) {
+    this.#mix = mix
   }
 
   draw(random: Random): Request {
-    if (random.chance(this.#vocabulary.reads)) return { f: 'get' }
-    if (this.#vocabulary.removals && random.chance(0.1)) return { f: random.pick(['del', 'evict']) }
+    if (random.chance(this.#mix.reads)) return { f: 'get' }
+    if (this.#mix.removals && random.chance(0.1)) return { f: random.pick(['del', 'evict']) }
     return { f: 'incr', value: random.pick([1, 1, 2, -1]) }
   }
 
@@ -120,19 +120,17 @@ class Counter implements Reference {
 }
 
 class AppendList implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   readonly #fresh: FreshValues
   readonly #list: number[] = []
 
-  constructor(vocabulary: Vocabulary) {
-    this.#vocabulary = vocabulary
-    this.#fresh = new FreshValues(vocabulary)
+  constructor(mix: OperationMix) {
+    this.#mix = mix
+    this.#fresh = new FreshValues(mix)
   }
 
   draw(random: Random): Request {
-    return random.chance(this.#vocabulary.reads)
-      ? { f: 'get' }
-      : { f: 'append', value: this.#fresh.draw(random) }
+    return random.chance(this.#mix.reads) ? { f: 'get' } : { f: 'append', value: this.#fresh.draw(random) }
   }
 
   apply({ f, value }: Request): Answer {
@@ -142,17 +140,16 @@ class AppendList implements Reference {
 }
 
 class MemberSet implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   readonly #members = new Set<number>()
 
-  constructor(vocabulary: Vocabulary) {
-    this.#vocabulary = vocabulary
+  constructor(mix: OperationMix) {
+    this.#mix = mix
   }
 
   draw(random: Random): Request {
-    const value = 1 + random.below(this.#vocabulary.values || 4)
-    if (random.chance(this.#vocabulary.reads))
-      return random.chance(0.5) ? { f: 'get' } : { f: 'contains', value }
+    const value = 1 + random.below(this.#mix.values || 4)
+    if (random.chance(this.#mix.reads)) return random.chance(0.5) ? { f: 'get' } : { f: 'contains', value }
     return { f: random.pick(['add', 'remove']), value }
   }
 
@@ -169,20 +166,20 @@ class MemberSet implements Reference {
 }
 
 class TtlKey implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   readonly #fresh: FreshValues
   #entry: { value: number; deadline: number } | null = null
 
-  constructor(vocabulary: Vocabulary) {
-    this.#vocabulary = vocabulary
-    this.#fresh = new FreshValues(vocabulary)
+  constructor(mix: OperationMix) {
+    this.#mix = mix
+    this.#fresh = new FreshValues(mix)
   }
 
   draw(random: Random): Request {
-    if (random.chance(this.#vocabulary.reads)) return { f: 'get' }
+    if (random.chance(this.#mix.reads)) return { f: 'get' }
     const ttl = random.chance(0.3) ? {} : { ttl: 1 + random.below(4) }
     if (random.chance(0.5)) return { f: 'set', value: this.#fresh.draw(random), ...ttl }
-    const f = random.pick(['touch', 'persist', this.#vocabulary.removals ? 'del' : 'touch'])
+    const f = random.pick(['touch', 'persist', this.#mix.removals ? 'del' : 'touch'])
     return f === 'touch' ? { f, ...ttl } : { f }
   }
 
@@ -200,17 +197,17 @@ class TtlKey implements Reference {
 }
 
 class FencedLock implements Reference {
-  readonly #vocabulary: Vocabulary
+  readonly #mix: OperationMix
   #token = 0
   #held = false
 
-  constructor(vocabulary: Vocabulary) {
-    this.#vocabulary = vocabulary
+  constructor(mix: OperationMix) {
+    this.#mix = mix
   }
 
   draw(random: Random): Request {
-    if (random.chance(this.#vocabulary.reads)) return { f: 'holder' }
-    if (this.#vocabulary.removals && random.chance(0.1)) return { f: 'expire' }
+    if (random.chance(this.#mix.reads)) return { f: 'holder' }
+    if (this.#mix.removals && random.chance(0.1)) return { f: 'expire' }
     return random.chance(0.5)
       ? { f: 'acquire' }
       : { f: 'release', value: Math.max(1, this.#token - (random.chance(0.8) ? 0 : 1)) }

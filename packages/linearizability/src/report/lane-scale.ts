@@ -21,7 +21,7 @@ export interface LaneScale {
 }
 
 /** Returns a scale on which the distance of two moments is the time between them. */
-export function trueScale(from: number, to: number): LaneScale {
+export function linearScale(from: number, to: number): LaneScale {
   const at = (moment: number): number => (Math.min(Math.max(moment, from), to) - from) / (to - from)
   const step = stepOf((to - from) / TICKS_MAX)
   const ticks = Array.from({ length: Math.floor((to - from) / step) + 1 }, (_, tick) => ({
@@ -32,7 +32,7 @@ export function trueScale(from: number, to: number): LaneScale {
 }
 
 /** Returns a scale with the same room between any two of the moments that follow each other: it shows the order of few operations. */
-export function evenScale(moments: readonly number[], from: number, to: number): LaneScale {
+export function ordinalScale(moments: readonly number[], from: number, to: number): LaneScale {
   const known = [...new Set([from, ...moments, to])].toSorted((left, right) => left - right)
   const at = (moment: number): number => {
     const next = known.findIndex((one) => one >= moment)
@@ -48,9 +48,9 @@ export function evenScale(moments: readonly number[], from: number, to: number):
 }
 
 /** Returns the next of 1, 2, 5, 10, 20, 50 and so on that is not below. */
-function stepOf(least: number): number {
-  const power = 10 ** Math.floor(Math.log10(least))
-  return ([1, 2, 5].find((digit) => digit * power >= least) ?? 10) * power
+function stepOf(min: number): number {
+  const power = 10 ** Math.floor(Math.log10(min))
+  return ([1, 2, 5].find((digit) => digit * power >= min) ?? 10) * power
 }
 
 /** Formats nanoseconds as ms or seconds, with the digits that matter. */

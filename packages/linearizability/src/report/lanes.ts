@@ -2,7 +2,7 @@
 import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
 import type { ReportedOperation } from './key-report.ts'
-import { evenScale, type LaneScale, trueScale } from './lane-scale.ts'
+import { ordinalScale, type LaneScale, linearScale } from './lane-scale.ts'
 
 export interface DrawnOperation extends ReportedOperation {
   /** Whether the operation is in the minimised history. */
@@ -45,8 +45,8 @@ export function drawLanes(
   const moments = operations.flatMap(({ call, return: end }) =>
     end === null || end >= Number.MAX_SAFE_INTEGER ? [call] : [call, end],
   )
-  const from = moments.reduce((least, moment) => Math.min(least, moment))
-  const last = moments.reduce((most, moment) => Math.max(most, moment))
+  const from = moments.reduce((min, moment) => Math.min(min, moment))
+  const last = moments.reduce((max, moment) => Math.max(max, moment))
   // Open operations reach to the edge, a little behind the last moment.
   const to = last + Math.max((last - from) * 0.04, 1)
   const bars = operations.map(
@@ -61,7 +61,7 @@ export function drawLanes(
       ),
     }),
   )
-  return drawBars(bars, faults, isEven ? evenScale(moments, from, to) : trueScale(from, to))
+  return drawBars(bars, faults, isEven ? ordinalScale(moments, from, to) : linearScale(from, to))
 }
 
 /** Returns an SVG element. */
@@ -119,11 +119,11 @@ function drawBar({ from, to, label, title, marks = [] }: Bar, lane: number, scal
   const left = xOf(scale.at(from))
   const width = Math.max(2, xOf(scale.at(to)) - left)
   const y = TOP + lane * LANE_HEIGHT + 3
-  const room = Math.floor(width / PX_PER_CHARACTER)
+  const charactersMax = Math.floor(width / PX_PER_CHARACTER)
   return (
     `<g class="${escapeHtml(['bar', ...marks].join(' '))}"><title>${escapeHtml(title)}</title>` +
     `<rect x="${left}" y="${y}" width="${width.toFixed(1)}" height="${LANE_HEIGHT - 6}" rx="3"/>` +
-    `<text x="${left}" dx="3" y="${y + 13}">${escapeHtml(room < 4 ? '' : shorten(label, room))}</text></g>`
+    `<text x="${left}" dx="3" y="${y + 13}">${escapeHtml(charactersMax < 4 ? '' : shorten(label, charactersMax))}</text></g>`
   )
 }
 

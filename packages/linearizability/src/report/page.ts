@@ -2,7 +2,7 @@
 // and in the drawings, so text that looks like markup stays text.
 import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
-import { trueScale } from './lane-scale.ts'
+import { linearScale } from './lane-scale.ts'
 import { type Bar, drawBars, drawLanes, type DrawnOperation } from './lanes.ts'
 import { style } from './style.ts'
 
@@ -75,7 +75,7 @@ function renderBlock(block: Block): string {
     case 'table':
       return renderTable(block.caption, block.heads, block.rows)
     case 'timeline':
-      return renderRegion(block.caption, drawBars(block.bars, block.faults, trueScale(0, block.until)))
+      return renderRegion(block.caption, drawBars(block.bars, block.faults, linearScale(0, block.until)))
     case 'operations':
       return renderOperations(block.evidence, block.nearby, block.faults)
   }

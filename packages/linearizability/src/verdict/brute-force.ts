@@ -1,7 +1,7 @@
 // Tries every order that real time allows. It is slow and short, and shares nothing with the engines. It remembers only which
 // sets of operations have led to which states.
 import type { Problem } from '../engines/problem.ts'
-import { OPEN } from '../history/subject.ts'
+import { OPEN } from '../history/key-history.ts'
 
 export type BruteForceVerdict = 'ok' | 'illegal' | 'unknown'
 

@@ -4,7 +4,7 @@ import { Budget, type BudgetOptions } from '../engines/budget.ts'
 import { type Decision, decide } from '../engines/decide.ts'
 import { followWitness } from '../engines/witness.ts'
 import type { History } from '../history/history.ts'
-import { subjectOf } from '../history/subject.ts'
+import { keyHistoryOf } from '../history/key-history.ts'
 import { gatherEvidence } from './evidence.ts'
 import type { HistoryVerdict, KeyVerdict } from './verdict.ts'
 import { verifyOrder } from './verify-order.ts'
@@ -22,11 +22,11 @@ export function checkHistory(history: History, options: CheckOptions = {}): Hist
 }
 
 function checkKey(history: History, rows: Int32Array, options: CheckOptions): KeyVerdict {
-  const subject = subjectOf(history, rows)
-  const witness = options.witness === false ? null : followWitness(history, subject)
+  const keyHistory = keyHistoryOf(history, rows)
+  const witness = options.witness === false ? null : followWitness(history, keyHistory)
   const decision: Decision =
-    witness?.kind === 'order' ? { ...witness, engine: 'witness' } : decide(subject, new Budget(options))
-  const rowOf = (index: number): number => subject.operations[index]?.row ?? -1
+    witness?.kind === 'order' ? { ...witness, engine: 'witness' } : decide(keyHistory, new Budget(options))
+  const rowOf = (index: number): number => keyHistory.operations[index]?.row ?? -1
   const key = {
     key: history.row(rows[0] ?? 0).key,
     operations: rows.length,
@@ -37,7 +37,7 @@ function checkKey(history: History, rows: Int32Array, options: CheckOptions): Ke
   if (decision.kind === 'unknown') return { ...key, verdict: 'unknown', reason: decision.reason }
   if (decision.kind === 'illegal') {
     const now = options.now ?? (() => performance.now())
-    return { ...key, verdict: 'illegal', evidence: gatherEvidence(subject, decision, now) }
+    return { ...key, verdict: 'illegal', evidence: gatherEvidence(keyHistory, decision, now) }
   }
   const order = decision.order.map(rowOf)
   const problem = verifyOrder(history, rows, order)

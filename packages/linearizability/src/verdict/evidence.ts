@@ -2,24 +2,24 @@
 import type { Budget } from '../engines/budget.ts'
 import { decide, type Decision } from '../engines/decide.ts'
 import { isOpen } from '../engines/problem.ts'
-import { OPEN, type Operation, type Subject } from '../history/subject.ts'
+import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
 import { CONFIRM_STEPS, SUSPECTS_TRIED_MAX } from '../limits.ts'
 import { UNKNOWN } from '../models/model.ts'
 import { bruteForce } from './brute-force.ts'
-import { Effort, shortestBeginning, shrink } from './minimise.ts'
+import { ShrinkBudget, shortestIllegalPrefix, shrink } from './minimise.ts'
 import { type OperationRef, SubHistories } from './sub-histories.ts'
 import type { Evidence } from './verdict.ts'
 
-export function gatherEvidence(subject: Subject, decision: Decision, now: () => number): Evidence {
-  const histories = new SubHistories(subject)
-  const effort = new Effort(now)
+export function gatherEvidence(keyHistory: KeyHistory, decision: Decision, now: () => number): Evidence {
+  const histories = new SubHistories(keyHistory)
+  const effort = new ShrinkBudget(now)
   const conflict = decision.conflict?.map((ref): OperationRef => ({ ...ref, cut: false }))
-  const start = conflict ?? shortestBeginning(histories, histories.all(), effort)
+  const start = conflict ?? shortestIllegalPrefix(histories, histories.all(), effort)
   const minimised = shrink(histories, start, effort)
   const confirmation = bruteForce(histories.problem(minimised), CONFIRM_STEPS)
   if (confirmation === 'ok')
     throw new Error('bug in the checker: brute force found an order where an engine found none')
-  const blame = new Effort(now)
+  const blame = new ShrinkBudget(now)
   const suspects = findSuspects(histories, minimised, blame)
   return {
     parts: minimised.map((ref) => ({ row: histories.operation(ref).row, loose: ref.loose, cut: ref.cut })),
@@ -36,7 +36,7 @@ export function gatherEvidence(subject: Subject, decision: Decision, now: () => 
 function findSuspects(
   histories: SubHistories,
   minimised: readonly OperationRef[],
-  effort: Effort,
+  effort: ShrinkBudget,
 ): OperationRef[] {
   const latestFirst = minimised
     .filter((ref) => !isOpen(histories.operation(ref)))
@@ -45,18 +45,20 @@ function findSuspects(
     const suspects = latestFirst
       .filter((ref) => histories.operation(ref).changes === changes)
       .slice(0, SUSPECTS_TRIED_MAX)
-      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(histories.subject, index, effort.budget()))
+      .filter(
+        ({ index }) => effort.seconds > 0 && isLegalWithout(histories.keyHistory, index, effort.budget()),
+      )
     if (suspects.length > 0) return suspects
   }
   return []
 }
 
-function isLegalWithout(subject: Subject, index: number, budget: Budget): boolean {
-  const operations = subject.operations.flatMap((operation, at): Operation[] => {
+function isLegalWithout(keyHistory: KeyHistory, index: number, budget: Budget): boolean {
+  const operations = keyHistory.operations.flatMap((operation, at): Operation[] => {
     if (at !== index) return [operation]
     return operation.changes ? [{ ...operation, result: UNKNOWN, clock: UNKNOWN, return: OPEN }] : []
   })
-  return decide({ ...subject, operations }, budget).kind === 'order'
+  return decide({ ...keyHistory, operations }, budget).kind === 'order'
 }
 
 /**
@@ -66,10 +68,10 @@ function isLegalWithout(subject: Subject, index: number, budget: Budget): boolea
 function firstIllegal(
   histories: SubHistories,
   minimised: readonly OperationRef[],
-  effort: Effort,
+  effort: ShrinkBudget,
 ): number | null {
   if (effort.seconds <= 0) return null
-  const last = shortestBeginning(histories, minimised, effort)
+  const last = shortestIllegalPrefix(histories, minimised, effort)
     .filter(({ cut }) => !cut)
     .map((ref) => histories.operation(ref))
     .toSorted((a, b) => b.return - a.return)[0]

@@ -7,7 +7,7 @@ import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
 import type { OperationRef, SubHistories } from './sub-histories.ts'
 
 /** What is left of the effort to make one history smaller. */
-export class Effort {
+export class ShrinkBudget {
   readonly #now: () => number
   readonly #until: number
   #checks = SHRINK_CHECKS
@@ -36,22 +36,22 @@ export class Effort {
 }
 
 /** Returns the shortest beginning that is illegal. `all` together must be illegal. */
-export function shortestBeginning(
+export function shortestIllegalPrefix(
   histories: SubHistories,
   all: readonly OperationRef[],
-  effort: Effort,
+  effort: ShrinkBudget,
 ): OperationRef[] {
   const ends = all.map((ref) => histories.operation(ref).return).toSorted((a, b) => a - b)
   let [low, high] = [0, ends.length - 1]
   while (low < high && effort.seconds > 0) {
     const middle = (low + high) >>> 1
-    if (effort.isIllegal(histories, beginning(histories, all, ends[middle] ?? 0))) high = middle
+    if (effort.isIllegal(histories, prefixUntil(histories, all, ends[middle] ?? 0))) high = middle
     else low = middle + 1
   }
-  return low === high ? beginning(histories, all, ends[high] ?? 0) : [...all]
+  return low === high ? prefixUntil(histories, all, ends[high] ?? 0) : [...all]
 }
 
-export function beginning(
+export function prefixUntil(
   histories: SubHistories,
   all: readonly OperationRef[],
   end: number,
@@ -67,7 +67,7 @@ export function beginning(
 export function shrink(
   histories: SubHistories,
   illegal: readonly OperationRef[],
-  effort: Effort,
+  effort: ShrinkBudget,
 ): OperationRef[] {
   let kept = [...illegal]
   for (let size = Math.ceil(kept.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
@@ -113,7 +113,7 @@ export function leaveOut(
 function loosen(
   histories: SubHistories,
   kept: readonly OperationRef[],
-  effort: Effort,
+  effort: ShrinkBudget,
 ): OperationRef[] | null {
   const canBeLoose = (ref: OperationRef) => {
     const effect = histories.effect(ref)

@@ -3,7 +3,7 @@ import type { Budget } from '../engines/budget.ts'
 import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'
 import { asProblem, type ValueProblem, valueProblemOf } from '../engines/value-problem.ts'
-import { OPEN, type Operation, type Subject } from '../history/subject.ts'
+import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
 import { UNKNOWN, type ValueEffect } from '../models/model.ts'
 
 export interface OperationRef {
@@ -16,25 +16,25 @@ export interface OperationRef {
 const nothing: ValueEffect = { needs: UNKNOWN, rejects: UNKNOWN, leadsTo: UNKNOWN }
 
 export class SubHistories {
-  readonly subject: Subject
+  readonly keyHistory: KeyHistory
 
-  constructor(subject: Subject) {
-    this.subject = subject
+  constructor(keyHistory: KeyHistory) {
+    this.keyHistory = keyHistory
   }
 
   all(): OperationRef[] {
-    return this.subject.operations.map((_, index) => ({ index, loose: false, cut: false }))
+    return this.keyHistory.operations.map((_, index) => ({ index, loose: false, cut: false }))
   }
 
   operation({ index }: OperationRef): Operation {
-    const operation = this.subject.operations[index]
+    const operation = this.keyHistory.operations[index]
     if (operation === undefined) throw new RangeError(`there is no operation ${index}`)
     return operation
   }
 
   /** Returns null if the model's states are more than a value. */
   effect(ref: OperationRef): ValueEffect | null {
-    const effect = this.subject.machine.effectOf?.(this.operation(ref))
+    const effect = this.keyHistory.machine.effectOf?.(this.operation(ref))
     if (effect === undefined) return null
     return ref.loose ? { ...nothing, leadsTo: effect.leadsTo } : effect
   }
@@ -49,12 +49,12 @@ export class SubHistories {
     return values === null ? problemOf(this.#subHistory(refs)) : asProblem(values)
   }
 
-  #subHistory(refs: readonly OperationRef[]): Subject {
+  #subHistory(refs: readonly OperationRef[]): KeyHistory {
     const operations = refs.map((ref): Operation => {
       const operation = this.operation(ref)
       return ref.cut ? { ...operation, return: OPEN } : operation
     })
-    return { machine: this.subject.machine, operations }
+    return { machine: this.keyHistory.machine, operations }
   }
 
   #valueProblem(refs: readonly OperationRef[]): ValueProblem | null {

@@ -19,13 +19,13 @@ export interface Operation extends Interval, Coded {
   readonly row: number
 }
 
-export interface Subject {
+export interface KeyHistory {
   readonly machine: Machine
   /** Sorted by call. */
   readonly operations: readonly Operation[]
 }
 
-export function subjectOf(history: History, rows: Int32Array): Subject {
+export function keyHistoryOf(history: History, rows: Int32Array): KeyHistory {
   const callAt = (position: number) => history.callOf(rows[position] ?? 0)
   const returnAt = (position: number) => history.returnOf(rows[position] ?? 0)
   const positions = Int32Array.from(rows.keys())

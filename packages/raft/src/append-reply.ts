@@ -10,7 +10,7 @@ import type { Replica } from './replica.ts'
 import { sendAppends } from './replication.ts'
 import type { LeaderState } from './role.ts'
 
-export function acceptAppendAccepted(
+export function handleAppendAccepted(
   replica: Replica,
   leader: LeaderState,
   from: ReplicaId,
@@ -31,7 +31,7 @@ export function acceptAppendAccepted(
     progress.matchIndex = matchIndex
     if (progress.nextIndex <= matchIndex) setNextIndex(progress, matchIndex + 1)
   }
-  noteWhereLogsMeet(replica, progress, matchIndex, advanced)
+  updateProgressState(replica, progress, matchIndex, advanced)
   if (advanced) advanceCommitIndex(replica, leader)
   // The commit may have ended this leadership, or the peer's membership.
   if (replica.role !== leader || leader.progress.get(from) !== progress) return
@@ -39,7 +39,7 @@ export function acceptAppendAccepted(
   sendAppends(replica, from, progress)
 }
 
-export function acceptAppendRejected(
+export function handleAppendRejected(
   replica: Replica,
   leader: LeaderState,
   from: ReplicaId,
@@ -49,23 +49,23 @@ export function acceptAppendRejected(
   if (progress === undefined) return
   recordContact(progress, replica.now)
   progress.appendAnsweredAt = replica.now
-  if (isLateRejection(progress, message.rejectedIndex)) return
+  if (isStaleRejection(progress, message.rejectedIndex)) return
   // Up to the hint the terms differ, so the logs cannot meet there: one question skips a whole term instead of one entry.
-  const meetsAt = replica.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm)
-  const nextIndex = Math.min(message.rejectedIndex, meetsAt + 1)
+  const possibleMatchIndex = replica.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm)
+  const nextIndex = Math.min(message.rejectedIndex, possibleMatchIndex + 1)
   becomeProbe(progress, Math.max(progress.matchIndex + 1, nextIndex))
   sendAppends(replica, from, progress)
 }
 
 /** True for a rejection that an acceptance or a newer question has overtaken. It says nothing about the log as it is now (B2, B7). */
-function isLateRejection(progress: Progress, rejectedIndex: number): boolean {
+function isStaleRejection(progress: Progress, rejectedIndex: number): boolean {
   if (progress.state.kind === 'snapshot' || rejectedIndex <= progress.matchIndex) return true
   return progress.state.kind === 'probe'
     ? rejectedIndex !== progress.nextIndex - 1
     : rejectedIndex >= progress.nextIndex
 }
 
-function noteWhereLogsMeet(
+function updateProgressState(
   replica: Replica,
   progress: Progress,
   matchIndex: number,

@@ -6,9 +6,9 @@ import { send, sendAfterPersist, setCommitIndex, writeEntries } from './replica.
 import type { Replica } from './replica.ts'
 
 /** Handles an append of the current term's leader. */
-export function acceptAppend(replica: Replica, from: ReplicaId, message: AppendRequest): void {
+export function handleAppendEntries(replica: Replica, from: ReplicaId, message: AppendRequest): void {
   if (!isConsistent(message)) return
-  if (!meetsLog(replica, message)) {
+  if (!matchesPreviousEntry(replica, message)) {
     reject(replica, from, message)
     return
   }
@@ -30,7 +30,7 @@ export function acceptAppend(replica: Replica, from: ReplicaId, message: AppendR
 }
 
 /** "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm" (Figure 3.1). */
-function meetsLog(replica: Replica, message: AppendRequest): boolean {
+function matchesPreviousEntry(replica: Replica, message: AppendRequest): boolean {
   const { previousIndex, previousTerm } = message
   // Compacted entries are committed, so that every later leader has them.
   if (previousIndex < replica.log.compactedIndex) return true

@@ -14,11 +14,11 @@ export function advanceCommitIndex(replica: Replica, leader: LeaderState): void 
     voter === replica.self ? durability.durableIndex : (leader.progress.get(voter)?.matchIndex ?? 0),
   )
   if (index <= replica.commitIndex || log.termAt(index) !== replica.currentTerm) return
-  committed(replica, leader, index)
+  commitTo(replica, leader, index)
 }
 
 /** Does what a leader owes as soon as everything up to `index` is committed. */
-export function committed(replica: Replica, leader: LeaderState, index: number): void {
+export function commitTo(replica: Replica, leader: LeaderState, index: number): void {
   leader.uncommittedBytes -= replica.log.bytesBetween(replica.commitIndex, index)
   setCommitIndex(replica, index)
   releaseReads(replica, leader)

@@ -2,8 +2,8 @@
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { DropReason } from './effects.ts'
 import { isJoint, isVoter, sorted } from './membership.ts'
-import { appendConfiguration } from './own-entry.ts'
-import { isLive } from './progress.ts'
+import { appendConfiguration } from './leader-append.ts'
+import { isRecentlyActive } from './progress.ts'
 import { majority } from './quorum.ts'
 import { servesReads } from './replica.ts'
 import type { Replica } from './replica.ts'
@@ -94,14 +94,15 @@ function isCaughtUp(replica: Replica, leader: LeaderState, learner: ReplicaId): 
   if (!log.configuration.learners.includes(learner)) return false
   const progress = leader.progress.get(learner)
   if (progress === undefined || progress.state.kind !== 'replicate') return false
-  if (!isLive(progress, replica.now, limits) || progress.matchIndex < log.compactedIndex) return false
+  if (!isRecentlyActive(progress, replica.now, limits) || progress.matchIndex < log.compactedIndex)
+    return false
   return log.bytesBetween(progress.matchIndex, commitIndex) <= limits.inflightBytes
 }
 
 function isReachable(replica: Replica, leader: LeaderState, voter: ReplicaId): boolean {
   if (voter === replica.self) return true
   const progress = leader.progress.get(voter)
-  return progress !== undefined && isLive(progress, replica.now, replica.limits)
+  return progress !== undefined && isRecentlyActive(progress, replica.now, replica.limits)
 }
 
 function sameMembers(left: readonly ReplicaId[], right: readonly ReplicaId[]): boolean {

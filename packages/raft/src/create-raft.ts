@@ -2,7 +2,7 @@
 import { Durability } from './durability.ts'
 import { type RaftImage, replicaOf } from './image.ts'
 import { violated } from './invariant.ts'
-import { completeLimits } from './limits.ts'
+import { resolveLimits } from './limits.ts'
 import { LogIndex } from './log-index.ts'
 import { isSoleVoter } from './membership.ts'
 import { newOutbox } from './outbox.ts'
@@ -28,7 +28,7 @@ export function raftFromImage(image: RaftImage): Raft {
 function recoverReplica(options: RaftOptions): Replica {
   const { self, recovered, startedAt, draw } = options
   const { hardState, compacted, lastIndex } = recovered
-  const limits = completeLimits(options.limits)
+  const limits = resolveLimits(options.limits)
   const log = new LogIndex(recovered)
   const commitIndex = Math.max(recovered.commitIndex, recovered.appliedIndex, compacted.index)
   if (commitIndex > lastIndex) {

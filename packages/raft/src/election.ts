@@ -2,7 +2,7 @@
 import type { ReplicaId } from './configuration.ts'
 import { isSoleVoter, isVoter, votersOf } from './membership.ts'
 import type { VoteReply, VoteRequest } from './message.ts'
-import { appendOwnEntry, watchMembers } from './own-entry.ts'
+import { appendAsLeader, trackMembers } from './leader-append.ts'
 import { NOOP_ENTRY_BYTES } from './limits.ts'
 import { voteOutcome } from './quorum.ts'
 import { adoptTerm, becomeFollower, resetElectionTimer, send, sendAfterPersist, vote } from './replica.ts'
@@ -23,12 +23,12 @@ export function campaignWhenDue(replica: Replica): void {
  * Campaigns because the leader asked for it (3.10): without a pre-vote, without the silence after a start, and not deferring to the live
  * leader.
  */
-export function campaignAtOnce(replica: Replica): void {
+export function campaignForTransfer(replica: Replica): void {
   if (replica.role.name === 'leader' || !mayCampaign(replica)) return
   beginElection(replica, true)
 }
 
-export function acceptVoteReply(replica: Replica, from: ReplicaId, message: VoteReply): void {
+export function handleVoteReply(replica: Replica, from: ReplicaId, message: VoteReply): void {
   const { role, currentTerm } = replica
   if (message.preVote) {
     if (role.name !== 'preCandidate') return
@@ -105,7 +105,7 @@ function recordVote(
 function becomeLeader(replica: Replica): void {
   const { log } = replica
   const progress: LeaderState['progress'] = new Map()
-  watchMembers(replica, progress)
+  trackMembers(replica, progress)
   const leader: LeaderState = {
     name: 'leader',
     termStartIndex: log.lastIndex + 1,
@@ -116,7 +116,7 @@ function becomeLeader(replica: Replica): void {
     reads: [],
   }
   replica.role = leader
-  appendOwnEntry(replica, leader, NOOP_ENTRY_BYTES)
+  appendAsLeader(replica, leader, NOOP_ENTRY_BYTES)
 }
 
 function voteRequest(replica: Replica, term: number, preVote: boolean, transfer: boolean): VoteRequest {

@@ -28,6 +28,6 @@ export function maybeSendTimeoutNow(replica: Replica, leader: LeaderState): void
   send(replica, transfer.to, { type: 'timeoutNow', term: replica.currentTerm })
 }
 
-export function endTransferWhenLate(replica: Replica, leader: LeaderState): void {
+export function abortTransferOnTimeout(replica: Replica, leader: LeaderState): void {
   if (leader.transfer !== null && replica.now >= leader.transfer.endsAt) leader.transfer = null
 }

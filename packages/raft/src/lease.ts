@@ -1,5 +1,5 @@
 // Implements 6.4.1, reads on a lease, as far as the core decides: until when no other leader can be elected.
-import { LEASE_PART } from './limits.ts'
+import { LEASE_DIVISOR } from './limits.ts'
 import { isVoter } from './membership.ts'
 import { quorumValue } from './quorum.ts'
 import { servesReads } from './replica.ts'
@@ -29,5 +29,5 @@ export function confirmedSentAt(replica: Replica, leader: LeaderState, now: numb
 export function leaseUntil(replica: Replica, leader: LeaderState, now: number): number {
   if (leader.transferBegan || !isVoter(replica.log.configuration, replica.self)) return 0
   const sentAt = confirmedSentAt(replica, leader, now)
-  return sentAt === null ? 0 : sentAt + replica.limits.electionTimeoutMsMin / LEASE_PART
+  return sentAt === null ? 0 : sentAt + replica.limits.electionTimeoutMsMin / LEASE_DIVISOR
 }

@@ -47,7 +47,7 @@ export const RECOVERED_ENTRY_BYTES = 65_536
 export const CONFIGURATION_ENTRY_BYTES = 256
 
 /** A lease lasts the shortest election timeout divided by this: clocks may run at rates up to four times apart. */
-export const LEASE_PART = 4
+export const LEASE_DIVISOR = 4
 
 /** A no-op has no payload. */
 export const NOOP_ENTRY_BYTES = 0
@@ -55,7 +55,7 @@ export const NOOP_ENTRY_BYTES = 0
 /** Entries of one append: a bound for empty or tiny payloads, of which `appendBytes` would admit too many. */
 export const APPEND_ENTRIES_MAX = 1_024
 
-export function completeLimits(given: Partial<RaftLimits> | undefined): RaftLimits {
+export function resolveLimits(given: Partial<RaftLimits> | undefined): RaftLimits {
   const limits = { ...defaultLimits, ...given }
   for (const [name, value] of Object.entries(limits)) {
     if (!(value > 0 && Number.isFinite(value)))

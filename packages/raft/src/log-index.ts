@@ -11,7 +11,7 @@ interface TermRun {
   readonly term: number
 }
 
-export interface PlacedConfiguration {
+export interface IndexedConfiguration {
   readonly index: number
   readonly configuration: Configuration
 }
@@ -20,13 +20,13 @@ export interface LogImage {
   readonly compacted: { readonly index: number; readonly term: number }
   readonly terms: readonly TermRun[]
   readonly lastIndex: number
-  readonly configurations: readonly PlacedConfiguration[]
+  readonly configurations: readonly IndexedConfiguration[]
   readonly sizes: readonly number[]
   readonly sizesFirst: number
 }
 
 /** Sizes of compacted entries are removed in blocks: removing them at each compaction would copy the array every time. */
-const SIZES_CUT = 4_096
+const SIZES_TRIM_MIN = 4_096
 
 export class LogIndex {
   /** The last entry that is no longer in the log; its term is known. */
@@ -39,7 +39,7 @@ export class LogIndex {
   #sizes: number[] = []
   #sizesFirst: number
   /** Ascending; the first one is in force at `#compactedIndex`, so that the list is never empty. */
-  #configurations: PlacedConfiguration[]
+  #configurations: IndexedConfiguration[]
 
   constructor(recovered: Pick<Recovered, 'compacted' | 'terms' | 'lastIndex' | 'configurations'>) {
     this.#compactedIndex = recovered.compacted.index
@@ -119,7 +119,7 @@ export class LogIndex {
   }
 
   /** Returns the configuration in force at `index`, which is not compacted, with the index of its entry. */
-  configurationAt(index: number): PlacedConfiguration {
+  configurationAt(index: number): IndexedConfiguration {
     const placed = this.#configurations.findLast((one) => one.index <= index) ?? this.#configurations[0]
     return placed ?? violated('LOG_SHAPE', 'no configuration left')
   }
@@ -192,7 +192,7 @@ export class LogIndex {
     this.#compactedIndex = index
     this.#compactedTerm = term
     while ((this.#configurations[1]?.index ?? Infinity) <= index) this.#configurations.shift()
-    this.#cutSizes()
+    this.#trimSizes()
   }
 
   /** Replaces the whole log by a snapshot. The snapshot's configuration counts, not what the discarded log said of members (C2). */
@@ -207,7 +207,7 @@ export class LogIndex {
     this.#configurations = [{ index: configurationIndex, configuration }]
   }
 
-  #newest(): PlacedConfiguration {
+  #newest(): IndexedConfiguration {
     return this.#configurations.at(-1) ?? violated('LOG_SHAPE', 'no configuration left')
   }
 
@@ -238,9 +238,9 @@ export class LogIndex {
     return low
   }
 
-  #cutSizes(): void {
+  #trimSizes(): void {
     const obsolete = this.#compactedIndex + 1 - this.#sizesFirst
-    if (obsolete < SIZES_CUT && obsolete < this.#sizes.length) return
+    if (obsolete < SIZES_TRIM_MIN && obsolete < this.#sizes.length) return
     if (obsolete <= 0) return
     this.#sizes = this.#sizes.slice(obsolete)
     this.#sizesFirst += obsolete

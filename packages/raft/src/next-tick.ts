@@ -1,7 +1,7 @@
 // Says when a tick can next have an effect, so that a host may leave out the others.
 import type { ReplicaId } from './configuration.ts'
 import { PROBE_RETRY_MS } from './limits.ts'
-import { isLive } from './progress.ts'
+import { isRecentlyActive } from './progress.ts'
 import type { Progress } from './progress.ts'
 import { quorumValue } from './quorum.ts'
 import type { Replica } from './replica.ts'
@@ -17,7 +17,7 @@ export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => n
   let at = role.transfer?.endsAt ?? Infinity
   for (const [peer, progress] of role.progress) {
     const live =
-      isLive(progress, replica.now, replica.limits) ||
+      isRecentlyActive(progress, replica.now, replica.limits) ||
       replica.now - confirmedAt(peer) < replica.limits.checkQuorumMs
     at = Math.min(at, retryAt(replica, progress, live))
   }

@@ -40,7 +40,7 @@ export const noEffects: Effects = Object.freeze({
 })
 
 /** True if a step had nothing to say, so that the next one can have its outbox. */
-export function isBlank(out: Outbox): boolean {
+export function isEmpty(out: Outbox): boolean {
   return (
     out.send === nothing &&
     out.sendAfterPersist === nothing &&

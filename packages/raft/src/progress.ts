@@ -101,6 +101,6 @@ export function recordContact(progress: Progress, now: number): void {
   progress.heardAt = now
 }
 
-export function isLive(progress: Progress, now: number, limits: RaftLimits): boolean {
+export function isRecentlyActive(progress: Progress, now: number, limits: RaftLimits): boolean {
   return progress.heard && now - progress.heardAt < limits.checkQuorumMs
 }

@@ -35,12 +35,16 @@ function majorityValue(voters: readonly ReplicaId[], valueOf: (voter: ReplicaId)
   const values: number[] = []
   for (const voter of voters) {
     const value = valueOf(voter)
-    let place = values.length
-    for (let above = values[place - 1]; above !== undefined && above < value; above = values[place - 1]) {
-      values[place] = above
-      place--
+    let position = values.length
+    for (
+      let above = values[position - 1];
+      above !== undefined && above < value;
+      above = values[position - 1]
+    ) {
+      values[position] = above
+      position--
     }
-    values[place] = value
+    values[position] = value
   }
   return values[majority(voters.length) - 1] ?? -Infinity
 }

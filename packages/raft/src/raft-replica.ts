@@ -5,7 +5,7 @@ import { imageOf, type RaftImage } from './image.ts'
 import type { Input } from './input.ts'
 import { confirmedSentAt, leaseUntil } from './lease.ts'
 import { nextTickAt, silentAt } from './next-tick.ts'
-import { isBlank, newOutbox, noEffects } from './outbox.ts'
+import { isEmpty, newOutbox, noEffects } from './outbox.ts'
 import type { Raft } from './raft.ts'
 import { leaderOf, type Replica, servesReads } from './replica.ts'
 import { handleInput, hasCapacityFor } from './step.ts'
@@ -126,7 +126,7 @@ export class RaftReplica implements Raft {
       nameBefore === replica.role.name &&
       termBefore === replica.currentTerm &&
       leaderBefore === leaderOf(replica)
-    if (isBlank(out)) {
+    if (isEmpty(out)) {
       if (isSameStatus && replica.commitIndex === committedBefore) return noEffects
     } else replica.out = newOutbox()
     const hardState = out.hardStateChanged

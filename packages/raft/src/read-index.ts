@@ -8,14 +8,14 @@ import type { LeaderState } from './role.ts'
 import { added } from './outbox.ts'
 
 /** Accepts reads. They need an index that covers every write acknowledged before them, and proof of leadership after their arrival. */
-export function acceptRead(replica: Replica, leader: LeaderState, tag: number, round: number): void {
+export function handleReadIndex(replica: Replica, leader: LeaderState, tag: number, round: number): void {
   const index = servesReads(replica, leader) ? replica.commitIndex : null
   leader.reads.push({ tag, round, index })
   releaseReads(replica, leader)
 }
 
 /** Notes a confirmation. One of another term proves nothing about this one (rule 6). */
-export function acceptConfirmation(
+export function handleConfirmation(
   replica: Replica,
   leader: LeaderState,
   from: ReplicaId,

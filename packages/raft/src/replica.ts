@@ -11,7 +11,7 @@ import type { RaftLimits } from './limits.ts'
 import type { LeaderState, RoleState } from './role.ts'
 
 /** The number of voters that have their turn between the shortest and the longest election timeout. */
-const TURNS = 3
+const STAGGER_STEPS = 3
 
 export interface Replica {
   readonly self: ReplicaId
@@ -68,9 +68,9 @@ export function resetElectionTimer(replica: Replica): void {
  * Sets the next campaign behind a leader that is gone: as soon as the others may vote, when what they promised its lease has passed. The
  * voters take turns, as their votes would be split otherwise.
  */
-export function awaitTurn(replica: Replica, gone: ReplicaId): void {
+export function staggerElection(replica: Replica, gone: ReplicaId): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
-  const turnMs = (electionTimeoutMsMax - electionTimeoutMsMin) / TURNS
+  const turnMs = (electionTimeoutMsMax - electionTimeoutMsMin) / STAGGER_STEPS
   const candidates = votersOf(replica.log.configuration).filter((voter) => voter !== gone)
   const turn = Math.max(0, candidates.indexOf(replica.self))
   const mayVoteAt = Math.max(replica.now, replica.leaderHeardAt + electionTimeoutMsMin)

@@ -6,7 +6,7 @@ import {
   becomeProbe,
   becomeSnapshot,
   recordContact,
-  isLive,
+  isRecentlyActive,
   recordInflight,
   setNextIndex,
   windowIsFull,
@@ -41,7 +41,7 @@ export function retryAppends(replica: Replica, leader: LeaderState): void {
     const { state } = progress
     const lastTraffic = Math.max(progress.appendSentAt, progress.appendAnsweredAt)
     // A peer that does not even answer heartbeats is asked seldom: it may be gone for long.
-    const live = isLive(progress, replica.now, replica.limits)
+    const live = isRecentlyActive(progress, replica.now, replica.limits)
     const timeoutMs = live ? PROBE_RETRY_MS : replica.limits.electionTimeoutMsMax
     if (state.kind === 'snapshot' || replica.now - lastTraffic < timeoutMs) continue
     if (state.kind === 'probe') {
@@ -61,7 +61,7 @@ export function retryAppends(replica: Replica, leader: LeaderState): void {
 export function appendUnavailable(replica: Replica, leader: LeaderState, peer: ReplicaId): void {
   const progress = leader.progress.get(peer)
   if (progress === undefined || progress.state.kind === 'snapshot') return
-  wantSnapshot(replica, peer, progress)
+  requestSnapshot(replica, peer, progress)
 }
 
 export function snapshotSent(replica: Replica, leader: LeaderState, peer: ReplicaId, index: number): void {
@@ -83,7 +83,7 @@ export function snapshotFailed(replica: Replica, leader: LeaderState, peer: Repl
 
 function probe(replica: Replica, peer: ReplicaId, progress: Progress, withEntries: boolean): void {
   if (progress.nextIndex <= replica.log.compactedIndex) {
-    wantSnapshot(replica, peer, progress)
+    requestSnapshot(replica, peer, progress)
     return
   }
   const { limits, log } = replica
@@ -100,7 +100,7 @@ function fillWindow(replica: Replica, peer: ReplicaId, progress: Progress, infli
   const { limits, log } = replica
   while (progress.nextIndex <= log.lastIndex && !windowIsFull(inflight, limits)) {
     if (progress.nextIndex <= log.compactedIndex) {
-      wantSnapshot(replica, peer, progress)
+      requestSnapshot(replica, peer, progress)
       return
     }
     // The rest of the window also bounds the append: otherwise the last one could exceed the window by its whole size.
@@ -124,7 +124,7 @@ function sendAppend(
   const previousIndex = progress.nextIndex - 1
   const previousTerm = log.termAt(previousIndex)
   if (previousTerm === null) {
-    wantSnapshot(replica, peer, progress)
+    requestSnapshot(replica, peer, progress)
     return
   }
   progress.appendSentAt = replica.now
@@ -140,9 +140,10 @@ function sendAppend(
 }
 
 /** Asks for a snapshot once for each time that the peer falls behind the log; not while the peer is silent, and not in a tight loop. */
-function wantSnapshot(replica: Replica, peer: ReplicaId, progress: Progress): void {
+function requestSnapshot(replica: Replica, peer: ReplicaId, progress: Progress): void {
   const { log } = replica
-  if (replica.now < progress.snapshotAllowedAt || !isLive(progress, replica.now, replica.limits)) return
+  if (replica.now < progress.snapshotAllowedAt || !isRecentlyActive(progress, replica.now, replica.limits))
+    return
   becomeSnapshot(progress)
   // After an installation the peer answers with what it knows as committed, and all of that was in this log when this leader was elected.
   progress.sentIndex = log.lastIndex

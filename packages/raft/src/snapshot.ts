@@ -1,6 +1,6 @@
 // Implements 5, log compaction, as far as the core is concerned: compacted logs and installed snapshots.
 import type { Configuration, ReplicaId } from './configuration.ts'
-import { committed } from './commit.ts'
+import { commitTo } from './commit.ts'
 import { violated } from './invariant.ts'
 import { becomeFollower, sendAfterPersist, setCommitIndex } from './replica.ts'
 import type { Replica } from './replica.ts'
@@ -59,7 +59,7 @@ function install(replica: Replica, snapshot: InstalledSnapshot): void {
   if (!agrees) log.reset(index, term, configuration, configurationIndex)
   durability.covered(index, !agrees)
   // This replica may have begun to receive the snapshot before it was elected.
-  if (role.name === 'leader') committed(replica, role, index)
+  if (role.name === 'leader') commitTo(replica, role, index)
   else setCommitIndex(replica, index)
   replica.appliedIndex = Math.max(replica.appliedIndex, index)
   if (agrees) log.compact(index)

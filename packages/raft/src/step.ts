@@ -1,23 +1,23 @@
 // The table of inputs: which section of the dissertation handles which. The rules for terms (3.3) stand here, once for all messages.
-import { acceptAppend } from './append.ts'
-import { acceptAppendAccepted, acceptAppendRejected } from './append-reply.ts'
+import { handleAppendEntries } from './append.ts'
+import { handleAppendAccepted, handleAppendRejected } from './append-reply.ts'
 import { checkQuorum } from './check-quorum.ts'
 import { advanceCommitIndex } from './commit.ts'
 import { proposeConfiguration } from './configuration-change.ts'
 import type { ReplicaId } from './configuration.ts'
 import type { DropReason } from './effects.ts'
-import { acceptVoteReply, campaignAtOnce, campaignWhenDue, countOwnVoteWhenDurable } from './election.ts'
+import { handleVoteReply, campaignForTransfer, campaignWhenDue, countOwnVoteWhenDurable } from './election.ts'
 import type { Input } from './input.ts'
 import { violated } from './invariant.ts'
-import { beginTransfer, endTransferWhenLate } from './leadership-transfer.ts'
+import { beginTransfer, abortTransferOnTimeout } from './leadership-transfer.ts'
 import type { Message } from './message.ts'
-import { appendOwnEntry } from './own-entry.ts'
-import { acceptConfirmation, acceptRead } from './read-index.ts'
-import { awaitTurn, becomeFollower, followLeader, send, setCommitIndex } from './replica.ts'
+import { appendAsLeader } from './leader-append.ts'
+import { handleConfirmation, handleReadIndex } from './read-index.ts'
+import { staggerElection, becomeFollower, followLeader, send, setCommitIndex } from './replica.ts'
 import type { Replica } from './replica.ts'
 import { appendUnavailable, retryAppends, snapshotFailed, snapshotSent } from './replication.ts'
 import { compact, snapshotInstalled } from './snapshot.ts'
-import { answerVoteRequest } from './voting.ts'
+import { handleVoteRequest } from './voting.ts'
 import { added } from './outbox.ts'
 import type { RaftLimits } from './limits.ts'
 import type { LeaderState } from './role.ts'
@@ -73,11 +73,11 @@ function handleLeaderInput(replica: Replica, input: LeaderInput): void {
   switch (input.type) {
     case 'confirmed':
       if (input.term === replica.currentTerm) {
-        acceptConfirmation(replica, role, input.from, input.round, input.sentAt)
+        handleConfirmation(replica, role, input.from, input.round, input.sentAt)
       }
       return
     case 'read':
-      return acceptRead(replica, role, input.tag, input.round)
+      return handleReadIndex(replica, role, input.tag, input.round)
     case 'transferLeadership':
       return beginTransfer(replica, role, input.to)
     case 'unavailable':
@@ -94,7 +94,7 @@ function tick(replica: Replica): void {
   if (role.name !== 'leader') {
     campaignWhenDue(replica)
   } else if (checkQuorum(replica, role)) {
-    endTransferWhenLate(replica, role)
+    abortTransferOnTimeout(replica, role)
     retryAppends(replica, role)
   }
 }
@@ -102,10 +102,10 @@ function tick(replica: Replica): void {
 /** "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower" (Figure 3.1). */
 function receive(replica: Replica, from: ReplicaId, message: Message): void {
   if (message.type === 'voteRequest') {
-    answerVoteRequest(replica, from, message)
+    handleVoteRequest(replica, from, message)
     return
   }
-  if (message.term > replica.currentTerm && !isPromise(message)) {
+  if (message.term > replica.currentTerm && !isGrantedPreVote(message)) {
     becomeFollower(replica, message.term, null)
   }
   switch (message.type) {
@@ -115,14 +115,14 @@ function receive(replica: Replica, from: ReplicaId, message: Message): void {
         return
       }
       followLeader(replica, from)
-      return acceptAppend(replica, from, message)
+      return handleAppendEntries(replica, from, message)
     case 'voteReply':
-      return acceptVoteReply(replica, from, message)
+      return handleVoteReply(replica, from, message)
     case 'appendAccepted':
     case 'appendRejected':
-      return acceptAppendReply(replica, from, message)
+      return handleAppendReply(replica, from, message)
     case 'timeoutNow':
-      if (message.term === replica.currentTerm) campaignAtOnce(replica)
+      if (message.term === replica.currentTerm) campaignForTransfer(replica)
       return
     case 'termNotice':
       // The term is adopted above, or old.
@@ -131,19 +131,19 @@ function receive(replica: Replica, from: ReplicaId, message: Message): void {
 }
 
 /** True for a granted pre-vote, which names a term in which nobody has campaigned yet (9.6). */
-function isPromise(message: Message): boolean {
+function isGrantedPreVote(message: Message): boolean {
   return message.type === 'voteReply' && message.preVote && message.granted
 }
 
-function acceptAppendReply(
+function handleAppendReply(
   replica: Replica,
   from: ReplicaId,
   message: Extract<Message, { readonly type: 'appendAccepted' | 'appendRejected' }>,
 ): void {
   const { role } = replica
   if (role.name !== 'leader' || message.term !== replica.currentTerm) return
-  if (message.type === 'appendAccepted') acceptAppendAccepted(replica, role, from, message)
-  else acceptAppendRejected(replica, role, from, message)
+  if (message.type === 'appendAccepted') handleAppendAccepted(replica, role, from, message)
+  else handleAppendRejected(replica, role, from, message)
 }
 
 function heartbeat(replica: Replica, { from, term, commitIndex }: InputOf<'heartbeat'>): void {
@@ -168,7 +168,7 @@ function leaderLost(replica: Replica, from: ReplicaId): void {
   const { role } = replica
   if (role.name !== 'follower' || role.leader !== from) return
   role.leader = null
-  awaitTurn(replica, from)
+  staggerElection(replica, from)
 }
 
 /** One proposal is taken whatever its size. */
@@ -188,7 +188,7 @@ function propose(replica: Replica, input: InputOf<'propose' | 'proposeConfigurat
   const { bytes } = input
   if (!Number.isSafeInteger(bytes) || bytes < 0) violated('HOST', `a proposal of ${bytes} bytes`)
   if (!hasCapacityFor(role, limits, bytes)) return 'uncommittedFull'
-  appendOwnEntry(replica, role, bytes)
+  appendAsLeader(replica, role, bytes)
   return null
 }
 

@@ -5,18 +5,18 @@ import { becomeFollower, leaderOf, resetElectionTimer, send, sendAfterPersist, v
 import type { Replica } from './replica.ts'
 
 /** Answers a vote request, also from a replica that is no voter here: the sender may know a newer configuration (4.2.2, F9). */
-export function answerVoteRequest(replica: Replica, from: ReplicaId, message: VoteRequest): void {
+export function handleVoteRequest(replica: Replica, from: ReplicaId, message: VoteRequest): void {
   // This comes before any look at the term: a request that disturbs a live leader must not even raise the term (A12).
-  if (message.term < replica.currentTerm || (!message.transfer && mustDefer(replica))) {
+  if (message.term < replica.currentTerm || (!message.transfer && isInLeaderLease(replica))) {
     refuse(replica, from, message)
     return
   }
-  if (message.preVote) answerPreVote(replica, from, message)
-  else answerVote(replica, from, message)
+  if (message.preVote) handlePreVote(replica, from, message)
+  else handleVote(replica, from, message)
 }
 
 /** Answers a pre-vote. The answer promises nothing, so nothing is recorded and no timer reset (9.6). */
-function answerPreVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {
+function handlePreVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {
   if (message.term > replica.currentTerm && isUpToDate(replica, message)) {
     send(replica, from, { type: 'voteReply', term: message.term, preVote: true, granted: true })
   } else {
@@ -24,11 +24,11 @@ function answerPreVote(replica: Replica, from: ReplicaId, message: VoteRequest):
   }
 }
 
-function answerVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {
+function handleVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {
   if (message.term > replica.currentTerm) becomeFollower(replica, message.term, null)
   // The same candidate may ask again, since the reply may have been lost (A7).
-  const free = replica.votedFor === null ? leaderOf(replica) === null : replica.votedFor === from
-  if (!free || !isUpToDate(replica, message)) {
+  const canVote = replica.votedFor === null ? leaderOf(replica) === null : replica.votedFor === from
+  if (!canVote || !isUpToDate(replica, message)) {
     refuse(replica, from, message)
     return
   }
@@ -51,7 +51,7 @@ function refuse(replica: Replica, to: ReplicaId, { preVote }: VoteRequest): void
  * True if a leader lives, as far as this replica knows. A leader hears of itself. A voter that has just started may have forgotten one,
  * and waits (A16, docs/internals/time.md).
  */
-function mustDefer(replica: Replica): boolean {
+function isInLeaderLease(replica: Replica): boolean {
   const { now, role, silentUntil, leaderHeardAt, limits } = replica
   if (role.name === 'leader' || now < silentUntil) return true
   return now - leaderHeardAt < limits.electionTimeoutMsMin

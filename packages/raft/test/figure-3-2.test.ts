@@ -1,5 +1,5 @@
 // Random networks, disks, crashes, members and snapshots over real cores: the properties of Figure 3.2 and of leases hold at
-// every step (support/properties.ts, support/world.ts).
+// every step (support/properties.ts, support/test-cluster.ts).
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { heal } from './support/chaos.ts'

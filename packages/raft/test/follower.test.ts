@@ -1,12 +1,12 @@
 // The follower's side of log replication (dissertation 3.5) with an asynchronous disk.
 import { describe, expect, test } from 'vitest'
 import { InvariantViolation } from '../src/index.ts'
-import { Lone, messages } from './support/lone.ts'
-import { configurationOf } from './support/world.ts'
+import { SingleReplica, messages } from './support/single-replica.ts'
+import { configurationOf } from './support/test-cluster.ts'
 
 describe('appends', () => {
   test('"reply false if log does not contain an entry at prevLogIndex whose term matches prevLogTerm" (Figure 3.1)', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 2] })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 2] })
     expect(messages(lone.append(3, [5, 3], [3]))).toMatchObject([
       { type: 'appendRejected', rejectedIndex: 5, hintIndex: 3, hintTerm: 2 },
     ])
@@ -20,14 +20,14 @@ describe('appends', () => {
   })
 
   test('"if an existing entry conflicts with a new one, delete it and all that follow it" (Figure 3.1, B8)', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 2, 2] })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 2, 2] })
     const effects = lone.append(3, [1, 1], [1, 3])
     expect(lone.terms()).toEqual([1, 1, 3])
     expect(effects.persist?.entries).toEqual([{ index: 3, term: 3, bytes: 1 }])
   })
 
   test('B2, B4: a late append that the log already holds erases nothing behind it', () => {
-    const lone = new Lone({ term: 2, terms: [1, 2, 2, 2] })
+    const lone = new SingleReplica({ term: 2, terms: [1, 2, 2, 2] })
     const effects = lone.append(2, [1, 1], [2])
     expect(lone.terms()).toEqual([1, 2, 2, 2])
     expect(effects.persist).toBe(null)
@@ -35,24 +35,24 @@ describe('appends', () => {
   })
 
   test('B3: acknowledges only what the message proves, not its own tail', () => {
-    const lone = new Lone({ term: 2, terms: [1, 1, 1, 1] })
+    const lone = new SingleReplica({ term: 2, terms: [1, 1, 1, 1] })
     expect(messages(lone.append(3, [2, 1], []))).toMatchObject([{ type: 'appendAccepted', matchIndex: 2 }])
   })
 
   test('commits only what the message proves, though the leader has committed more', () => {
-    const lone = new Lone({ term: 2, terms: [1, 1, 1, 1] })
+    const lone = new SingleReplica({ term: 2, terms: [1, 1, 1, 1] })
     expect(lone.append(3, [2, 1], [], 4).commitIndex).toBe(2)
   })
 
   test('B6: the commit index does not go back with an older message', () => {
-    const lone = new Lone({ term: 1, terms: [1, 1, 1], commitIndex: 3 })
+    const lone = new SingleReplica({ term: 1, terms: [1, 1, 1], commitIndex: 3 })
     expect(lone.append(1, [0, 0], [1], 1).commitIndex).toBe(null)
     expect(lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 1 }).commitIndex).toBe(null)
     expect(lone.raft.commitIndex).toBe(3)
   })
 
   test('B10: an append behind a compacted log is accepted, also one that begins within it', () => {
-    const lone = new Lone({ term: 3, compacted: { index: 10, term: 2 }, terms: [2, 3] })
+    const lone = new SingleReplica({ term: 3, compacted: { index: 10, term: 2 }, terms: [2, 3] })
     expect(messages(lone.append(3, [10, 2], [2]))).toMatchObject([{ type: 'appendAccepted', matchIndex: 11 }])
     expect(messages(lone.append(3, [8, 1], [1, 2, 2, 3, 3]))).toMatchObject([
       { type: 'appendAccepted', matchIndex: 13 },
@@ -62,15 +62,15 @@ describe('appends', () => {
   })
 
   test('a committed entry is never replaced: a leader that contradicts it breaks an invariant', () => {
-    const lone = new Lone({ term: 2, terms: [1, 2], commitIndex: 2 })
+    const lone = new SingleReplica({ term: 2, terms: [1, 2], commitIndex: 2 })
     expect(() => lone.append(3, [1, 1], [3])).toThrow('COMMITTED_CONFLICT')
-    expect(() => new Lone({ term: 2, terms: [1, 2], commitIndex: 2 }).append(3, [2, 1], [])).toThrow(
+    expect(() => new SingleReplica({ term: 2, terms: [1, 2], commitIndex: 2 }).append(3, [2, 1], [])).toThrow(
       'COMMITTED_CONFLICT',
     )
   })
 
   test('entries that no leader can have sent change nothing', () => {
-    const lone = new Lone({ term: 3 })
+    const lone = new SingleReplica({ term: 3 })
     const entry = (index: number, term: number) => ({ index, term, bytes: 1 })
     for (const entries of [
       [entry(2, 3)],
@@ -93,7 +93,7 @@ describe('appends', () => {
 
 describe('acknowledgements wait for the disk', () => {
   test('rule 11: what the step wrote is acknowledged behind its own persist', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     const effects = lone.append(1, [0, 0], [1])
     expect(effects.send).toEqual([])
     expect(effects.persist?.number).toBe(1)
@@ -104,7 +104,7 @@ describe('acknowledgements wait for the disk', () => {
   })
 
   test('a duplicate of what is not yet durable is acknowledged behind the pending write, too', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1])
     const again = lone.append(1, [0, 0], [1])
     expect(again.persist).toBe(null)
@@ -113,7 +113,7 @@ describe('acknowledgements wait for the disk', () => {
   })
 
   test('B12: an index is durable when the last persist that wrote it has ended', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1, 1, 1])
     lone.append(2, [1, 1], [2])
     lone.append(3, [1, 1], [1, 1])
@@ -126,32 +126,34 @@ describe('acknowledgements wait for the disk', () => {
   })
 
   test('the end of a persist that never began breaks an invariant', () => {
-    expect(() => new Lone().step({ type: 'persisted', number: 1 })).toThrow('HOST')
+    expect(() => new SingleReplica().step({ type: 'persisted', number: 1 })).toThrow('HOST')
   })
 })
 
 describe('what a leader knows to be held here', () => {
   test('a capped commit index beyond the log proves that acknowledged entries are lost', () => {
-    const lone = new Lone({ term: 1, terms: [1, 1] })
+    const lone = new SingleReplica({ term: 1, terms: [1, 1] })
     const act = (): unknown => lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 3 })
     expect(act).toThrow(InvariantViolation)
     expect(act).toThrow('LOST_ACKNOWLEDGED')
   })
 
   test('a disk that holds less than was committed is refused at start', () => {
-    expect(() => new Lone({ term: 1, terms: [1], commitIndex: 2 })).toThrow('LOST_ACKNOWLEDGED')
-    expect(() => new Lone({ term: 1, terms: [2] })).toThrow('LOST_ACKNOWLEDGED')
+    expect(() => new SingleReplica({ term: 1, terms: [1], commitIndex: 2 })).toThrow('LOST_ACKNOWLEDGED')
+    expect(() => new SingleReplica({ term: 1, terms: [2] })).toThrow('LOST_ACKNOWLEDGED')
   })
 
   test('a term that only a snapshot has recorded may have entries', () => {
-    const lone = new Lone({ term: 5, compacted: { index: 100, term: 7 } })
+    const lone = new SingleReplica({ term: 5, compacted: { index: 100, term: 7 } })
     // The term is recorded already, so only entries are written.
     expect(lone.append(7, [100, 7], [7]).persist).toMatchObject({
       hardState: null,
       entries: [{ index: 101 }],
     })
-    expect(new Lone({ term: 5, compacted: { index: 100, term: 7 }, terms: [7] }).raft.currentTerm).toBe(7)
-    expect(() => new Lone({ term: 5, compacted: { index: 100, term: 7 }, terms: [8] })).toThrow(
+    expect(
+      new SingleReplica({ term: 5, compacted: { index: 100, term: 7 }, terms: [7] }).raft.currentTerm,
+    ).toBe(7)
+    expect(() => new SingleReplica({ term: 5, compacted: { index: 100, term: 7 }, terms: [8] })).toThrow(
       'LOST_ACKNOWLEDGED',
     )
   })
@@ -162,7 +164,7 @@ describe('snapshots', () => {
   const snapshot = { type: 'snapshotInstalled', from: 2, configuration } as const
 
   test('C2, C3: a snapshot above the log replaces it, and what the discarded log said of members', () => {
-    const lone = new Lone({
+    const lone = new SingleReplica({
       term: 3,
       terms: [1, 1],
       configurations: [
@@ -184,13 +186,13 @@ describe('snapshots', () => {
   })
 
   test('a log that conflicts with the snapshot is discarded as a whole', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 1, 1] })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 1, 1] })
     lone.step({ ...snapshot, index: 2, term: 2 })
     expect(lone.raft.lastIndex).toBe(2)
   })
 
   test('a log that holds the last entry of the snapshot keeps what follows: it may be acknowledged', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 1, 1] })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 1, 1] })
     lone.step({ ...snapshot, index: 2, term: 1 })
     expect([lone.raft.commitIndex, lone.raft.lastIndex, lone.raft.termAt(1), lone.raft.termAt(3)]).toEqual([
       2,
@@ -201,7 +203,7 @@ describe('snapshots', () => {
   })
 
   test('C8, C15: one at or below the commit index changes nothing and is answered with the commit index', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 1], commitIndex: 3 })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 1], commitIndex: 3 })
     const effects = lone.step({ ...snapshot, index: 2, term: 1 })
     expect(effects.commitIndex).toBe(null)
     expect(messages(effects)).toEqual([{ type: 'appendAccepted', term: 3, matchIndex: 3 }])
@@ -209,7 +211,7 @@ describe('snapshots', () => {
   })
 
   test('writes that were under way when it replaced the log make nothing durable or undone', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1, 1])
     lone.step({ ...snapshot, index: 9, term: 1 })
     expect(lone.raft.durableIndex).toBe(9)
@@ -218,7 +220,7 @@ describe('snapshots', () => {
   })
 
   test('C17: a snapshot of a higher term is news of that term', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     expect(lone.step({ ...snapshot, index: 9, term: 4 }).persist?.hardState).toEqual({
       currentTerm: 4,
       votedFor: null,
@@ -226,7 +228,7 @@ describe('snapshots', () => {
   })
 
   test('C1: term and vote survive compaction and installation', () => {
-    const lone = new Lone({ term: 3, votedFor: 2, terms: [1, 1] })
+    const lone = new SingleReplica({ term: 3, votedFor: 2, terms: [1, 1] })
     lone.step({ ...snapshot, index: 9, term: 2 })
     expect(lone.raft.currentTerm).toBe(3)
     const other = lone.receive(3, {
@@ -241,7 +243,7 @@ describe('snapshots', () => {
   })
 
   test('compaction beyond what is applied breaks an invariant', () => {
-    const lone = new Lone({ term: 1, terms: [1, 1], commitIndex: 1 })
+    const lone = new SingleReplica({ term: 1, terms: [1, 1], commitIndex: 1 })
     expect(() => lone.step({ type: 'compacted', index: 2 })).toThrow('COMPACTED_TOO_FAR')
   })
 })

@@ -1,8 +1,8 @@
 // The leader's side: windows and limits, commitment, membership, reads.
 import { describe, expect, test } from 'vitest'
 import { type Effects, type Message, noEffects } from '../src/index.ts'
-import { Lone, messages } from './support/lone.ts'
-import { configurationOf } from './support/world.ts'
+import { SingleReplica, messages } from './support/single-replica.ts'
+import { configurationOf } from './support/test-cluster.ts'
 
 /** Returns the indexes of each append to a peer. */
 function appendsTo(effects: Effects, peer: number): number[][] {
@@ -11,14 +11,14 @@ function appendsTo(effects: Effects, peer: number): number[][] {
   )
 }
 
-function leader(past: ConstructorParameters<typeof Lone>[0] = {}): Lone {
-  const lone = new Lone({ term: 1, ...past })
+function leader(past: ConstructorParameters<typeof SingleReplica>[0] = {}): SingleReplica {
+  const lone = new SingleReplica({ term: 1, ...past })
   lone.lead()
   return lone
 }
 
 /** Makes a leader whose no-op is committed and whose peers are in the replicate state. */
-function settled(past: ConstructorParameters<typeof Lone>[0] = {}): Lone {
+function settled(past: ConstructorParameters<typeof SingleReplica>[0] = {}): SingleReplica {
   const lone = leader(past)
   const { voters, learners } = lone.raft.configuration
   for (const peer of [...voters, ...learners])
@@ -26,7 +26,7 @@ function settled(past: ConstructorParameters<typeof Lone>[0] = {}): Lone {
   return lone
 }
 
-const confirm = (lone: Lone, from: number, round: number, term = lone.raft.currentTerm): Effects =>
+const confirm = (lone: SingleReplica, from: number, round: number, term = lone.raft.currentTerm): Effects =>
   lone.step({ type: 'confirmed', from, term, round, sentAt: lone.now })
 
 test('a step that has nothing to say returns the same object, and what another one said stays as it was', () => {
@@ -48,7 +48,7 @@ test('a step that has nothing to say returns the same object, and what another o
 
 describe('replication', () => {
   test('D1: winning appends a no-op, reported, written and sent in the same step (6.4)', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     const won = lone.lead()
     expect(won.appended).toEqual([{ index: 1, term: 2, bytes: 0 }])
     expect(won.persist?.entries).toEqual(won.appended)
@@ -133,7 +133,12 @@ describe('commitment', () => {
   })
 
   test('B11, D10: alone, nothing is committed or read before the own disk has it', () => {
-    const lone = new Lone({ term: 3, terms: [1, 3], configuration: configurationOf([1]), commitIndex: 1 })
+    const lone = new SingleReplica({
+      term: 3,
+      terms: [1, 3],
+      configuration: configurationOf([1]),
+      commitIndex: 1,
+    })
     const retry = lone.step({ type: 'tick' })
     expect(lone.raft.role).toBe('candidate')
     const won = lone.persist(retry)
@@ -218,7 +223,7 @@ describe('reads', () => {
 })
 
 describe('membership changes (4.3)', () => {
-  const change = (lone: Lone, voters: number[], learners: number[] = []): Effects =>
+  const change = (lone: SingleReplica, voters: number[], learners: number[] = []): Effects =>
     lone.step({ type: 'proposeConfiguration', voters, learners })
 
   test('F1: none before an entry of the term is committed, none while another one is in flight', () => {

@@ -4,9 +4,9 @@ import { describe, expect, test, vi } from 'vitest'
 import type { Configuration } from '../src/index.ts'
 import { perform } from './support/chaos.ts'
 import type { Operation } from './support/chaos.ts'
-import { Lone } from './support/lone.ts'
+import { SingleReplica } from './support/single-replica.ts'
 import { chance, numRuns, runsTimeoutMs } from './support/scenario.ts'
-import { World, configurationOf } from './support/world.ts'
+import { RaftTestCluster, configurationOf } from './support/test-cluster.ts'
 
 vi.setConfig({ testTimeout: runsTimeoutMs })
 
@@ -14,18 +14,18 @@ vi.setConfig({ testTimeout: runsTimeoutMs })
 const LEASE_MS = 75
 
 /** Makes a leader of term 2 whose no-op is committed, and which nobody has confirmed. */
-function leader(configuration: Configuration = configurationOf([1, 2, 3])): Lone {
-  const lone = new Lone({ term: 1, configuration })
+function leader(configuration: Configuration = configurationOf([1, 2, 3])): SingleReplica {
+  const lone = new SingleReplica({ term: 1, configuration })
   lone.lead()
   for (const peer of configuration.voters) if (peer !== 1) lone.accepted(peer, 1)
   return lone
 }
 
-const confirm = (lone: Lone, from: number, sentAt: number, term = 2): void =>
+const confirm = (lone: SingleReplica, from: number, sentAt: number, term = 2): void =>
   void lone.step({ type: 'confirmed', from, term, round: 1, sentAt })
 
 /** Returns when the lease began, null without one. */
-function began(lone: Lone): number | null {
+function began(lone: SingleReplica): number | null {
   const until = lone.raft.leaseUntil(lone.now)
   return until === 0 ? null : until - LEASE_MS
 }
@@ -109,7 +109,7 @@ describe('a lease', () => {
   })
 
   test('D1: there is none before an entry of the term is committed, nor an age for stale reads', () => {
-    const lone = new Lone({ term: 1, terms: [1] })
+    const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.lead()
     for (const peer of [2, 3]) confirm(lone, peer, lone.now)
     expect([began(lone), lone.raft.confirmedSentAt(lone.now)]).toEqual([null, null])
@@ -174,7 +174,7 @@ interface Step {
 }
 
 /** Chooses all but a leader, all but one, or any. The first two are the sets that can break a lease. */
-function someOf(world: World, choice: number): Set<number> {
+function someOf(world: RaftTestCluster, choice: number): Set<number> {
   const ids = [...world.hosts.keys()]
   const bits = Math.floor(choice / 3)
   if (choice % 3 === 0) return new Set(ids.filter((id) => world.host(id).raft?.role !== 'leader'))
@@ -182,7 +182,7 @@ function someOf(world: World, choice: number): Set<number> {
   return new Set(ids.filter((id) => ((bits >> id) & 1) === 1))
 }
 
-function meet(world: World, ids: ReadonlySet<number>, ms: number): void {
+function meet(world: RaftTestCluster, ids: ReadonlySet<number>, ms: number): void {
   world.now += ms
   for (const id of ids) world.tick(id)
   for (const id of ids) world.heartbeat(id)
@@ -223,7 +223,7 @@ const ownSteps = {
       world.tick(id)
     }
   },
-} satisfies Record<string, (world: World, a: number, b: number) => void>
+} satisfies Record<string, (world: RaftTestCluster, a: number, b: number) => void>
 
 const step = (kind: Step['kind'], weight: number): { weight: number; arbitrary: fc.Arbitrary<Step> } => ({
   weight,
@@ -248,7 +248,7 @@ const trial: fc.Arbitrary<Trial> = fc.array(
   { minLength: 2, maxLength: 12 },
 )
 
-function play(world: World, { kind, a, b }: Step): void {
+function play(world: RaftTestCluster, { kind, a, b }: Step): void {
   if (kind in ownSteps) ownSteps[kind as keyof typeof ownSteps](world, a, b)
   else perform(world, { kind: kind as Operation['kind'], a, b })
 }
@@ -261,9 +261,9 @@ test('while a lease lasts nobody else has one, nor commits, and no read is stale
       fc.integer({ min: 2, max: 5 }),
       fc.array(trial, { minLength: 5, maxLength: 15, size: 'max' }),
       (seed, voters, trials) => {
-        const world = new World({ voters: [1, 2, 3, 4, 5].slice(0, voters), draw: chance(seed) })
+        const world = new RaftTestCluster({ voters: [1, 2, 3, 4, 5].slice(0, voters), draw: chance(seed) })
         world.addHost(voters + 1)
-        // World asks for leases after every step of every core (support/world.ts).
+        // World asks for leases after every step of every core (support/test-cluster.ts).
         for (const each of trials) {
           world.settle(700)
           for (const one of each) play(world, one)

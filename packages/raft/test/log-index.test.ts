@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { EntryMeta } from '../src/index.ts'
 import { LogIndex } from '../src/log-index.ts'
 import { RECOVERED_ENTRY_BYTES } from '../src/limits.ts'
-import { configurationOf } from './support/world.ts'
+import { configurationOf } from './support/test-cluster.ts'
 
 const initial = configurationOf([1])
 

@@ -5,9 +5,9 @@ import type { Configuration, Effects } from '../src/index.ts'
 import { enterConfiguration, leaveConfiguration } from '../src/configuration-change.ts'
 import { sorted } from '../src/membership.ts'
 import { isQuorum } from '../src/quorum.ts'
-import { Lone } from './support/lone.ts'
+import { SingleReplica } from './support/single-replica.ts'
 import { chance, numRuns, runsTimeoutMs } from './support/scenario.ts'
-import { World, configurationOf } from './support/world.ts'
+import { RaftTestCluster, configurationOf } from './support/test-cluster.ts'
 
 vi.setConfig({ testTimeout: runsTimeoutMs })
 
@@ -27,9 +27,9 @@ function parse(text: string): Configuration {
 }
 
 /** Makes a leader of the configuration in `text`; every member is up to date and heard. */
-function leaderOf(text: string, past: ConstructorParameters<typeof Lone>[0] = {}): Lone {
+function leaderOf(text: string, past: ConstructorParameters<typeof SingleReplica>[0] = {}): SingleReplica {
   const configuration = parse(text)
-  const lone = new Lone({ term: 1, configuration, ...past })
+  const lone = new SingleReplica({ term: 1, configuration, ...past })
   lone.lead()
   for (const peer of [...configuration.voters, ...configuration.learners]) {
     if (peer !== 1) lone.accepted(peer, lone.raft.lastIndex)
@@ -37,7 +37,7 @@ function leaderOf(text: string, past: ConstructorParameters<typeof Lone>[0] = {}
   return lone
 }
 
-const proposeChange = (lone: Lone, { voters, learners }: Request): Effects =>
+const proposeChange = (lone: SingleReplica, { voters, learners }: Request): Effects =>
   lone.step({ type: 'proposeConfiguration', voters, learners })
 
 describe('what a request leads to (4.3)', () => {
@@ -119,12 +119,12 @@ describe('what is refused, and why', () => {
   )
 
   test.each([
-    ['a follower', 'notLeader', (): Lone => new Lone({ term: 1 })],
+    ['a follower', 'notLeader', (): SingleReplica => new SingleReplica({ term: 1 })],
     [
       'a leader without a committed entry of its term (F1)',
       'changeInFlight',
-      (): Lone => {
-        const lone = new Lone({ term: 1 })
+      (): SingleReplica => {
+        const lone = new SingleReplica({ term: 1 })
         lone.lead()
         return lone
       },
@@ -132,7 +132,7 @@ describe('what is refused, and why', () => {
     [
       'a leader with an uncommitted change of learners',
       'changeInFlight',
-      (): Lone => {
+      (): SingleReplica => {
         const lone = leaderOf('1 2 3;')
         proposeChange(lone, parse('1 2 3; 4'))
         return lone
@@ -141,7 +141,7 @@ describe('what is refused, and why', () => {
     [
       'a leader in a joint configuration, also a committed one',
       'changeInFlight',
-      (): Lone => {
+      (): SingleReplica => {
         const lone = leaderOf('1 2 3;')
         lone.persist(proposeChange(lone, parse('1 2;')))
         lone.accepted(2, 2)
@@ -152,12 +152,12 @@ describe('what is refused, and why', () => {
     [
       'a leader that found a joint configuration and has committed nothing yet (F2)',
       'changeInFlight',
-      (): Lone => {
+      (): SingleReplica => {
         const configurations = [
           { index: 0, configuration: parse('1 2 3;') },
           { index: 1, configuration: parse('1 2; | 1 2 3;') },
         ]
-        const lone = new Lone({ term: 1, terms: [1], configurations, commitIndex: 1 })
+        const lone = new SingleReplica({ term: 1, terms: [1], configurations, commitIndex: 1 })
         lone.lead()
         return lone
       },
@@ -165,7 +165,7 @@ describe('what is refused, and why', () => {
     [
       'a leader that hands over',
       'transferring',
-      (): Lone => {
+      (): SingleReplica => {
         const lone = leaderOf('1 2 3;')
         lone.step({ type: 'transferLeadership', to: 2 })
         return lone
@@ -242,7 +242,7 @@ describe('sequences of changes whose leader crashes at any moment (F5, F6)', () 
 
   const byBits = (bits: number): number[] => [1, 2, 3, 4, 5, 6].filter((id) => ((bits >> (id - 1)) & 1) === 1)
 
-  const settled = (world: World): Configuration => {
+  const settled = (world: RaftTestCluster): Configuration => {
     for (const id of world.hosts.keys()) world.restart(id)
     // Split votes take several timeouts, and a new replica waits for its snapshot.
     for (let round = 0; round < 60 && world.leaders.length !== 1; round++) world.settle(300)
@@ -259,7 +259,7 @@ describe('sequences of changes whose leader crashes at any moment (F5, F6)', () 
     const isFloor = (): boolean =>
       floor.whole > runs / 4 && floor.none > runs / 20 && floor.refused > runs / 4
     const all = fc.property(fc.nat(), fc.array(change, { minLength: 2, maxLength: 6 }), (seed, changes) => {
-      const world = new World({ voters: [1, 2, 3], learners: [4, 5, 6], draw: chance(seed) })
+      const world = new RaftTestCluster({ voters: [1, 2, 3], learners: [4, 5, 6], draw: chance(seed) })
       let current = settled(world)
       for (const { voters, learners, delivered, synced, crashed, survivors, compacted } of changes) {
         const [leader] = world.leaders

@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest'
 import type { Effects, Raft } from '../src/index.ts'
 import { perform, weights } from './support/chaos.ts'
 import type { Operation } from './support/chaos.ts'
-import { Lone } from './support/lone.ts'
-import { World } from './support/world.ts'
+import { SingleReplica } from './support/single-replica.ts'
+import { RaftTestCluster } from './support/test-cluster.ts'
 
 const kinds = Object.keys(weights) as Operation['kind'][]
 
@@ -40,7 +40,7 @@ const nothing: Effects = {
 }
 
 /** Checks for every tick that was not asked for that it had no effect. */
-class Watched extends World {
+class Watched extends RaftTestCluster {
   idle = 0
 
   override tick(id: number): void {
@@ -79,13 +79,13 @@ describe('a tick', () => {
   })
 
   test('is not needed by a follower that hears its leader, and then at its election deadline', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     expect([lone.raft.nextTickAt(), lone.raft.silentAt]).toEqual([Infinity, lone.now + 300])
   })
 
   test('is needed by a leader for what is unanswered, and else when it loses contact', () => {
-    const lone = new Lone()
+    const lone = new SingleReplica()
     lone.lead()
     // No peer has answered in this term yet: the leader asks again, but seldom.
     expect(lone.raft.nextTickAt()).toBe(lone.now + 600)
@@ -97,7 +97,7 @@ describe('a tick', () => {
   })
 
   test('is needed sooner for a peer that answered what was not stepped yet', () => {
-    const lone = new Lone()
+    const lone = new SingleReplica()
     lone.lead()
     const { raft, now } = lone
     expect(raft.nextTickAt()).toBe(now + 600)
@@ -106,7 +106,7 @@ describe('a tick', () => {
   })
 
   test('a heartbeat stepped late, at the moment it was heard, leaves the replica as one stepped in time', () => {
-    const [prompt, late] = [new Lone({ term: 1 }), new Lone({ term: 1 })]
+    const [prompt, late] = [new SingleReplica({ term: 1 }), new SingleReplica({ term: 1 })]
     for (const at of [0, 50, 100, 150]) {
       prompt.raft.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0, now: 10_000 + at, draw: 0.5 })
     }

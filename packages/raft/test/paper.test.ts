@@ -2,18 +2,18 @@
 // the sentences that are missing here.
 import { describe, expect, test } from 'vitest'
 import type { Effects } from '../src/index.ts'
-import { Lone, messages } from './support/lone.ts'
-import { configurationOf } from './support/world.ts'
+import { SingleReplica, messages } from './support/single-replica.ts'
+import { configurationOf } from './support/test-cluster.ts'
 
-const preVote = (lone: Lone, from: number): Effects =>
+const preVote = (lone: SingleReplica, from: number): Effects =>
   lone.receive(from, { type: 'voteReply', term: lone.raft.currentTerm + 1, preVote: true, granted: true })
 
-const voteFor = (lone: Lone, from: number): Effects =>
+const voteFor = (lone: SingleReplica, from: number): Effects =>
   lone.receive(from, { type: 'voteReply', term: lone.raft.currentTerm, preVote: false, granted: true })
 
 /** Makes a candidate of term 2 whose own vote is durable. */
-function candidate(voters: readonly number[] = [1, 2, 3], terms: readonly number[] = [1]): Lone {
-  const lone = new Lone({ term: 1, terms, configuration: configurationOf(voters) })
+function candidate(voters: readonly number[] = [1, 2, 3], terms: readonly number[] = [1]): SingleReplica {
+  const lone = new SingleReplica({ term: 1, terms, configuration: configurationOf(voters) })
   lone.step({ type: 'tick' })
   let requested: Effects | null = null
   for (const voter of voters.slice(1)) {
@@ -24,8 +24,8 @@ function candidate(voters: readonly number[] = [1, 2, 3], terms: readonly number
   return lone
 }
 
-function leader(voters: readonly number[] = [1, 2, 3]): Lone {
-  const lone = new Lone({ term: 1, configuration: configurationOf(voters) })
+function leader(voters: readonly number[] = [1, 2, 3]): SingleReplica {
+  const lone = new SingleReplica({ term: 1, configuration: configurationOf(voters) })
   lone.lead()
   for (const peer of voters.slice(1)) lone.accepted(peer, 1)
   return lone
@@ -40,18 +40,18 @@ const appends = (effects: Effects, to: number): readonly (readonly number[])[] =
 
 describe('3.3, 3.8: terms and what is kept', () => {
   test('3.4: a server starts as a follower, without a leader, in the term that its disk knows', () => {
-    const lone = new Lone({ term: 7, votedFor: 2, terms: [3, 7] })
+    const lone = new SingleReplica({ term: 7, votedFor: 2, terms: [3, 7] })
     expect([lone.raft.role, lone.raft.leader, lone.raft.currentTerm]).toEqual(['follower', null, 7])
   })
 
   test('3.8: the commit index may start again from what the checkpoint covers, and only leaders bring it forward', () => {
-    const lone = new Lone({ term: 3, terms: [1, 1, 3], commitIndex: 1 })
+    const lone = new SingleReplica({ term: 3, terms: [1, 1, 3], commitIndex: 1 })
     expect(lone.raft.commitIndex).toBe(1)
     expect(lone.append(3, [3, 3], [], 3).commitIndex).toBe(3)
   })
 
   test('3.8: a term is on the disk before anything is said in it', () => {
-    const requested = new Lone({ term: 1, configuration: configurationOf([1, 2]) })
+    const requested = new SingleReplica({ term: 1, configuration: configurationOf([1, 2]) })
     requested.step({ type: 'tick' })
     const effects = preVote(requested, 2)
     expect(effects.persist?.hardState).toEqual({ currentTerm: 2, votedFor: 1 })
@@ -61,7 +61,7 @@ describe('3.3, 3.8: terms and what is kept', () => {
 
 describe('3.4, 9.6: elections', () => {
   test.each(['append', 'heartbeat'] as const)('a follower that hears the leader (%s) stays one', (kind) => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     for (let count = 0; count < 20; count++) {
       lone.now += 250
       if (kind === 'append') lone.append(1, [0, 0], [])
@@ -76,7 +76,7 @@ describe('3.4, 9.6: elections', () => {
     [0.5, 450],
     [0.999, 599.7],
   ])('the timeout is drawn from a fixed range: with chance %d it is %d ms', (draw, timeoutMs) => {
-    const { raft } = new Lone({ term: 1 })
+    const { raft } = new SingleReplica({ term: 1 })
     const base = { now: 20_000, draw } as const
     raft.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0, ...base })
     raft.step({ type: 'tick', now: base.now + timeoutMs - 0.1, draw })
@@ -86,14 +86,14 @@ describe('3.4, 9.6: elections', () => {
   })
 
   test('9.6: a server asks whether it could win before it raises its term, and an answer promises nothing', () => {
-    const lone = new Lone({ term: 4, terms: [1, 4] })
+    const lone = new SingleReplica({ term: 4, terms: [1, 4] })
     const effects = lone.step({ type: 'tick' })
     expect([lone.raft.role, lone.raft.currentTerm, effects.persist]).toEqual(['preCandidate', 4, null])
     expect(messages(effects)).toEqual([
       { type: 'voteRequest', term: 5, preVote: true, lastIndex: 2, lastTerm: 4, transfer: false },
       { type: 'voteRequest', term: 5, preVote: true, lastIndex: 2, lastTerm: 4, transfer: false },
     ])
-    const voter = new Lone({ self: 2, term: 4, terms: [1, 4] })
+    const voter = new SingleReplica({ self: 2, term: 4, terms: [1, 4] })
     for (const from of [1, 3]) {
       const request = { type: 'voteRequest', term: 5, preVote: true, lastIndex: 2, lastTerm: 4 } as const
       const answered = voter.receive(from, { ...request, transfer: false })
@@ -102,7 +102,7 @@ describe('3.4, 9.6: elections', () => {
   })
 
   test('a candidate raises its term, votes for itself and asks every other voter', () => {
-    const lone = new Lone({ term: 1, configuration: configurationOf([1, 2, 3], [4]) })
+    const lone = new SingleReplica({ term: 1, configuration: configurationOf([1, 2, 3], [4]) })
     lone.step({ type: 'tick' })
     const effects = preVote(lone, 3)
     expect(effects.persist?.hardState).toEqual({ currentTerm: 2, votedFor: 1 })
@@ -160,7 +160,7 @@ describe('3.4, 9.6: elections', () => {
 
 describe('3.5: log replication', () => {
   test('a leader first believes that everyone has what it has: the first append stands behind its old end', () => {
-    const lone = new Lone({ term: 2, terms: [1, 1, 2] })
+    const lone = new SingleReplica({ term: 2, terms: [1, 1, 2] })
     expect(appends(lone.lead(), 2)).toEqual([[3, 4]])
   })
 
@@ -172,7 +172,11 @@ describe('3.5: log replication', () => {
   })
 
   test('an entry is committed on a majority, and with it everything before it, also what earlier leaders made', () => {
-    const lone = new Lone({ term: 3, terms: [1, 2, 3], configuration: configurationOf([1, 2, 3, 4, 5]) })
+    const lone = new SingleReplica({
+      term: 3,
+      terms: [1, 2, 3],
+      configuration: configurationOf([1, 2, 3, 4, 5]),
+    })
     lone.lead()
     expect(lone.accepted(2, 4).commitIndex).toBe(null)
     expect(lone.accepted(3, 4).commitIndex).toBe(4)
@@ -196,7 +200,7 @@ describe('3.5: log replication', () => {
     const lone = leader()
     const sent = lone.step({ type: 'propose', bytes: 1 }).send[0]?.message
     expect(sent).toMatchObject({ type: 'appendRequest', commitIndex: 1 })
-    const follower = new Lone({ self: 2, term: 2 })
+    const follower = new SingleReplica({ self: 2, term: 2 })
     expect(follower.append(2, [0, 0], [2, 2], 1).commitIndex).toBe(1)
     expect(() => follower.step({ type: 'applied', index: 2 })).toThrow('HOST')
   })
@@ -212,7 +216,7 @@ describe('3.5: log replication', () => {
   })
 
   test('after a refusal the leader goes back and asks again, until the logs meet', () => {
-    const lone = new Lone({ term: 5, terms: [1, 1, 4, 4, 5] })
+    const lone = new SingleReplica({ term: 5, terms: [1, 1, 4, 4, 5] })
     expect(appends(lone.lead(), 2)).toEqual([[5, 6]])
     const reject = (rejectedIndex: number, hintIndex: number, hintTerm: number): Effects =>
       lone.receive(2, { type: 'appendRejected', term: 6, rejectedIndex, hintIndex, hintTerm })
@@ -223,7 +227,7 @@ describe('3.5: log replication', () => {
   })
 
   test('an append or a vote request that arrives twice does no harm (3.7)', () => {
-    const lone = new Lone({ term: 1, terms: [1] })
+    const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.append(1, [1, 1], [1, 1], 3)
     const before = [lone.raft.lastIndex, lone.raft.commitIndex]
     expect(lone.append(1, [1, 1], [1, 1], 3).persist).toBe(null)
@@ -241,7 +245,7 @@ describe('3.10: leadership transfer', () => {
   })
 
   test('the target starts an election at once, without waiting and without asking first', () => {
-    const lone = new Lone({ term: 1, terms: [1] })
+    const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     const onTimeoutNow = lone.receive(2, { type: 'timeoutNow', term: 1 })
     expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 2])
@@ -255,27 +259,27 @@ describe('3.10: leadership transfer', () => {
 describe('4: cluster membership changes', () => {
   const joined = { voters: [1, 2, 3, 4], outgoing: [1, 2, 3], learners: [], learnersNext: [] }
 
-  function receiveTimeoutNow(lone: Lone, commitIndex = 0): Effects {
+  function receiveTimeoutNow(lone: SingleReplica, commitIndex = 0): Effects {
     const entries = [{ index: 1, term: 1, bytes: 9, configuration: joined }]
     const request = { type: 'appendRequest', term: 1, previousIndex: 0, previousTerm: 0 } as const
     return lone.receive(2, { ...request, entries, commitIndex })
   }
 
   test('4.1: a server uses the newest configuration in its log, committed or not', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     receiveTimeoutNow(lone)
     expect([lone.raft.configuration, lone.raft.commitIndex]).toEqual([joined, 0])
   })
 
   test('4.1: a server whose newest configuration is truncated falls back to the one before (C2, F5)', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     receiveTimeoutNow(lone)
     lone.append(2, [0, 0], [2])
     expect([lone.raft.configuration, lone.raft.configurationIndex]).toEqual([configurationOf([1, 2, 3]), 0])
   })
 
   test('4.1: appends of a leader that is not in the own configuration are accepted', () => {
-    const lone = new Lone({ term: 1, configuration: configurationOf([1]) })
+    const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'appendRequest', term: 3, previousIndex: 0, previousTerm: 0 } as const
     const effects = lone.receive(9, {
       ...request,
@@ -287,24 +291,24 @@ describe('4: cluster membership changes', () => {
   })
 
   test('4.1: a vote is given to a candidate that is not in the own configuration (F9)', () => {
-    const lone = new Lone({ term: 1, configuration: configurationOf([1]) })
+    const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'voteRequest', term: 3, preVote: false, lastIndex: 1, lastTerm: 1 } as const
     expect(messages(lone.receive(9, { ...request, transfer: false }))).toMatchObject([{ granted: true }])
   })
 
   test('4.2.1: a server without a vote gets the log and neither votes itself into office nor counts', () => {
-    const lone = new Lone({ self: 4, term: 1, configuration: configurationOf([1, 2, 3], [4]) })
+    const lone = new SingleReplica({ self: 4, term: 1, configuration: configurationOf([1, 2, 3], [4]) })
     lone.now += 10_000
     lone.step({ type: 'tick' })
     expect(lone.raft.role).toBe('follower')
-    const leading = new Lone({ term: 1, configuration: configurationOf([1, 2], [3]) })
+    const leading = new SingleReplica({ term: 1, configuration: configurationOf([1, 2], [3]) })
     expect(appends(leading.lead(), 3)).toEqual([[0, 1]])
     expect(leading.accepted(3, 1).commitIndex).toBe(null)
     expect(leading.accepted(2, 1).commitIndex).toBe(1)
   })
 
   test('4.3: an election in a joint configuration needs a majority of each half', () => {
-    const lone = new Lone({
+    const lone = new SingleReplica({
       term: 1,
       terms: [1],
       configurations: [
@@ -335,7 +339,7 @@ describe('4: cluster membership changes', () => {
       { index: 1, configuration: { voters: [2, 3], outgoing: [1, 2], learners: [], learnersNext: [] } },
     ]
     for (const self of [1, 3]) {
-      const lone = new Lone({ self, term: 1, terms: [1], configurations })
+      const lone = new SingleReplica({ self, term: 1, terms: [1], configurations })
       lone.step({ type: 'tick' })
       for (const from of [1, 2, 3]) {
         if (from === self || lone.raft.role !== 'preCandidate') continue
@@ -350,13 +354,13 @@ describe('4: cluster membership changes', () => {
 
 describe('5: log compaction', () => {
   test('the check of the first entry behind a snapshot is made with the index and term of its last one', () => {
-    const lone = new Lone({ term: 4, compacted: { index: 7, term: 3 } })
+    const lone = new SingleReplica({ term: 4, compacted: { index: 7, term: 3 } })
     expect(messages(lone.append(4, [7, 3], [4]))).toMatchObject([{ type: 'appendAccepted', matchIndex: 8 }])
     expect(() => lone.append(4, [7, 2], [])).toThrow('COMMITTED_CONFLICT')
   })
 
   test('the newest configuration that is compacted is kept', () => {
-    const lone = new Lone({ term: 1, configuration: configurationOf([1]) })
+    const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     lone.lead()
     lone.persist(lone.step({ type: 'proposeConfiguration', voters: [1], learners: [2] }))
     lone.persist(lone.step({ type: 'propose', bytes: 1 }))
@@ -399,7 +403,7 @@ describe('10.2.1: writing to the disk in parallel', () => {
   test('a follower answers when its disk holds the entries, the leader sends before its own does', () => {
     const proposed = leader().step({ type: 'propose', bytes: 1 })
     expect([proposed.send.length, proposed.sendAfterPersist]).toEqual([2, []])
-    const followed = new Lone({ self: 2, term: 2 }).append(2, [0, 0], [2])
+    const followed = new SingleReplica({ self: 2, term: 2 }).append(2, [0, 0], [2])
     expect([followed.send, followed.sendAfterPersist.length]).toEqual([[], 1])
   })
 })

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Configuration } from '../src/index.ts'
 import { isQuorum, majority, quorumValue, voteOutcome } from '../src/quorum.ts'
-import { configurationOf } from './support/world.ts'
+import { configurationOf } from './support/test-cluster.ts'
 
 const SIZES = [1, 2, 3, 4, 5, 6, 7]
 

@@ -1,8 +1,8 @@
 // Terms and votes (dissertation 3.3, 3.4, 3.6.1).
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../src/index.ts'
-import { configurationOf } from './support/world.ts'
-import { Lone, appendRequest, messages } from './support/lone.ts'
+import { configurationOf } from './support/test-cluster.ts'
+import { SingleReplica, appendRequest, messages } from './support/single-replica.ts'
 
 const replies: readonly Message[] = [
   { type: 'voteReply', term: 9, preVote: true, granted: false },
@@ -12,7 +12,7 @@ const replies: readonly Message[] = [
   { type: 'termNotice', term: 9 },
 ]
 
-const roles: Readonly<Record<string, (lone: Lone) => void>> = {
+const roles: Readonly<Record<string, (lone: SingleReplica) => void>> = {
   follower: () => undefined,
   preCandidate: (lone) => void lone.step({ type: 'tick' }),
   candidate: (lone) => {
@@ -25,7 +25,7 @@ const roles: Readonly<Record<string, (lone: Lone) => void>> = {
 describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, convert to follower" (3.3)', () => {
   for (const [role, become] of Object.entries(roles)) {
     test.each(replies)(`a ${role} that hears $type of a higher term`, (message) => {
-      const lone = new Lone({ term: 1 })
+      const lone = new SingleReplica({ term: 1 })
       become(lone)
       expect(lone.raft.role).toBe(role)
       const effects = lone.receive(2, message)
@@ -34,7 +34,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
     })
 
     test.each(replies)(`a ${role} that hears $type of an old term ignores it`, (message) => {
-      const lone = new Lone({ term: 5 })
+      const lone = new SingleReplica({ term: 5 })
       become(lone)
       const before = [lone.raft.role, lone.raft.currentTerm, lone.raft.leader]
       const effects = lone.receive(2, { ...message, term: 1 })
@@ -44,13 +44,13 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
   }
 
   test('a granted pre-vote of a future term is a promise, not a term', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.receive(2, { type: 'voteReply', term: 9, preVote: true, granted: true })
     expect(lone.raft.currentTerm).toBe(1)
   })
 
   test('requests of an old term are refused with the own term: append, vote, heartbeat', () => {
-    const lone = new Lone({ term: 5 })
+    const lone = new SingleReplica({ term: 5 })
     expect(messages(lone.append(4, [0, 0], [4]))).toEqual([{ type: 'termNotice', term: 5 }])
     expect(messages(lone.step({ type: 'heartbeat', from: 2, term: 4, commitIndex: 0 }))).toEqual([
       { type: 'termNotice', term: 5 },
@@ -70,7 +70,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
   })
 
   test('a heartbeat of a higher term makes the replica adopt the term, recorded before its answer counts', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     const effects = lone.step({ type: 'heartbeat', from: 2, term: 3, commitIndex: 0 })
     expect(effects.persist?.hardState).toEqual({ currentTerm: 3, votedFor: null })
     expect(effects.status).toEqual({ role: 'follower', currentTerm: 3, leader: 2 })
@@ -91,13 +91,13 @@ describe('votes', () => {
   })
 
   test('"each server will vote for at most one candidate in a given term, first come first served" (3.4, A5)', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     expect(messages(lone.receive(2, request(2, 0, 0)))).toMatchObject([{ granted: true }])
     expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: false }])
   })
 
   test('A1, A2: term and vote are one record, and the reply waits for it', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     const effects = lone.receive(2, request(2, 0, 0))
     expect(effects.persist).toMatchObject({ number: 1, hardState: { currentTerm: 2, votedFor: 2 } })
     expect(effects.send).toEqual([])
@@ -105,7 +105,7 @@ describe('votes', () => {
   })
 
   test('A7: the same candidate that asks again is answered again, without a second record', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.receive(2, request(2, 0, 0))
     const again = lone.receive(2, request(2, 0, 0))
     expect(messages(again)).toMatchObject([{ granted: true }])
@@ -113,13 +113,13 @@ describe('votes', () => {
   })
 
   test('A1: a recovered vote binds', () => {
-    const lone = new Lone({ term: 2, votedFor: 3 })
+    const lone = new SingleReplica({ term: 2, votedFor: 3 })
     expect(messages(lone.receive(2, request(2, 9, 2)))).toMatchObject([{ granted: false }])
     expect(messages(lone.receive(3, request(2, 9, 2)))).toMatchObject([{ granted: true }])
   })
 
   test('A3: a candidate that steps down within its term keeps its vote', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'tick' })
     lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(lone.raft.role).toBe('candidate')
@@ -136,20 +136,20 @@ describe('votes', () => {
   ])(
     'A10: with log 3/3, a candidate with %i/%i gets the vote: %s (3.6.1)',
     (lastIndex, lastTerm, granted) => {
-      const lone = new Lone({ term: 5, terms: [1, 2, 3] })
+      const lone = new SingleReplica({ term: 5, terms: [1, 2, 3] })
       expect(messages(lone.receive(2, request(6, lastIndex, lastTerm)))).toMatchObject([{ granted }])
     },
   )
 
   test('A18: a candidate votes for nobody else in its term', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'tick' })
     lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(messages(lone.receive(3, request(2, 9, 9)))).toMatchObject([{ granted: false }])
   })
 
   test('the own vote counts when it is durable, not before', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'tick' })
     const requested = lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(requested.send).toEqual([])
@@ -160,7 +160,7 @@ describe('votes', () => {
   })
 
   test('the end of an earlier write does not make the own vote count', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1])
     lone.now += 1_000
     lone.step({ type: 'tick' })
@@ -173,7 +173,7 @@ describe('votes', () => {
   })
 
   test('A17: no campaign while a committed configuration is not applied', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     const configuration = { voters: [1, 2], outgoing: [], learners: [3], learnersNext: [] }
     lone.receive(2, {
       type: 'appendRequest',
@@ -194,7 +194,7 @@ describe('votes', () => {
   })
 
   test('a lost leader is not followed any more, and its lease is still respected', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     lone.step({ type: 'leaderLost', from: 2 })
     expect(lone.raft.leader).toBe(null)
@@ -206,7 +206,7 @@ describe('votes', () => {
 
   test('behind a lost leader the voters campaign in turns, each when the others may vote', () => {
     const waits = [1, 2, 4].map((self) => {
-      const lone = new Lone({ self, term: 1, configuration: configurationOf([1, 2, 3, 4]) })
+      const lone = new SingleReplica({ self, term: 1, configuration: configurationOf([1, 2, 3, 4]) })
       lone.step({ type: 'heartbeat', from: 3, term: 1, commitIndex: 0 })
       const lastContactAt = lone.now
       lone.now += 40
@@ -219,7 +219,7 @@ describe('votes', () => {
   })
 
   test('two leaders in one term break an invariant', () => {
-    const lone = new Lone({ term: 1 })
+    const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     expect(() => lone.receive(3, appendRequest(1, [0, 0], []))).toThrow('TWO_LEADERS')
   })

@@ -1,5 +1,5 @@
 // Random operations over a world: everything that can go wrong around a core.
-import type { World } from './world.ts'
+import type { RaftTestCluster } from './test-cluster.ts'
 
 /** `a` and `b` choose among what exists when the operation runs. */
 export interface Operation {
@@ -8,22 +8,22 @@ export interface Operation {
   readonly b: number
 }
 
-type Run = (world: World, a: number, b: number) => void
+type Run = (world: RaftTestCluster, a: number, b: number) => void
 
 /** Founders and joiners. */
 const HOSTS_MAX = 7
 
 const pick = <Item>(items: readonly Item[], choice: number): Item | undefined => items[choice % items.length]
 
-const ids = (world: World): number[] => [...world.hosts.keys()]
+const ids = (world: RaftTestCluster): number[] => [...world.hosts.keys()]
 
-const someone = (world: World, choice: number): number => pick(ids(world), choice) ?? 0
+const someone = (world: RaftTestCluster, choice: number): number => pick(ids(world), choice) ?? 0
 
 /** Chooses a leader most of the time: another replica would just refuse. */
-const leaderOrSomeone = (world: World, choice: number): number =>
+const leaderOrSomeone = (world: RaftTestCluster, choice: number): number =>
   choice % 8 === 0 ? someone(world, choice) : (pick(world.leaders, choice)?.id ?? someone(world, choice))
 
-const byBits = (world: World, bits: number): number[] =>
+const byBits = (world: RaftTestCluster, bits: number): number[] =>
   ids(world).filter((_, place) => ((bits >> place) & 1) === 1)
 
 const operations = {
@@ -168,12 +168,12 @@ export const weights: Readonly<Record<keyof typeof operations, number>> = {
   calm: 6,
 }
 
-export function perform(world: World, { kind, a, b }: Operation): void {
+export function perform(world: RaftTestCluster, { kind, a, b }: Operation): void {
   operations[kind](world, a, b)
 }
 
 /** Heals everything and waits. */
-export function heal(world: World): void {
+export function heal(world: RaftTestCluster): void {
   for (const id of world.hosts.keys()) world.restart(id)
   world.packets = world.packets.filter(({ parcel }) => parcel.kind === 'snapshot')
   world.settle(6_000)

@@ -1,7 +1,7 @@
 // Tells in a few lines what a step was and what it did: the text of the transcripts.
 import type { Configuration, Effects, EntryMeta, Envelope, Message } from '../../src/index.ts'
 import type { Host, InputBody } from './host.ts'
-import type { Packet } from './world.ts'
+import type { Packet } from './test-cluster.ts'
 
 export function narrateStep(host: Host, input: InputBody, effects: Effects): string[] {
   const lines = consequences(effects)

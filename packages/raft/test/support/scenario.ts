@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { perform, weights } from './chaos.ts'
 import type { Operation } from './chaos.ts'
-import { World } from './world.ts'
+import { RaftTestCluster } from './test-cluster.ts'
 
 export interface Scenario {
   readonly seed: number
@@ -38,8 +38,8 @@ export const scenarios: fc.Arbitrary<Scenario> = fc.record({
 })
 
 /** Throws `PropertyBroken` at the first step that breaks a property, `InvariantViolation` where a core notices it. */
-export function run({ seed, voters, tinyWindow, operations }: Scenario): World {
-  const world = new World({
+export function run({ seed, voters, tinyWindow, operations }: Scenario): RaftTestCluster {
+  const world = new RaftTestCluster({
     voters: FOUNDERS.slice(0, voters),
     draw: chance(seed),
     ...(tinyWindow
@@ -52,7 +52,7 @@ export function run({ seed, voters, tinyWindow, operations }: Scenario): World {
   return world
 }
 
-export function describeWorld(world: World): string {
+export function describeWorld(world: RaftTestCluster): string {
   return [...world.hosts.values()]
     .map(({ id, raft, appliedIndex }) => {
       if (raft === null) return `${id} is down`

@@ -2,8 +2,8 @@
 import { describeConfiguration, describePacket, narrateStep } from './narrate.ts'
 import type { RaftLimits } from '../../src/index.ts'
 import { limits } from './host.ts'
-import { World, configurationOf } from './world.ts'
-import type { Packet } from './world.ts'
+import { RaftTestCluster, configurationOf } from './test-cluster.ts'
+import type { Packet } from './test-cluster.ts'
 
 /** Longer than any election timeout. */
 const CAMPAIGN_MS = 600
@@ -216,6 +216,6 @@ function fits({ from, to, parcel }: Packet, word: string): boolean {
 }
 
 /** Makes a world without chance: every election timeout lies halfway between its bounds. */
-function emptyWorld(chosen: Partial<RaftLimits> = limits): World {
-  return new World({ voters: [], draw: () => 0.5, limits: chosen })
+function emptyWorld(chosen: Partial<RaftLimits> = limits): RaftTestCluster {
+  return new RaftTestCluster({ voters: [], draw: () => 0.5, limits: chosen })
 }

@@ -10,7 +10,7 @@ import type {
   Recovered,
 } from '../../src/index.ts'
 import type { InputBody } from './host.ts'
-import { configurationOf } from './world.ts'
+import { configurationOf } from './test-cluster.ts'
 
 export interface Past {
   readonly self?: number
@@ -28,7 +28,7 @@ export interface Past {
 /** Later than the silence after the start, and than every election timeout. */
 export const LATE = 10_000
 
-export class Lone {
+export class SingleReplica {
   readonly raft: Raft
   now = LATE
 

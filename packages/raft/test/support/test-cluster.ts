@@ -40,7 +40,7 @@ export function configurationOf(voters: readonly number[], learners: readonly nu
   return { voters, outgoing: [], learners, learnersNext: [] }
 }
 
-export class World {
+export class RaftTestCluster {
   now = 0
   /** False: replicas apply only at `apply`. */
   appliesAtOnce = true

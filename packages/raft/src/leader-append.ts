@@ -11,7 +11,7 @@ import type { LeaderState } from './role.ts'
 import { added } from './outbox.ts'
 
 /** Appends an entry and replicates it at once: the peers need not wait for the leader's disk (10.2.1). */
-export function appendOwnEntry(replica: Replica, leader: LeaderState, bytes: number): void {
+export function appendAsLeader(replica: Replica, leader: LeaderState, bytes: number): void {
   append(replica, leader, { index: replica.log.lastIndex + 1, term: replica.currentTerm, bytes })
   sendAppendsToAll(replica, leader)
 }
@@ -28,12 +28,12 @@ export function appendConfiguration(
     bytes: CONFIGURATION_ENTRY_BYTES,
     configuration,
   })
-  watchMembers(replica, leader.progress)
+  trackMembers(replica, leader.progress)
   sendAppendsToAll(replica, leader)
 }
 
 /** Keeps one `Progress` for each member but the leader itself, in the order of their ids. */
-export function watchMembers(replica: Replica, progress: LeaderState['progress']): void {
+export function trackMembers(replica: Replica, progress: LeaderState['progress']): void {
   const members = membersOf(replica.log.configuration)
   for (const peer of progress.keys()) {
     if (!members.includes(peer)) progress.delete(peer)

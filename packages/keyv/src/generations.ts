@@ -19,7 +19,7 @@ export class Generations {
   }
 
   /** Resolves with the generation to write under, and begins one if there is none. */
-  async begun(namespace: string, options: OperationOptions = {}): Promise<number> {
+  async getOrCreate(namespace: string, options: OperationOptions = {}): Promise<number> {
     const current = await this.current(namespace)
     if (current > 0) return current
     // If another process began one first, the result has its version.
@@ -28,7 +28,7 @@ export class Generations {
   }
 
   /** Clears the namespace. */
-  async end(namespace: string): Promise<void> {
+  async clear(namespace: string): Promise<void> {
     await this.#entries.del(nameOf(namespace))
   }
 }

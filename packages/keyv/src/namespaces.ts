@@ -6,11 +6,11 @@ export const SEPARATOR = ':'
 export class Namespaces {
   /** The newest is the last. */
   #names: readonly string[] = []
-  #areOurs = false
+  #areAdapterManaged = false
 
   /** Whether the adapter is in charge of namespaces, as with Keyv 6: then keys always come without theirs. */
-  get areOurs(): boolean {
-    return this.#areOurs
+  get areAdapterManaged(): boolean {
+    return this.#areAdapterManaged
   }
 
   /** The namespace that was named last. */
@@ -19,8 +19,8 @@ export class Namespaces {
   }
 
   /** Notes that a Keyv 6 took the store, and leaves namespaces to it. Keyv names its own next, if it has one. */
-  taken(): void {
-    this.#areOurs = true
+  markAdapterManaged(): void {
+    this.#areAdapterManaged = true
     if (this.#names.length === 0) this.#names = ['']
   }
 
@@ -30,10 +30,10 @@ export class Namespaces {
    */
   add(name: string, isAlone: boolean): void {
     const others = isAlone ? [] : this.#names.filter((other) => other !== name)
-    const mixed = others.find((other) => this.areOurs || !areApart(other, name))
-    if (mixed !== undefined)
+    const conflicting = others.find((other) => this.areAdapterManaged || !areDisjoint(other, name))
+    if (conflicting !== undefined)
       throw new TypeError(
-        `this store already serves ${nameOf(mixed)}: create a separate store for ${nameOf(name)} (stores can share a client)`,
+        `this store already serves ${nameOf(conflicting)}: create a separate store for ${nameOf(name)} (stores can share a client)`,
       )
     this.#names = [...others, name]
   }
@@ -68,7 +68,7 @@ const nameOf = (namespace: string): string =>
   namespace === '' ? 'keys without a namespace' : `namespace ${namespace}`
 
 /** Whether no key of one namespace can be taken for a key of the other. */
-function areApart(one: string, other: string): boolean {
+function areDisjoint(one: string, other: string): boolean {
   if (one === '' || other === '') return false
   return !isPrefixed(one + SEPARATOR, other) && !isPrefixed(other + SEPARATOR, one)
 }

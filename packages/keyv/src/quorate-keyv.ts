@@ -1,13 +1,13 @@
 // A store for Keyv that keeps its entries in Quorate.
 import { EventEmitter } from 'node:events'
 import { type Cache, isWriteRefused } from '@quorate/client'
-import { shownNow } from './envelope.ts'
+import { withLocalExpiry } from './envelope.ts'
 import { Generations } from './generations.ts'
 import { normalizeTtl } from './ttl.ts'
-import { eachInSlices, inSlices, SLICE_KEYS } from './in-slices.ts'
+import { eachInBatches, inBatches, BATCH_KEYS } from './in-batches.ts'
 import { Namespaces } from './namespaces.ts'
-import type { Place } from './place.ts'
-import { Places } from './places.ts'
+import type { KeyLocation } from './key-location.ts'
+import { KeyLayout } from './key-layout.ts'
 
 /** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
@@ -29,7 +29,7 @@ export interface KeyvEntryToSet {
 export class QuorateKeyv extends EventEmitter {
   /** Keyv 5 iterates only over stores whose dialect it knows, so the adapter names one of these. */
   readonly opts: Record<string, unknown> = { dialect: 'etcd' }
-  readonly #places: Places
+  readonly #layout: KeyLayout
   readonly #generations: Generations
   readonly #namespaces = new Namespaces()
 
@@ -42,7 +42,7 @@ export class QuorateKeyv extends EventEmitter {
     super()
     // Each Keyv adds a listener, and any number of them may share the adapter.
     this.setMaxListeners(0)
-    this.#places = new Places(cache, prefix)
+    this.#layout = new KeyLayout(cache, prefix)
     this.#generations = new Generations(cache.keyspace<number>(`${prefix}/generation`))
   }
 
@@ -61,7 +61,7 @@ export class QuorateKeyv extends EventEmitter {
    * store.
    */
   get capabilities(): undefined {
-    this.#namespaces.taken()
+    this.#namespaces.markAdapterManaged()
     return undefined
   }
 
@@ -72,7 +72,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Resolves with the value of each key, or undefined for a miss. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
-    if (keys.length > SLICE_KEYS) return inSlices(keys, (slice) => this.getMany<Value>(slice))
+    if (keys.length > BATCH_KEYS) return inBatches(keys, (slice) => this.getMany<Value>(slice))
     const [first] = keys
     if (first === undefined) return []
     return this.#emittingErrors(() => {
@@ -96,15 +96,15 @@ export class QuorateKeyv extends EventEmitter {
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<unknown> {
     const [first] = entries
     if (first === undefined) return []
-    const generation = this.#generations.begun(this.#namespaces.of(first.key))
-    await eachInSlices(entries, (entry) => this.#write(generation, entry))
+    const generation = this.#generations.getOrCreate(this.#namespaces.of(first.key))
+    await eachInBatches(entries, (entry) => this.#write(generation, entry))
     return entries.map(() => true)
   }
 
   /** Deletes the entry. Resolves with true if there was one. */
   async delete(key: string): Promise<boolean> {
     const current = this.#currentOf(key)
-    const removed = await Promise.all(this.#placesOf(key).map((place) => place.remove(current)))
+    const removed = await Promise.all(this.#locationsOf(key).map((location) => location.remove(current)))
     return removed.includes(true)
   }
 
@@ -114,10 +114,10 @@ export class QuorateKeyv extends EventEmitter {
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
     const distinct = [...new Set(keys)]
-    const existed = await eachInSlices(distinct, (key) => this.delete(key))
+    const existed = await eachInBatches(distinct, (key) => this.delete(key))
     const deleted = new Set(distinct.filter((_, at) => existed[at]))
     const answers = keys.map((key) => deleted.has(key))
-    return this.#namespaces.areOurs ? answers : answers.includes(true)
+    return this.#namespaces.areAdapterManaged ? answers : answers.includes(true)
   }
 
   /** Resolves with true if the key exists. */
@@ -139,8 +139,8 @@ export class QuorateKeyv extends EventEmitter {
   ): AsyncGenerator<[string, Awaited<Value>], void> {
     const generation = await this.#generations.current(namespace)
     if (generation === 0) return
-    for await (const entry of this.#places.scan(namespace, generation, this.#namespaces.areOurs)) {
-      const data = shownNow(entry)
+    for await (const entry of this.#layout.scan(namespace, generation, this.#namespaces.areAdapterManaged)) {
+      const data = withLocalExpiry(entry)
       if (data !== undefined) yield [entry.key, data as Awaited<Value>]
     }
   }
@@ -150,29 +150,29 @@ export class QuorateKeyv extends EventEmitter {
    * overlaps the clear, its key may be missing afterwards, even if another `set` of the key followed the clear.
    */
   async clear(): Promise<void> {
-    await this.#generations.end(this.#namespaces.only())
+    await this.#generations.clear(this.#namespaces.only())
   }
 
   /** Does nothing: the program that opened the cache closes it. */
   async disconnect(): Promise<void> {}
 
   async #read<Value>(key: string, current: Promise<number>): Promise<Value | undefined> {
-    const entries = await Promise.all(this.#placesOf(key).map((place) => place.read(current)))
+    const entries = await Promise.all(this.#locationsOf(key).map((location) => location.read(current)))
     // An entry at the former place is newer, as each write of this version deletes what is there.
     const found = entries.findLast((entry) => entry !== undefined)
-    return found === undefined ? undefined : (shownNow(found) as Value)
+    return found === undefined ? undefined : (withLocalExpiry(found) as Value)
   }
 
-  async #write(begun: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {
-    const [place, ...former] = this.#placesOf(key)
+  async #write(generation: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {
+    const [location, ...former] = this.#locationsOf(key)
     const ttlMs = normalizeTtl(ttl)
-    await Promise.all(former.map((one) => one.remove(begun)))
-    if (ttlMs === 0) await place.remove(begun)
-    else await replace(place, begun, { value, ttlMs })
+    await Promise.all(former.map((one) => one.remove(generation)))
+    if (ttlMs === 0) await location.remove(generation)
+    else await replace(location, generation, { value, ttlMs })
   }
 
-  #placesOf(key: string): readonly [Place, ...Place[]] {
-    return this.#places.of(this.#namespaces.of(key), key, this.#namespaces.areOurs)
+  #locationsOf(key: string): readonly [KeyLocation, ...KeyLocation[]] {
+    return this.#layout.of(this.#namespaces.of(key), key, this.#namespaces.areAdapterManaged)
   }
 
   /** Resolves with the generation of the key's namespace. @throws TypeError at once, not as a promise that nobody might wait for. */
@@ -188,7 +188,7 @@ export class QuorateKeyv extends EventEmitter {
     try {
       return await read()
     } catch (error) {
-      if (!this.#namespaces.areOurs && this.listenerCount('error') > 0) this.emit('error', error)
+      if (!this.#namespaces.areAdapterManaged && this.listenerCount('error') > 0) this.emit('error', error)
       throw error
     }
   }
@@ -196,15 +196,15 @@ export class QuorateKeyv extends EventEmitter {
 
 /** Writes the value. If it is refused, what was there goes: a page that has outgrown the cache must not be served as it was before. */
 async function replace(
-  place: Place,
+  location: KeyLocation,
   generation: Promise<number>,
   { value, ttlMs }: { readonly value: unknown; readonly ttlMs: number | undefined },
 ): Promise<void> {
   try {
-    await place.write(await generation, value, ttlMs)
+    await location.write(await generation, value, ttlMs)
   } catch (error) {
     // The program hears of the refusal, whatever becomes of the deletion.
-    if (isWriteRefused(error)) await place.remove(generation).catch(() => false)
+    if (isWriteRefused(error)) await location.remove(generation).catch(() => false)
     throw error
   }
 }

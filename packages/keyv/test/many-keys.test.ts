@@ -1,8 +1,8 @@
 // Calls with very many keys leave room for the client's other operations.
 import { expect, onTestFinished, test } from 'vitest'
-import { SLICE_KEYS } from '../src/in-slices.ts'
+import { BATCH_KEYS } from '../src/in-batches.ts'
 import { QuorateKeyv } from '../src/index.ts'
-import { mostAtOnce } from './support/most-at-once.ts'
+import { mostAtOnce } from './support/max-concurrency.ts'
 import { openVirtualCache } from './support/virtual-cache.ts'
 
 test('setMany, getMany and deleteMany work through their keys in slices', async () => {
@@ -10,10 +10,10 @@ test('setMany, getMany and deleteMany work through their keys in slices', async 
   onTestFinished(() => virtual.close())
   const store = new QuorateKeyv(virtual.cache)
   store.namespace = 'many'
-  const keys = Array.from({ length: SLICE_KEYS + 100 }, (_, at) => `many:${at}`)
+  const keys = Array.from({ length: BATCH_KEYS + 100 }, (_, at) => `many:${at}`)
   const inSlices = async <T>(work: () => Promise<T>, perKey = 1): Promise<T> => {
     const [result, most] = await virtual.run(mostAtOnce(work))
-    expect(most).toBeGreaterThanOrEqual(SLICE_KEYS)
+    expect(most).toBeGreaterThanOrEqual(BATCH_KEYS)
     expect(most).toBeLessThan(perKey * keys.length)
     return result
   }
@@ -31,7 +31,7 @@ test('deleteMany deletes the keys of later slices, although a key has failed', a
   onTestFinished(() => virtual.close())
   const store = new QuorateKeyv(virtual.cache)
   await virtual.run(store.set('last', 'stale'))
-  const keys = ['too long'.repeat(200), ...Array.from({ length: SLICE_KEYS }, (_, at) => `${at}`), 'last']
+  const keys = ['too long'.repeat(200), ...Array.from({ length: BATCH_KEYS }, (_, at) => `${at}`), 'last']
   await expect(virtual.run(store.deleteMany(keys))).rejects.toMatchObject({ code: 'KEY_INVALID' })
   expect(await virtual.run(store.get('last'))).toBeUndefined()
 })

@@ -2,7 +2,7 @@
 import { createStorage, prefixStorage, type Storage, type StorageValue } from 'unstorage'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { quorateDriver } from '../src/index.ts'
-import { mostAtOnce } from '../../keyv/test/support/most-at-once.ts'
+import { mostAtOnce } from '../../keyv/test/support/max-concurrency.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
 
 let virtual: VirtualCache

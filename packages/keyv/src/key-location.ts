@@ -10,28 +10,28 @@ export type Stored = readonly [generation: number, data: unknown, length?: numbe
 /** How often a deletion tries again because others wrote first. */
 const DELETE_ATTEMPTS_MAX = 100
 
-export class Place {
-  readonly #space: Keyspace<Stored>
+export class KeyLocation {
+  readonly #keyspace: Keyspace<Stored>
   readonly #key: string
   readonly #length: number | undefined
 
   /** `length` is that of the namespace, if the key begins with it. */
-  constructor(space: Keyspace<Stored>, key: string, length?: number) {
-    this.#space = space
+  constructor(keyspace: Keyspace<Stored>, key: string, length?: number) {
+    this.#keyspace = keyspace
     this.#key = key
     this.#length = length
   }
 
   /** Resolves with the entry as Keyv wrote it, if it belongs to the current generation. */
   async read(current: Promise<number>): Promise<Entry | undefined> {
-    const [generation, entry] = await Promise.all([current, this.#space.getEntry(this.#key)])
+    const [generation, entry] = await Promise.all([current, this.#keyspace.getEntry(this.#key)])
     return entry === undefined ? undefined : dataOf(entry, generation, this.#length)
   }
 
   /** Writes the entry. `ttl` is in ms; undefined for no end. */
   async write(generation: number, data: unknown, ttl: number | undefined): Promise<void> {
     const stored: Stored = this.#length === undefined ? [generation, data] : [generation, data, this.#length]
-    await this.#space.set(this.#key, stored, { ttl })
+    await this.#keyspace.set(this.#key, stored, { ttl })
   }
 
   /** Deletes the entry. Resolves with true if there was one. */
@@ -40,7 +40,7 @@ export class Place {
       const entry = await this.read(current)
       if (entry === undefined) return false
       // Only the version that was read: an entry that others set from now on is not the one to delete.
-      const deleted = await this.#space.del(this.#key, { ifVersion: entry.version })
+      const deleted = await this.#keyspace.del(this.#key, { ifVersion: entry.version })
       if (deleted.applied) return true
     }
     throw new QuorateError('CONFLICT', 'not-done', 'cannot delete the key: too many concurrent writes')

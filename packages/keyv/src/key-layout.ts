@@ -1,33 +1,34 @@
 // Chooses where the keys of a namespace are stored.
 import type { Cache, Keyspace, Scanned } from '@quorate/client'
 import { SEPARATOR, isPrefixed } from './namespaces.ts'
-import { Place, type Stored, dataOf } from './place.ts'
+import { KeyLocation, type Stored, dataOf } from './key-location.ts'
 
 /**
  * A key with its namespace is stored where Keyv 5 puts it. If Keyv does not give the namespace (`useKeyPrefix: false`, or there is none),
  * and another key could look the same, the key is stored apart, where keys of different namespaces never meet.
  */
-export class Places {
+export class KeyLayout {
   readonly #joined: Keyspace<Stored>
-  readonly #apart: Keyspace<Stored>
+  readonly #isolated: Keyspace<Stored>
 
   constructor(cache: Cache, prefix: string) {
     // A picture comes back as it was given, so that Express sends it as one.
     const options = { bytes: 'buffer' } as const
     this.#joined = cache.keyspace<Stored>(`${prefix}:`, options)
-    this.#apart = cache.keyspace<Stored>(`${prefix}/apart/`, options)
+    this.#isolated = cache.keyspace<Stored>(`${prefix}/apart/`, options)
   }
 
   /**
    * Returns the place where the key is written. A second one is where version 0.1.0 wrote it, if that was elsewhere: a key that Keyv 5
    * gives without its namespace. `isBare`: keys always come without their namespace, whatever they look like.
    */
-  of(namespace: string, key: string, isBare: boolean): readonly [Place, ...Place[]] {
+  of(namespace: string, key: string, isBare: boolean): readonly [KeyLocation, ...KeyLocation[]] {
     const { length } = namespace
-    if (isBare && isPlain(namespace)) return [new Place(this.#joined, namespace + SEPARATOR + key, length)]
-    if (!isBare && isPrefixed(key, namespace)) return [new Place(this.#joined, key, length)]
-    const apart = new Place(this.#apart, apartOf(namespace) + key)
-    return isBare ? [apart] : [apart, new Place(this.#joined, key)]
+    if (isBare && isPlain(namespace))
+      return [new KeyLocation(this.#joined, namespace + SEPARATOR + key, length)]
+    if (!isBare && isPrefixed(key, namespace)) return [new KeyLocation(this.#joined, key, length)]
+    const isolated = new KeyLocation(this.#isolated, isolatedPrefixOf(namespace) + key)
+    return isBare ? [isolated] : [isolated, new KeyLocation(this.#joined, key)]
   }
 
   /** Goes through the entries of a namespace, with keys as Keyv gives them. */
@@ -39,10 +40,10 @@ export class Places {
         if (found !== undefined) yield isBare ? { ...found, key: found.key.slice(prefix.length) } : found
       }
     if (isBare && isPlain(namespace)) return
-    const apart = apartOf(namespace)
-    for await (const entry of this.#apart.scan(apart)) {
+    const isolated = isolatedPrefixOf(namespace)
+    for await (const entry of this.#isolated.scan(isolated)) {
       const found = dataOf(entry, generation, undefined)
-      if (found !== undefined) yield { ...found, key: found.key.slice(apart.length) }
+      if (found !== undefined) yield { ...found, key: found.key.slice(isolated.length) }
     }
   }
 }
@@ -51,4 +52,4 @@ export class Places {
 const isPlain = (namespace: string): boolean => namespace !== '' && !namespace.includes(SEPARATOR)
 
 /** Returns what keys that are stored apart begin with. The length tells where the namespace ends. */
-const apartOf = (namespace: string): string => `${namespace.length}/${namespace}/`
+const isolatedPrefixOf = (namespace: string): string => `${namespace.length}/${namespace}/`

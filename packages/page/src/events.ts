@@ -5,7 +5,7 @@ import type { EventsReport, LoggedEvent } from './reports.ts'
 export const EVENTS_MAX = 1000
 export const EVENTS_SHOWN = 20
 /** Some events tell every address that was tried. */
-const LETTERS_MAX = 160
+const LINE_LENGTH_MAX = 160
 
 /** Adds what is new, the newest first. Nodes tell some events again, as they are asked from a little before the last one on. */
 export function mergeEvents(
@@ -28,14 +28,14 @@ export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
 export const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
 
 /** Returns the events of a kind in whose text each of the words occurs. */
-export function chooseEvents(
+export function filterEvents(
   events: readonly LoggedEvent[],
   text: string,
-  isTrouble: boolean,
+  problemsOnly: boolean,
 ): readonly LoggedEvent[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean)
   return events
-    .filter(({ level }) => !isTrouble || level === 'warn' || level === 'error')
+    .filter(({ level }) => !problemsOnly || level === 'warn' || level === 'error')
     .filter((event) => {
       const line = `${event.node} ${describeEvent(event)} ${event.code}`.toLowerCase()
       return words.every((word) => line.includes(word))
@@ -69,7 +69,7 @@ export function describeEvent(event: LoggedEvent): string {
     ([name, field]) => `${name}=${typeof field === 'string' ? field : JSON.stringify(field)}`,
   )
   const line = [code.replaceAll('_', ' '), ...pairs].join(' ')
-  return line.length > LETTERS_MAX ? `${line.slice(0, LETTERS_MAX)}…` : line
+  return line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}…` : line
 }
 
 const shard = (group: unknown): string => (group === 0 ? 'the meta group' : `shard ${String(group)}`)

@@ -1,19 +1,19 @@
 // The page: it asks its server for a picture of the cluster, shows it, and asks again, as long as somebody looks.
 import { render } from 'preact'
-import { type Moment, remember } from './curves.ts'
+import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
 import type { ClusterOverview } from './overview.ts'
 import type { LoggedEvent } from './reports.ts'
-import { fetchEvents, fetchOverview, type Answer, keepToken, order } from './server.ts'
+import { fetchEvents, fetchOverview, type Answer, saveToken, postAction } from './api.ts'
 import { Charts, Load } from './views/charts.ts'
 import { Events } from './views/events.ts'
 import { Hot } from './views/hot.ts'
 import { Keys } from './views/keys.ts'
 import { Nodes } from './views/nodes.ts'
 import { SignIn } from './views/sign-in.ts'
-import { Findings, Verdict } from './views/well.ts'
-import { faultOf } from './words.ts'
+import { Findings, Verdict } from './views/health.ts'
+import { describeFetchError } from './format.ts'
 
 /** After an answer without a picture. */
 const RETRY_MS = 2000
@@ -21,7 +21,7 @@ const RETRY_MS = 2000
 /** How often the page asks what happened. */
 const EVENTS_MS = 5000
 
-let moments: readonly Moment[] = []
+let moments: readonly Sample[] = []
 let answer: Answer | null = null
 /** Null until the server has answered for the first time. */
 let events: readonly LoggedEvent[] | null = null
@@ -53,7 +53,7 @@ async function poll(): Promise<void> {
 async function refreshOverview(): Promise<void> {
   answer = await fetchOverview()
   if (answer.kind === 'picture')
-    moments = remember(moments, { at: Date.now() / 1000, picture: answer.picture })
+    moments = appendSample(moments, { at: Date.now() / 1000, picture: answer.picture })
 }
 
 async function refreshEvents(): Promise<void> {
@@ -80,7 +80,7 @@ function Page(): Markup {
   const last = moments.at(-1)
   const fault = answer?.kind === 'fault' ? answer.reason : null
   return html`
-    ${fault !== null && html`<p class="wrong banner" role="alert">${faultOf(fault, last)}</p>`}
+    ${fault !== null && html`<p class="wrong banner" role="alert">${describeFetchError(fault, last)}</p>`}
     ${refusal !== null && html`<p class="wrong banner" role="alert">${refusal}</p>`}
     ${
       last !== undefined &&
@@ -95,7 +95,7 @@ function Page(): Markup {
 function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
   const { servedBy, demo } = picture
   const findings = html`<${Findings} picture=${picture} />`
-  const nodes = html`<${Nodes} picture=${picture} onOrder=${give} />`
+  const nodes = html`<${Nodes} picture=${picture} onOrder=${runAction} />`
   // In `quorate dev` the table has buttons. Findings above the table would move them away under the pointer.
   return html`
     ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys cover ${servedBy} only.</p>`}
@@ -105,7 +105,7 @@ function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
 }
 
 const Details = ({ picture }: { readonly picture: ClusterOverview }): Markup => html`
-  <${Load} moments=${moments} onOrder=${give} />
+  <${Load} moments=${moments} onOrder=${runAction} />
   <${Charts} moments=${moments} />
   ${events !== null && html`<${Events} events=${events} />`}
   <${Hot} />
@@ -113,12 +113,12 @@ const Details = ({ picture }: { readonly picture: ClusterOverview }): Markup => 
 `
 
 function signIn(token: string): void {
-  keepToken(token)
+  saveToken(token)
   void poll()
 }
 
-function give(path: string): void {
-  void order(path).then((reason) => {
+function runAction(path: string): void {
+  void postAction(path).then((reason) => {
     refusal = reason
     return poll()
   })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { chooseColumns, COLUMNS_MAX } from '../src/columns.ts'
-import { node } from './made-up.ts'
+import { node } from './fixtures.ts'
 
 const nodes = Array.from({ length: 300 }, (_, index) =>
   node(`n${index + 1}`, {

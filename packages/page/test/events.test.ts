@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nextQuerySince, chooseEvents, EVENTS_MAX, mergeEvents, describeEvent } from '../src/events.ts'
+import { nextQuerySince, filterEvents, EVENTS_MAX, mergeEvents, describeEvent } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
 const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
@@ -38,9 +38,9 @@ test('events are found by words, and told as a person would', () => {
     'leads the meta group now',
     'disk watch verdict=handOver tried=["a"]',
   ])
-  expect(chooseEvents(events, ' N2 lead', false)).toEqual([events[1]])
-  expect(chooseEvents(events, '', true)).toEqual([events[2]])
-  expect(chooseEvents(events, 'constructor', false)).toEqual([])
+  expect(filterEvents(events, ' N2 lead', false)).toEqual([events[1]])
+  expect(filterEvents(events, '', true)).toEqual([events[2]])
+  expect(filterEvents(events, 'constructor', false)).toEqual([])
   expect(describeEvent(event(1, 'n1', 'constructor'))).toBe('constructor')
   expect(describeEvent(event(1, 'n1', 'rare', { text: 'x'.repeat(999) }))).toHaveLength(161)
 })

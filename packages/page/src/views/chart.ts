@@ -1,7 +1,7 @@
 // One chart of the last minutes, drawn by uPlot.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
-import type { Line } from '../curves.ts'
+import type { Line } from '../time-series.ts'
 import { html, type Markup } from '../html.ts'
 
 const HEIGHT = 110
@@ -20,14 +20,14 @@ export interface ChartProps {
 }
 
 export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const names = lines.map(({ name }) => name).join('\n')
   // uPlot is more than half of the page's code. It is loaded after the first frame, so that the verdict does not wait for it.
   const [library, setLibrary] = useState<{ readonly default: typeof uPlot } | null>(null)
   useEffect(() => void import('uplot').then(setLibrary), [])
   useEffect(() => {
-    const element = place.current
+    const element = container.current
     if (element === null || library === null) return undefined
     const chart = new library.default(
       optionsOf(names.split('\n'), element.clientWidth, textOf),
@@ -51,7 +51,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
   const now = lines.map(({ name, values }) => `${name} ${textOf(values.at(-1) ?? null)}`).join(', ')
   return html`<figure>
     <figcaption>${title}</figcaption>
-    <div ref=${place} role="img" aria-label=${`${title} now: ${now}`}></div>
+    <div ref=${container} role="img" aria-label=${`${title} now: ${now}`}></div>
   </figure>`
 }
 

@@ -1,29 +1,29 @@
 // The curves of view 2, and the load of the demonstration.
-import { linesOf, loadLines, type Moment } from '../curves.ts'
+import { linesOf, loadLines, type Sample } from '../time-series.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
-import { bytes, milliseconds, percent, short } from '../words.ts'
+import { bytes, milliseconds, percent, formatCount } from '../format.ts'
 import { Chart } from './chart.ts'
 
-interface Measure {
+interface Metric {
   readonly title: string
   readonly valueOf: (node: NodeOverview) => number | null
   readonly textOf: (value: number | null) => string
 }
 
-const measures: readonly Measure[] = [
-  { title: 'reads per second', valueOf: ({ readsPerSecond }) => readsPerSecond, textOf: short },
-  { title: 'writes per second', valueOf: ({ writesPerSecond }) => writesPerSecond, textOf: short },
+const metrics: readonly Metric[] = [
+  { title: 'reads per second', valueOf: ({ readsPerSecond }) => readsPerSecond, textOf: formatCount },
+  { title: 'writes per second', valueOf: ({ writesPerSecond }) => writesPerSecond, textOf: formatCount },
   { title: 'request latency', valueOf: ({ requestMs }) => requestMs, textOf: milliseconds },
   { title: 'event loop utilization', valueOf: ({ busy }) => busy, textOf: percent },
   { title: 'disk write latency', valueOf: ({ diskMs }) => diskMs, textOf: milliseconds },
   { title: 'memory', valueOf: ({ memoryBytes }) => memoryBytes, textOf: bytes },
 ]
 
-export function Charts({ moments }: { readonly moments: readonly Moment[] }): Markup {
+export function Charts({ moments }: { readonly moments: readonly Sample[] }): Markup {
   const times = moments.map(({ at }) => at)
   return html`<section aria-label="the last five minutes" class="charts">
-    ${measures.map(
+    ${metrics.map(
       ({ title, valueOf, textOf }) =>
         html`<${Chart}
           key=${title}
@@ -40,7 +40,7 @@ export function Charts({ moments }: { readonly moments: readonly Moment[] }): Ma
 const WAITING_SHOWN_MS = 1000
 
 export interface LoadProps {
-  readonly moments: readonly Moment[]
+  readonly moments: readonly Sample[]
   readonly onOrder: (path: string) => void
 }
 
@@ -67,10 +67,15 @@ export function Load({ moments, onOrder }: LoadProps): Markup | null {
         write and read a few keys continuously
       </label>
       <output>
-        ${short(done)} succeeded, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b>
+        ${formatCount(done)} succeeded, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b>
         ${waitingMs >= WAITING_SHOWN_MS && `; one has been waiting for ${Math.floor(waitingMs / 1000)} s`}
       </output>
     </p>
-    <${Chart} title="operations per second" times=${times} lines=${loadLines(moments)} textOf=${short} />
+    <${Chart}
+      title="operations per second"
+      times=${times}
+      lines=${loadLines(moments)}
+      textOf=${formatCount}
+    />
   </section>`
 }

@@ -1,13 +1,13 @@
 // View 5: what happened? One list of all nodes, the newest first.
 import { useState } from 'preact/hooks'
-import { chooseEvents, EVENTS_SHOWN, keyOf, describeEvent } from '../events.ts'
+import { filterEvents, EVENTS_SHOWN, keyOf, describeEvent } from '../events.ts'
 import { html, type Markup } from '../html.ts'
 import type { LoggedEvent } from '../reports.ts'
 
 export function Events({ events }: { readonly events: readonly LoggedEvent[] }): Markup {
   const [text, setText] = useState('')
   const [isTrouble, setIsTrouble] = useState(false)
-  const chosen = chooseEvents(events, text, isTrouble)
+  const chosen = filterEvents(events, text, isTrouble)
   const more = chosen.length - EVENTS_SHOWN
   return html`<section aria-labelledby="events">
     <h2 id="events">What happened</h2>

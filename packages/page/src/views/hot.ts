@@ -2,8 +2,8 @@
 import { useState } from 'preact/hooks'
 import { summarizeHot, type HotSummary, type Row } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
-import { fetchHot } from '../server.ts'
-import { bytes, counted, short } from '../words.ts'
+import { fetchHot } from '../api.ts'
+import { bytes, pluralize, formatCount } from '../format.ts'
 
 const SECONDS = 5
 
@@ -33,7 +33,7 @@ export function Hot(): Markup {
   </section>`
 }
 
-const perSecond = (amount: number): string => `${short(amount)}/s`
+const perSecond = (amount: number): string => `${formatCount(amount)}/s`
 
 function Counted({ seen }: { readonly seen: HotSummary }): Markup {
   const { nodes, shards } = seen
@@ -42,8 +42,8 @@ function Counted({ seen }: { readonly seen: HotSummary }): Markup {
       Nothing was counted: only the leader of a shard counts its keys, and no leader was asked. The table
       above shows which nodes lead. The command <code>quorate hot</code> asks all nodes.
     </p>`
-  const where = `${counted(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
-  const rate = `${short(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
+  const where = `${pluralize(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
+  const rate = `${formatCount(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
   return html`<p role="status">
       ${`${rate}, in the ${where}. ${Math.floor(seen.seen * 100)} % of their entries were measured; the size of an entry is its key and value plus 64 bytes.`}
     </p>

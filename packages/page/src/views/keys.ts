@@ -2,8 +2,8 @@
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
 import type { FoundKeys, KeyPreview } from '../overview.ts'
-import { fetchKey, searchKeys } from '../server.ts'
-import { span } from '../words.ts'
+import { fetchKey, searchKeys } from '../api.ts'
+import { formatTtl } from '../format.ts'
 
 const SLOTS = 16_384
 
@@ -28,7 +28,7 @@ export function Keys(): Markup {
     setKey(null)
     void attempt(async () => setSearch({ prefix: typed, found: await searchKeys(typed, 0) }))
   }
-  const goOn = ({ prefix, found }: Search): void =>
+  const continueSearch = ({ prefix, found }: Search): void =>
     void attempt(async () => {
       const more = await searchKeys(prefix, found.nextSlot ?? 0)
       setSearch({ prefix, found: { ...more, keys: [...found.keys, ...more.keys] } })
@@ -54,7 +54,7 @@ export function Keys(): Markup {
     </form>
     ${fault !== null && html`<p class="wrong" role="alert">${fault}</p>`}
     ${key !== null && html`<${Value} of=${key} />`}
-    ${search !== null && html`<${Found} search=${search} onOpen=${open} onMore=${() => goOn(search)} />`}
+    ${search !== null && html`<${Found} search=${search} onOpen=${open} onMore=${() => continueSearch(search)} />`}
   </section>`
 }
 
@@ -95,7 +95,7 @@ function Found({ search, onOpen, onMore }: FoundProps): Markup {
                 html`<tr key=${key}>
                   <th scope="row"><button type="button" onClick=${() => onOpen(key)}>${key}</button></th>
                   <td>${version}</td>
-                  <td>${span(leftMs)}</td>
+                  <td>${formatTtl(leftMs)}</td>
                   <td>${value}${isCut && '…'}</td>
                 </tr>`,
             )}
@@ -108,7 +108,7 @@ function Found({ search, onOpen, onMore }: FoundProps): Markup {
 function Value({ of: { key, version, leftMs, value, isCut } }: { readonly of: KeyPreview }): Markup {
   return html`<article>
     <h3>${key}</h3>
-    <p>version ${version}, ${leftMs === null ? 'never expires' : `expires in ${span(leftMs)}`}</p>
+    <p>version ${version}, ${leftMs === null ? 'never expires' : `expires in ${formatTtl(leftMs)}`}</p>
     <pre tabindex="0">${value}</pre>
     ${isCut && html`<p>Only the first 16 KiB are shown. <code>quorate get</code> prints the whole value.</p>`}
   </article>`

@@ -3,12 +3,12 @@ import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview, ClusterOverview, ProcessOverview } from '../overview.ts'
-import { bytes, counted, milliseconds, percent, short } from '../words.ts'
+import { bytes, pluralize, milliseconds, percent, formatCount } from '../format.ts'
 
 const FULL = 'full'
 const rows: readonly (readonly [string, (node: NodeOverview) => string])[] = [
-  ['reads/s', ({ readsPerSecond }) => short(readsPerSecond)],
-  ['writes/s', ({ writesPerSecond }) => short(writesPerSecond)],
+  ['reads/s', ({ readsPerSecond }) => formatCount(readsPerSecond)],
+  ['writes/s', ({ writesPerSecond }) => formatCount(writesPerSecond)],
   ['request latency', ({ requestMs }) => milliseconds(requestMs)],
   ['event loop busy', ({ busy }) => percent(busy)],
   ['disk write latency', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
@@ -33,7 +33,7 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
     </button>
   </p>`
   return html`<section aria-labelledby="nodes">
-    <h2 id="nodes">${counted(nodes.length, 'node')}</h2>
+    <h2 id="nodes">${pluralize(nodes.length, 'node')}</h2>
     ${nodes.length > COLUMNS_MAX && search}
     <div class="scroll" tabindex="0" role="region" aria-labelledby="nodes">
       <table>
@@ -64,7 +64,7 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
               <td></td>
               ${shown.map(({ name: id }) => {
                 const process = demo.processes.find((one) => one.name === id)
-                return html`<td key=${id}><${Order} process=${process} onOrder=${onOrder} /></td>`
+                return html`<td key=${id}><${ActionButton} process=${process} onOrder=${onOrder} /></td>`
               })}
             </tr>`
           }
@@ -77,20 +77,20 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
 
 /** Explains the zeros in the table, which new users take for a fault (decision 29). */
 const aboutShards = (shards: number): string =>
-  `The keys are spread over ${counted(shards, 'shard')}. The node that leads a shard answers its reads and writes, and other nodes ` +
+  `The keys are spread over ${pluralize(shards, 'shard')}. The node that leads a shard answers its reads and writes, and other nodes ` +
   'keep copies. By default the leaders gather on one node until that node gets busy, as this takes less CPU.'
 
-interface OrderProps {
+interface ActionButtonProps {
   readonly process: ProcessOverview | undefined
   readonly onOrder: (path: string) => void
 }
 
-function Order({ process, onOrder }: OrderProps): Markup | string {
+function ActionButton({ process, onOrder }: ActionButtonProps): Markup | string {
   if (process === undefined || process.order === null) return 'started by hand'
   const { name, order } = process
   const text = order === 'kill' ? 'kill -9' : 'start'
-  const give = (): void => onOrder(`${order}?node=${encodeURIComponent(name)}`)
-  return html`<button type="button" class=${order} aria-label=${`${text} ${name}`} onClick=${give}>
+  const runAction = (): void => onOrder(`${order}?node=${encodeURIComponent(name)}`)
+  return html`<button type="button" class=${order} aria-label=${`${text} ${name}`} onClick=${runAction}>
     ${text}
   </button>`
 }

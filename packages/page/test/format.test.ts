@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest'
-import { adviceOf, bytes, milliseconds, short, span, faultOf, verdictOf } from '../src/words.ts'
+import {
+  adviceOf,
+  bytes,
+  milliseconds,
+  formatCount,
+  formatTtl,
+  describeFetchError,
+  verdictOf,
+} from '../src/format.ts'
 import type { ClusterOverview } from '../src/overview.ts'
-import { overview } from './made-up.ts'
+import { overview } from './fixtures.ts'
 
 test('numbers are short, and a number that is not known is a dash', () => {
-  expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(short)).toEqual([
+  expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(formatCount)).toEqual([
     '0',
     '0.5',
     '10.0',
@@ -13,7 +21,7 @@ test('numbers are short, and a number that is not known is a dash', () => {
     '4.5M',
     '45.0M',
   ])
-  expect([short(null), milliseconds(null), bytes(null)]).toEqual(['–', '–', '–'])
+  expect([formatCount(null), milliseconds(null), bytes(null)]).toEqual(['–', '–', '–'])
   expect(milliseconds(1.25)).toBe('1.3 ms')
   expect([0, 900, 1536, 56_033_280, 3 * 2 ** 40, 5 * 2 ** 52].map(bytes)).toEqual([
     '0 B',
@@ -41,14 +49,14 @@ test('the command of a sentence is what a person can type, and nothing behind it
 })
 
 test('the time that is left is told in one unit, and never as nothing', () => {
-  expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(span)).toEqual([
+  expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(formatTtl)).toEqual([
     '1 s',
     '45 s',
     '10 min',
     '3 h',
     '5 d',
   ])
-  expect(span(null)).toBe('–')
+  expect(formatTtl(null)).toBe('–')
 })
 
 test('the verdict says whether programs can notice what is wrong', () => {
@@ -65,8 +73,8 @@ test('the verdict says whether programs can notice what is wrong', () => {
 })
 
 test('a page whose server is gone says that it shows the past', () => {
-  expect(faultOf('host:7600 is not responding', undefined)).toBe('host:7600 is not responding')
+  expect(describeFetchError('host:7600 is not responding', undefined)).toBe('host:7600 is not responding')
   expect(
-    faultOf('host:7600 is not responding', { at: 0, picture: overview([], { servedBy: 'n2' }) }),
+    describeFetchError('host:7600 is not responding', { at: 0, picture: overview([], { servedBy: 'n2' }) }),
   ).toMatch(/^host:7600 is not responding\. The data below is from .+\. This page comes from n2/)
 })

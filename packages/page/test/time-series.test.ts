@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { linesOf, loadLines, type Moment, MOMENTS_MAX, remember } from '../src/curves.ts'
+import { linesOf, loadLines, type Sample, SAMPLES_MAX, appendSample } from '../src/time-series.ts'
 import type { NodeOverview } from '../src/index.ts'
-import { node, overview } from './made-up.ts'
+import { node, overview } from './fixtures.ts'
 
 const reads = ({ readsPerSecond }: NodeOverview) => readsPerSecond
 
 test('the page remembers a bounded time', () => {
-  let moments: readonly Moment[] = []
-  for (let at = 0; at <= MOMENTS_MAX; at += 1) moments = remember(moments, { at, picture: overview([]) })
-  expect([moments.length, moments[0]?.at, moments.at(-1)?.at]).toEqual([MOMENTS_MAX, 1, MOMENTS_MAX])
+  let moments: readonly Sample[] = []
+  for (let at = 0; at <= SAMPLES_MAX; at += 1) moments = appendSample(moments, { at, picture: overview([]) })
+  expect([moments.length, moments[0]?.at, moments.at(-1)?.at]).toEqual([SAMPLES_MAX, 1, SAMPLES_MAX])
 })
 
 test('a few nodes have a line each, with a gap where a node was away', () => {

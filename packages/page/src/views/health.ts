@@ -1,7 +1,7 @@
 // View 1: is the cluster well, and what may fail next?
 import { html, type Markup } from '../html.ts'
 import type { FindingOverview, ClusterOverview } from '../overview.ts'
-import { adviceOf, verdictOf } from '../words.ts'
+import { adviceOf, verdictOf } from '../format.ts'
 
 export function Verdict({ picture }: { readonly picture: ClusterOverview }): Markup {
   const isWrong = picture.findings.some(({ level }) => level === 'wrong')

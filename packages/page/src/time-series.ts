@@ -2,11 +2,11 @@
 import type { NodeOverview, ClusterOverview } from './overview.ts'
 
 /** Five minutes, at a picture a second. */
-export const MOMENTS_MAX = 300
+export const SAMPLES_MAX = 300
 /** With more nodes than this a chart shows the highest, the middle and the lowest of them. */
 export const LINES_MAX = 8
 
-export interface Moment {
+export interface Sample {
   /** Seconds since 1970, by the clock of the browser. */
   readonly at: number
   readonly picture: ClusterOverview
@@ -18,19 +18,19 @@ export interface Line {
   readonly values: readonly (number | null)[]
 }
 
-export const remember = (moments: readonly Moment[], next: Moment): readonly Moment[] =>
-  [...moments, next].slice(-MOMENTS_MAX)
+export const appendSample = (samples: readonly Sample[], next: Sample): readonly Sample[] =>
+  [...samples, next].slice(-SAMPLES_MAX)
 
 /** Returns a line for each node, or three for many nodes. All charts of a page do the same. */
 export function linesOf(
-  moments: readonly Moment[],
+  samples: readonly Sample[],
   valueOf: (node: NodeOverview) => number | null,
 ): readonly Line[] {
-  const names = (moments.at(-1)?.picture.nodes ?? []).map(({ name }) => name)
-  if (names.length > LINES_MAX) return extremesOf(moments, valueOf)
+  const names = (samples.at(-1)?.picture.nodes ?? []).map(({ name }) => name)
+  if (names.length > LINES_MAX) return extremesOf(samples, valueOf)
   return names.map((name) => ({
     name,
-    values: moments.map(({ picture }) => {
+    values: samples.map(({ picture }) => {
       const node = picture.nodes.find((one) => one.name === name)
       return node === undefined ? null : valueOf(node)
     }),
@@ -38,10 +38,10 @@ export function linesOf(
 }
 
 function extremesOf(
-  moments: readonly Moment[],
+  samples: readonly Sample[],
   valueOf: (node: NodeOverview) => number | null,
 ): readonly Line[] {
-  const sorted = moments.map(({ picture }) =>
+  const sorted = samples.map(({ picture }) =>
     picture.nodes
       .map(valueOf)
       .filter((value) => value !== null)
@@ -55,10 +55,10 @@ function extremesOf(
 }
 
 /** Returns the operations of the small load per second, and those that failed. */
-export function loadLines(moments: readonly Moment[]): readonly Line[] {
+export function loadLines(samples: readonly Sample[]): readonly Line[] {
   const rateOf = (count: 'done' | 'failed') =>
-    moments.map(({ at, picture }, index) => {
-      const before = moments[index - 1]
+    samples.map(({ at, picture }, index) => {
+      const before = samples[index - 1]
       const [from, to] = [before?.picture.demo?.load[count], picture.demo?.load[count]]
       return before === undefined || from === undefined || to === undefined || to < from
         ? null

@@ -1,9 +1,9 @@
 // Numbers as people read them, the command in a sentence, and the first lines of the page.
-import type { Moment } from './curves.ts'
+import type { Sample } from './time-series.ts'
 import type { ClusterOverview } from './overview.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
-export function short(value: number | null): string {
+export function formatCount(value: number | null): string {
   if (value === null) return '–'
   if (value === 0) return '0'
   if (value < 10) return value.toFixed(1)
@@ -12,9 +12,10 @@ export function short(value: number | null): string {
 }
 
 /** Formats a count with its noun: `1 node`, `3 nodes`. */
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-export const milliseconds = (value: number | null): string => (value === null ? '–' : `${short(value)} ms`)
+export const milliseconds = (value: number | null): string =>
+  value === null ? '–' : `${formatCount(value)} ms`
 
 export const percent = (fraction: number | null): string =>
   fraction === null ? '–' : `${Math.round(fraction * 100)} %`
@@ -45,7 +46,7 @@ export function adviceOf(sentence: string): Advice {
 }
 
 /** Formats a time that is left: `45 s`, `12 min`, `3 h`, `5 d`; `–` for an entry that stays. */
-export function span(leftMs: number | null): string {
+export function formatTtl(leftMs: number | null): string {
   if (leftMs === null) return '–'
   const seconds = leftMs / 1000
   if (seconds < 120) return `${Math.ceil(seconds)} s`
@@ -57,15 +58,15 @@ export function span(leftMs: number | null): string {
 export function verdictOf({ findings, checks, shards, servedShards }: ClusterOverview): string {
   const wrong = findings.filter(({ level }) => level === 'wrong').length
   if (wrong === 0) return `All is well: ${checks} checks found nothing wrong`
-  const trouble = `${counted(wrong, 'thing')} ${wrong === 1 ? 'is' : 'are'} wrong`
+  const trouble = `${pluralize(wrong, 'thing')} ${wrong === 1 ? 'is' : 'are'} wrong`
   if (shards === 0) return trouble
   return servedShards === shards
     ? `${trouble}, but every shard is served`
-    : `${trouble}, and ${servedShards} of ${counted(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
+    : `${trouble}, and ${servedShards} of ${pluralize(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
 }
 
 /** Says why there is no new picture, and that the one on the screen is old. */
-export function faultOf(reason: string, last: Moment | undefined): string {
+export function describeFetchError(reason: string, last: Sample | undefined): string {
   if (last === undefined) return reason
   const { servedBy } = last.picture
   const old = `${reason.trim()}. The data below is from ${new Date(last.at * 1000).toLocaleTimeString()}.`

@@ -10,7 +10,7 @@ export type Answer =
   | { readonly kind: 'token'; readonly isWrong: boolean }
   | { readonly kind: 'fault'; readonly reason: string }
 
-export const keepToken = (token: string): void => sessionStorage.setItem(TOKEN, token)
+export const saveToken = (token: string): void => sessionStorage.setItem(TOKEN, token)
 
 export async function fetchOverview(): Promise<Answer> {
   try {
@@ -46,7 +46,7 @@ async function fetchJson<T>(path: string): Promise<T> {
 }
 
 /** Gives an order to `quorate dev`. Resolves with why it was refused; with null if it was carried out. */
-export async function order(path: string): Promise<string | null> {
+export async function postAction(path: string): Promise<string | null> {
   try {
     const response = await send('POST', `/page/${path}`)
     return response.ok ? null : await response.text()

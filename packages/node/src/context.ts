@@ -1,6 +1,6 @@
 // What the process gives to every part of a node. A part picks the fields that it uses (docs/internals/node.md, "Parts").
 import type { DirId } from '@quorate/protocol'
-import type { Clock, Disk, Effort, Network, Random, Timers } from '@quorate/runtime'
+import type { Clock, Disk, CpuLoad, Network, Random, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
 import type { NodeSettings } from './settings.ts'
@@ -22,7 +22,7 @@ export interface NodeContext {
   readonly disk: Disk
   readonly peerNetwork: Network
   /** Undefined if the process cannot tell how busy it is. */
-  readonly effort: Effort | undefined
+  readonly effort: CpuLoad | undefined
   readonly event: (event: NodeEvent) => void
   /** Halts the node at once, as it can no longer keep a promise. */
   readonly halt: (error: Error) => void

@@ -16,7 +16,7 @@ export {
   VIRTUAL_EPOCH_MS,
   VirtualTime,
 } from './memory/virtual-time.ts'
-export type { Effort } from './effort.ts'
+export type { CpuLoad } from './cpu-load.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export {
   type Connection,
@@ -31,7 +31,7 @@ export type { PemSource, TlsOptions } from './tls-options.ts'
 export { createRealClock } from './real/clock.ts'
 export { createRealDisk } from './real/disk.ts'
 export { lockHolder } from './real/lock-file.ts'
-export { giveAllToOwner, giveToOwner } from './real/owner.ts'
+export { chownAllToParent, chownToParent } from './real/owner.ts'
 export { openFilesMax } from './real/open-files.ts'
 export { openSockets } from './real/open-sockets.ts'
 export { createRealProcessMemory } from './real/process-memory.ts'

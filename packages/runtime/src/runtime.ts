@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts'
 import type { Disk } from './disk.ts'
-import type { Effort } from './effort.ts'
+import type { CpuLoad } from './cpu-load.ts'
 import type { Network } from './network.ts'
 import type { ProcessMemory } from './process-memory.ts'
 import type { Random } from './random.ts'
@@ -14,7 +14,7 @@ export interface Runtime {
   readonly disk: Disk
   readonly network: Network
   /** Default: nothing is known. */
-  readonly effort?: Effort
+  readonly effort?: CpuLoad
   /** Default: nothing is known, and nothing limits it. */
   readonly memory?: ProcessMemory
   /** Returns an id that all processes under one running kernel share; null if the system has none. */

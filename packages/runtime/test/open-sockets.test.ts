@@ -12,10 +12,10 @@ afterEach(() => {
 })
 
 /** Opens a port that answers each text with the same. */
-async function portOf(open: OpenSockets, bounds: Parameters<OpenSockets['bound']>[1] = {}): Promise<number> {
+async function portOf(open: OpenSockets, bounds: Parameters<OpenSockets['limit']>[1] = {}): Promise<number> {
   const server = createServer((socket) => void socket.on('error', () => undefined).pipe(socket))
   servers.push(server)
-  open.bound(server, bounds)
+  open.limit(server, bounds)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return (server.address() as AddressInfo).port
 }

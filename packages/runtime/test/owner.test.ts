@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createRealDisk, giveAllToOwner } from '../src/index.ts'
+import { createRealDisk, chownAllToParent } from '../src/index.ts'
 
 /** A user who has nothing else to do with this. */
 const SERVICE = 12_345
@@ -28,12 +28,12 @@ test.runIf(isRoot)('what root makes in the directory of another user belongs to 
   lock.release()
   mkdirSync(path.join(directory, 'state'))
   writeFileSync(path.join(directory, 'state/LOCK'), '')
-  giveAllToOwner(path.join(directory, 'state'))
+  chownAllToParent(path.join(directory, 'state'))
   expect(['state', 'state/LOCK'].map(ownerOf)).toEqual([SERVICE, SERVICE])
 })
 
 test('what a user makes for himself stays his', () => {
   createRealDisk().create(path.join(directory, 'file')).close()
-  giveAllToOwner(directory)
+  chownAllToParent(directory)
   expect(ownerOf('file')).toBe(process.getuid?.() ?? 0)
 })

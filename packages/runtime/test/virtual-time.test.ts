@@ -151,7 +151,7 @@ describe('a promise', () => {
   })
 
   test('may be awaited directly where time runs by itself, one event in a turn', async () => {
-    const time = new VirtualTime().runByItself()
+    const time = new VirtualTime().autoAdvance()
     const seen: string[] = []
     setImmediate(() => seen.push('turn'))
     for (const name of ['a', 'b'])

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import path from 'node:path'
-import { giveToOwner } from '@quorate/runtime'
+import { chownToParent } from '@quorate/runtime'
 import { createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
 import { NODE_URI } from '@quorate/transport'
 import { UsageError } from '../exit-code.ts'
@@ -144,7 +144,7 @@ function write(directory: string, name: string, { cert, key }: KeyPair): readonl
   const [certificate, secret] = [certificateFile(directory, name), keyFile(directory, name)]
   writeSecret(secret, key)
   writeFileSync(`${certificate}.new`, cert)
-  giveToOwner(`${certificate}.new`)
+  chownToParent(`${certificate}.new`)
   renameSync(`${certificate}.new`, certificate)
   return [certificate, secret]
 }

@@ -71,7 +71,7 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
   }
   const listener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
-  openSockets.bound(listener.tcpServer, { connectionsMax })
+  openSockets.limit(listener.tcpServer, { connectionsMax })
   const bound = await listen(listener.tcpServer, address)
   return {
     address: bound,

@@ -69,7 +69,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     isAway: createPeerDownCheck(node),
     ...(tls !== false && { tls }),
     bound: (server) =>
-      openSockets.bound(server, {
+      openSockets.limit(server, {
         connectionsMax: CONNECTIONS_MAX,
         full: () =>
           log({

@@ -1,11 +1,11 @@
 // How busy a simulated machine is: for some seconds this much, then another amount. So leaders go together, and are spread again.
-import type { Effort } from '@quorate/runtime'
+import type { CpuLoad } from '@quorate/runtime'
 import { SeededRandom } from './seeded-random.ts'
 
 const SPAN_MS = 5_000
 const CPUS = 4
 
-export function simulatedCpuUsage(seed: number, name: string, nowMs: () => number): Effort {
+export function simulatedCpuUsage(seed: number, name: string, nowMs: () => number): CpuLoad {
   const random = new SeededRandom(seed, `${name}/effort`)
   let [fromMs, busyMs, utilization] = [nowMs(), 0, 0]
   const advance = (): void => {

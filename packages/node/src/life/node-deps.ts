@@ -8,7 +8,7 @@ import {
   type MapNode,
   type ShardMap,
 } from '@quorate/protocol'
-import type { Clock, Disk, Effort, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
+import type { Clock, Disk, CpuLoad, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../checkpoint/checkpointer.ts'
 import { SpaceReclaimer } from '../checkpoint/space-reclaimer.ts'
@@ -87,7 +87,7 @@ export class NodeDeps implements NodeContext {
   readonly random: Random
   readonly disk: Disk
   readonly peerNetwork: Network
-  readonly effort: Effort | undefined
+  readonly effort: CpuLoad | undefined
   /** Null if this process knows nothing of its memory. */
   readonly processMemory: ProcessMemory | null
   readonly machineBoot: string | null

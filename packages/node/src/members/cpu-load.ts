@@ -1,6 +1,6 @@
 // How busy this node and its machine are, for the decision where leaders go.
 import type { NodeUtilization } from '@quorate/protocol'
-import type { Effort } from '@quorate/runtime'
+import type { CpuLoad } from '@quorate/runtime'
 
 /** What was longer ago counts less: a third after this time. */
 const DECAY_MS = 10_000
@@ -8,13 +8,13 @@ const DECAY_MS = 10_000
 const CPU_PERCENT_MAX = 1_000_000
 
 export class CpuLoadMeter {
-  readonly #effort: Effort | undefined
+  readonly #effort: CpuLoad | undefined
   #at: number
   #busyMs: number
   #busy = 0
 
   /** `now` in monotonic ms, here and below. */
-  constructor(effort: Effort | undefined, now: number) {
+  constructor(effort: CpuLoad | undefined, now: number) {
     this.#effort = effort
     this.#at = now
     this.#busyMs = effort?.busyMs() ?? 0

@@ -1,6 +1,6 @@
 // Limits the share of a node's time that its watchers get. A frame to each of a thousand connections takes many milliseconds, however
 // few changes it has. After such a wave the feeds pause, and the changes of the meantime leave together.
-import type { Effort, Timer, Timers } from '@quorate/runtime'
+import type { CpuLoad, Timer, Timers } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 
 /** A node counts as busy if it worked for this share of the last sample. A sample is the time between waves, and is at least so long. */
@@ -15,7 +15,7 @@ const PAUSE_MS_MIN = 2
 
 export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {
   readonly timers: Pick<Timers, 'after'>
-  readonly effort: Pick<Effort, 'busyMs'> | undefined
+  readonly effort: Pick<CpuLoad, 'busyMs'> | undefined
   readonly turn: Pick<NodeContext['turn'], 'at'>
 }
 

@@ -13,7 +13,7 @@ interface NumberedChange {
   readonly change: NameChange
 }
 
-export class MemoryNames {
+export class DirectoryTree {
   readonly directories: Set<string> = new Set(['/', '.'])
   readonly #now = new Map<string, MemoryFile>()
   readonly #durable = new Map<string, MemoryFile>()
@@ -63,7 +63,7 @@ export class MemoryNames {
     const rest: NumberedChange[] = []
     for (const numbered of this.#pending) {
       const covered = numbered.number <= changes && touches(numbered.change, directory)
-      if (covered) play(this.#durable, numbered.change)
+      if (covered) applyChange(this.#durable, numbered.change)
       else rest.push(numbered)
     }
     this.#pending = rest
@@ -72,7 +72,7 @@ export class MemoryNames {
   /** Keeps a prefix of the changes, as file systems write their journal in order. */
   losePower(draw: () => number): void {
     const kept = Math.floor(draw() * (this.#pending.length + 1))
-    for (const { change } of this.#pending.slice(0, kept)) play(this.#durable, change)
+    for (const { change } of this.#pending.slice(0, kept)) applyChange(this.#durable, change)
     this.#pending = []
     this.#now.clear()
     for (const [name, file] of this.#durable) this.#now.set(name, file)
@@ -80,17 +80,17 @@ export class MemoryNames {
 
   /** Makes the present names durable, for tests that put files there from outside. */
   settle(): void {
-    for (const { change } of this.#pending.splice(0)) play(this.#durable, change)
+    for (const { change } of this.#pending.splice(0)) applyChange(this.#durable, change)
   }
 
   #change(change: NameChange): void {
-    play(this.#now, change)
+    applyChange(this.#now, change)
     this.#changes += 1
     this.#pending.push({ number: this.#changes, change })
   }
 }
 
-function play(names: Map<string, MemoryFile>, change: NameChange): void {
+function applyChange(names: Map<string, MemoryFile>, change: NameChange): void {
   switch (change.kind) {
     case 'link':
       names.set(change.path, change.file)
@@ -106,6 +106,6 @@ function play(names: Map<string, MemoryFile>, change: NameChange): void {
 }
 
 function touches(change: NameChange, directory: string): boolean {
-  const places = change.kind === 'rename' ? [change.from, change.to] : [change.path]
-  return places.some((place) => path.dirname(place) === directory)
+  const paths = change.kind === 'rename' ? [change.from, change.to] : [change.path]
+  return paths.some((changedPath) => path.dirname(changedPath) === directory)
 }

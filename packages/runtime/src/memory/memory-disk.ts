@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import type { Random } from '../random.ts'
 import type { Timers } from '../timers.ts'
-import { MemoryNames } from './memory-directory.ts'
+import { DirectoryTree } from './memory-directory.ts'
 import { MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskOptions {
@@ -62,7 +62,7 @@ export interface MemoryDisk {
 
 /** Makes an empty disk. It is deterministic and depends on its options alone. */
 export function createMemoryDisk(options: MemoryDiskOptions = {}): MemoryDisk {
-  return new InMemoryDisk(options, new MemoryNames())
+  return new InMemoryDisk(options, new DirectoryTree())
 }
 
 interface PlannedFailure {
@@ -78,14 +78,14 @@ class InMemoryDisk implements MemoryDisk {
   capacityBytes: number
   quotaBytes: number
   disk: Disk
-  readonly names: MemoryNames
+  readonly names: DirectoryTree
   readonly locks: Set<string> = new Set()
   readonly #options: MemoryDiskOptions
   #generation = 1
   #failures: PlannedFailure[] = []
   #misdirection = 0
 
-  constructor(options: MemoryDiskOptions, names: MemoryNames) {
+  constructor(options: MemoryDiskOptions, names: DirectoryTree) {
     this.#options = options
     this.names = names
     this.syncLatencyMs = options.syncLatencyMs ?? [0.2, 2]
@@ -148,7 +148,7 @@ class InMemoryDisk implements MemoryDisk {
   }
 
   copy(options: MemoryDiskOptions = this.#options): MemoryDisk {
-    const names = new MemoryNames()
+    const names = new DirectoryTree()
     for (const directory of this.names.directories) names.directories.add(directory)
     for (const file of this.names.paths()) names.link(file, this.find(file).copy())
     names.settle()
@@ -181,7 +181,7 @@ class InMemoryDisk implements MemoryDisk {
   }
 
   /** Resolves when a sync would end; never if `isAlive` is false by then. */
-  ended(isAlive: () => boolean, finish: () => void): Promise<void> {
+  afterSyncLatency(isAlive: () => boolean, finish: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {
         if (!isAlive()) return
@@ -205,32 +205,32 @@ class InMemoryDisk implements MemoryDisk {
   }
 
   #newDisk(): Disk {
-    const born = this.#generation
-    return memoryProcessDisk(this, () => this.#generation === born)
+    const generation = this.#generation
+    return memoryProcessDisk(this, () => this.#generation === generation)
   }
 }
 
-function memoryProcessDisk(world: InMemoryDisk, isAlive: () => boolean): Disk {
+function memoryProcessDisk(device: InMemoryDisk, isAlive: () => boolean): Disk {
   const assertAlive = (): void => {
     if (!isAlive()) throw new DiskError('CRASHED', 'the process that used this disk is dead')
   }
-  const { names } = world
+  const { names } = device
   const assertDirectory = (directory: string): void => {
     if (!names.directories.has(directory)) throw new DiskError('ENOENT', `no such directory: ${directory}`)
   }
   return {
     create: (given) => {
       const file = path.normalize(given)
-      world.boundary('create', file, assertAlive)
+      device.boundary('create', file, assertAlive)
       assertDirectory(path.dirname(file))
       if (names.get(file) !== undefined) throw new DiskError('EEXIST', `file already exists: ${file}`)
       const content = new MemoryFile()
       names.link(file, content)
-      return memoryHandle(world, file, content, isAlive, assertAlive)
+      return memoryHandle(device, file, content, isAlive, assertAlive)
     },
     open: (given) => {
       assertAlive()
-      return memoryHandle(world, path.normalize(given), world.find(given), isAlive, assertAlive)
+      return memoryHandle(device, path.normalize(given), device.find(given), isAlive, assertAlive)
     },
     exists: (given) => {
       assertAlive()
@@ -249,38 +249,38 @@ function memoryProcessDisk(world: InMemoryDisk, isAlive: () => boolean): Disk {
         names.directories.add(made)
       }
     },
-    rename: (from, to) => world.rename(from, to, assertAlive),
-    replace: async (from, to) => world.rename(from, to, assertAlive),
+    rename: (from, to) => device.rename(from, to, assertAlive),
+    replace: async (from, to) => device.rename(from, to, assertAlive),
     unlink: (file) => {
-      world.boundary('unlink', file, assertAlive)
-      world.find(file)
+      device.boundary('unlink', file, assertAlive)
+      device.find(file)
       names.unlink(path.normalize(file))
     },
     syncDirectory: async (directory) => {
       assertDirectory(path.normalize(directory))
       const covered = names.changes
-      world.boundary('syncDirectory', directory, assertAlive)
-      await world.ended(isAlive, () => names.commit(path.normalize(directory), covered))
+      device.boundary('syncDirectory', directory, assertAlive)
+      await device.afterSyncLatency(isAlive, () => names.commit(path.normalize(directory), covered))
     },
     freeBytes: () => {
       assertAlive()
-      return Math.max(0, world.capacityBytes - world.usedBytes)
+      return Math.max(0, device.capacityBytes - device.usedBytes)
     },
     totalBytes: () => {
       assertAlive()
-      return world.capacityBytes
+      return device.capacityBytes
     },
     lock: (file) => {
       assertAlive()
-      if (world.locks.has(file)) throw new DiskError('LOCKED', `${file} is already locked`)
-      world.locks.add(file)
-      return { release: () => (isAlive() ? void world.locks.delete(file) : undefined) }
+      if (device.locks.has(file)) throw new DiskError('LOCKED', `${file} is already locked`)
+      device.locks.add(file)
+      return { release: () => (isAlive() ? void device.locks.delete(file) : undefined) }
     },
   }
 }
 
 function memoryHandle(
-  world: InMemoryDisk,
+  device: InMemoryDisk,
   file: string,
   content: MemoryFile,
   isAlive: () => boolean,
@@ -298,15 +298,15 @@ function memoryHandle(
     },
     writeZeros: async (position, length) => handle.write([new Uint8Array(length)], position),
     write: (buffers, position) => {
-      world.boundary('write', file, assertOpen)
+      device.boundary('write', file, assertOpen)
       const bytes = buffers.length === 1 ? (buffers[0] ?? new Uint8Array(0)) : Buffer.concat(buffers)
       const grown = Math.max(0, position + bytes.length - content.size)
-      const limit = Math.min(world.capacityBytes, world.quotaBytes)
-      if (limit < Number.MAX_SAFE_INTEGER && grown > 0 && world.usedBytes + grown > limit) {
-        const code = world.quotaBytes < world.capacityBytes ? 'EDQUOT' : 'ENOSPC'
+      const limit = Math.min(device.capacityBytes, device.quotaBytes)
+      if (limit < Number.MAX_SAFE_INTEGER && grown > 0 && device.usedBytes + grown > limit) {
+        const code = device.quotaBytes < device.capacityBytes ? 'EDQUOT' : 'ENOSPC'
         throw new DiskError(code, `no space for ${bytes.length} bytes of ${file}`)
       }
-      content.write(Math.max(0, position + world.takeMisdirection()), bytes)
+      content.write(Math.max(0, position + device.takeMisdirection()), bytes)
     },
     read: (position, length, memory) => {
       assertOpen()
@@ -318,13 +318,13 @@ function memoryHandle(
     datasync: async () => {
       const covered = content.writes
       try {
-        world.boundary('sync', file, assertOpen)
+        device.boundary('sync', file, assertOpen)
       } catch (error) {
-        if (isAlive()) content.forsake(covered)
+        if (isAlive()) content.failSync(covered)
         throw error
       }
-      await world.ended(isAlive, () => {
-        for (const bytes of content.commit(covered)) world.onDurable?.(file, bytes)
+      await device.afterSyncLatency(isAlive, () => {
+        for (const bytes of content.commit(covered)) device.onDurable?.(file, bytes)
       })
     },
     close: () => {

@@ -45,13 +45,13 @@ export class MemoryFile {
   }
 
   /** Fails a sync. As on Linux the pages are clean afterwards, so that no later sync writes them either. */
-  forsake(writes: number): void {
+  failSync(writes: number): void {
     this.#settle(writes)
   }
 
   /** Loses power: any subset of the sectors of pending writes is kept, some cut at any byte. `draw` gives numbers in [0, 1). */
   losePower(draw: () => number): void {
-    for (const write of this.#settle(this.writes)) keepSome(this.#durable, write, draw)
+    for (const write of this.#settle(this.writes)) applyTornWrite(this.#durable, write, draw)
     this.#cache = this.#durable.copy()
   }
 
@@ -71,11 +71,11 @@ export class MemoryFile {
 
   /** Returns an independent file with the same content, for a copy of a directory whose owner does not run. */
   copy(): MemoryFile {
-    const twin = new MemoryFile()
-    twin.#cache = this.#cache.copy()
-    twin.#durable = this.#durable.copy()
-    twin.#pending = [...this.#pending]
-    return twin
+    const clone = new MemoryFile()
+    clone.#cache = this.#cache.copy()
+    clone.#durable = this.#durable.copy()
+    clone.#pending = [...this.#pending]
+    return clone
   }
 
   #settle(writes: number): PendingWrite[] {
@@ -85,11 +85,11 @@ export class MemoryFile {
   }
 }
 
-function keepSome(durable: Extent, { position, bytes }: PendingWrite, draw: () => number): void {
-  const fate = draw()
-  if (fate < 0.25) return
-  if (fate < 0.45) return durable.write(position, bytes)
-  if (fate < 0.7) return durable.write(position, bytes.subarray(0, Math.floor(draw() * (bytes.length + 1))))
+function applyTornWrite(durable: Extent, { position, bytes }: PendingWrite, draw: () => number): void {
+  const roll = draw()
+  if (roll < 0.25) return
+  if (roll < 0.45) return durable.write(position, bytes)
+  if (roll < 0.7) return durable.write(position, bytes.subarray(0, Math.floor(draw() * (bytes.length + 1))))
   for (let from = 0; from < bytes.length;) {
     const to = Math.min(bytes.length, from + SECTOR_BYTES - ((position + from) % SECTOR_BYTES))
     if (draw() < 0.5) durable.write(position + from, bytes.subarray(from, to))
@@ -125,9 +125,9 @@ class Extent {
   }
 
   copy(): Extent {
-    const twin = new Extent()
-    twin.#bytes = this.#bytes.slice(0, this.size)
-    twin.size = this.size
-    return twin
+    const clone = new Extent()
+    clone.#bytes = this.#bytes.slice(0, this.size)
+    clone.size = this.size
+    return clone
   }
 }

@@ -1,7 +1,7 @@
 // Virtual time: the one queue of events of a test or of a simulated world. An event runs, its promise callbacks run, then the next.
 import type { Clock } from '../clock.ts'
 import { asError } from '../errors.ts'
-import { setImmediate } from '../real/own-functions.ts'
+import { setImmediate } from '../real/native-timers.ts'
 import type { Timer, Timers } from '../timers.ts'
 import { EventHeap } from './event-heap.ts'
 
@@ -93,7 +93,7 @@ export class VirtualTime {
   readonly #runs = new Set<Run>()
   /** Turns of the event loop that are asked for and have not come yet. */
   #turns = 0
-  #runsByItself = false
+  #isAutoAdvancing = false
 
   constructor(trace: EventTrace | null = null) {
     this.#trace = trace
@@ -120,7 +120,7 @@ export class VirtualTime {
     const timeMs = Math.ceil((this.#nowMs + Math.max(0, delayMs)) * TICKS_PER_MS) / TICKS_PER_MS
     const event = new ScheduledEvent(timeMs, this.#sequence++, owner, kind, run, digest)
     this.#heap.push(event)
-    if (this.#runsByItself) this.#arm()
+    if (this.#isAutoAdvancing) this.#arm()
     return event
   }
 
@@ -176,14 +176,14 @@ export class VirtualTime {
    * From now on, time passes by itself whenever an event is armed, one event in each turn of the event loop. For tests that await
    * the code under test directly, such as a suite that real implementations pass as well.
    */
-  runByItself(): this {
-    this.#runsByItself = true
+  autoAdvance(): this {
+    this.#isAutoAdvancing = true
     return this
   }
 
   #arm(): void {
     if (this.#turns > 0) return
-    this.#turns = this.#runsByItself ? 1 : BATCH_EVENTS
+    this.#turns = this.#isAutoAdvancing ? 1 : BATCH_EVENTS
     // Node runs all promise callbacks between two immediates, however long their chain.
     for (let count = this.#turns; count > 0; count -= 1) setImmediate(this.#turn)
   }
@@ -196,8 +196,8 @@ export class VirtualTime {
       if (this.#runs.size === 0) throw error
       for (const run of this.#runs) this.#end(run, () => run.reject(asError(error)))
     }
-    const goesOn = this.#runs.size > 0 || (this.#runsByItself && this.#heap.peek() !== undefined)
-    if (goesOn) this.#arm()
+    const hasWork = this.#runs.size > 0 || (this.#isAutoAdvancing && this.#heap.peek() !== undefined)
+    if (hasWork) this.#arm()
   }
 
   #takeTurn(): void {
@@ -205,7 +205,7 @@ export class VirtualTime {
     for (const run of this.#runs)
       if (run.done()) this.#end(run, run.resolve)
       else untilMs = Math.min(untilMs, run.untilMs)
-    if (this.#runs.size === 0 && !this.#runsByItself) return
+    if (this.#runs.size === 0 && !this.#isAutoAdvancing) return
     if (this.#step(untilMs)) return
     for (const run of this.#runs) if (run.untilMs === untilMs) this.#end(run, run.resolve)
   }

@@ -44,8 +44,8 @@ export function findCgroupLimit(fileRoot: string = '/'): () => number {
 /** Parses lines such as `36 25 0:30 / /sys/fs/cgroup/memory rw shared:15 - cgroup cgroup rw,memory`. */
 function memoryMounts(mountinfo: string): Mount[] {
   return mountinfo.split('\n').flatMap((line) => {
-    const [place = '', fileSystem = ''] = line.split(' - ')
-    const [root = '', point = ''] = place.split(' ').slice(3).map(unescaped)
+    const [mountFields = '', fileSystem = ''] = line.split(' - ')
+    const [root = '', point = ''] = mountFields.split(' ').slice(3).map(unescaped)
     const [type, , options = ''] = fileSystem.split(' ')
     const hasMemory = type === 'cgroup2' || (type === 'cgroup' && options.split(',').includes('memory'))
     return hasMemory ? { isV2: type === 'cgroup2', root, point } : []
@@ -64,13 +64,13 @@ function cgroupPath(memberships: string, isV2: boolean): string | undefined {
 /** Returns the directory of the cgroup, then those of its parents up to the mount point; none if the cgroup is not below the mount. */
 function directoriesOf({ root, point }: Mount, path: string | undefined): string[] {
   if (path === undefined) return []
-  const [above, steps] = [stepsOf(root), stepsOf(path)]
+  const [above, steps] = [segmentsOf(root), segmentsOf(path)]
   if (steps.includes('..') || above.some((step, at) => step !== steps[at])) return []
   const below = steps.slice(above.length)
   return [...below.map((_, up) => posix.join(point, ...below.slice(0, below.length - up))), point]
 }
 
-const stepsOf = (path: string): string[] => path.split('/').filter((step) => step !== '')
+const segmentsOf = (path: string): string[] => path.split('/').filter((step) => step !== '')
 
 /** The kernel writes spaces and backslashes in mounts as octal escapes. */
 const unescaped = (field: string): string =>

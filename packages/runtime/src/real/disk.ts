@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
-import { giveToOwner } from './owner.ts'
+import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
 
 /**
@@ -16,7 +16,7 @@ export function createRealDisk(): Disk {
   return {
     create: (file) => {
       const made = realFile(file, 'wx+')
-      giveToOwner(file)
+      chownToParent(file)
       return made
     },
     open: (file) => realFile(file, 'r+'),
@@ -55,7 +55,7 @@ function makeDirectory(directory: string): void {
     for (let one = target; one !== stop; one = path.dirname(one)) made.unshift(one)
     for (const one of made) {
       // From the top: each has the owner of its parent.
-      giveToOwner(one)
+      chownToParent(one)
       syncNow(path.dirname(one))
     }
   })

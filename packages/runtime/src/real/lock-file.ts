@@ -12,7 +12,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { DiskError, type DiskLock } from '../disk.ts'
 import { machineBoot } from './machine-boot.ts'
-import { giveToOwner } from './owner.ts'
+import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
 
 interface Owner {
@@ -27,15 +27,15 @@ interface Owner {
 export function takeLock(file: string): DiskLock {
   const own: Owner = {
     pid: process.pid,
-    started: startOf(process.pid),
+    started: startTimeOf(process.pid),
     machineBoot: machineBoot(),
     nonce: crypto.randomBytes(8).toString('hex'),
   }
   const temporary = `${file}.new-${own.nonce}`
   fs.writeFileSync(temporary, `${JSON.stringify(own)}\n`, { flag: 'wx' })
-  giveToOwner(temporary)
+  chownToParent(temporary)
   try {
-    if (!linked(temporary, file)) replaceStale(temporary, file)
+    if (!tryLink(temporary, file)) replaceStale(temporary, file)
   } finally {
     fs.rmSync(temporary, { force: true })
   }
@@ -57,7 +57,7 @@ function replaceStale(temporary: string, file: string): void {
   const root = readOwner(file)
   let candidate = `${file}.${staleNonce(file, root)}`
   // A process that took over may itself have been killed between its two steps: the next one follows it.
-  while (!linked(temporary, candidate)) candidate = `${file}.${staleNonce(file, readOwner(candidate))}`
+  while (!tryLink(temporary, candidate)) candidate = `${file}.${staleNonce(file, readOwner(candidate))}`
   if (readOwner(file)?.nonce !== root?.nonce) {
     fs.rmSync(candidate, { force: true })
     throw locked(file, readOwner(file))
@@ -83,7 +83,7 @@ function removeLeftOvers(file: string): void {
 /** Errors of link(2) on file systems without hard links: exFAT, many over SMB and FUSE. */
 const NO_LINKS: readonly (string | null)[] = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']
 
-function linked(from: string, to: string): boolean {
+function tryLink(from: string, to: string): boolean {
   try {
     fs.linkSync(from, to)
     return true
@@ -137,7 +137,7 @@ function parseOwner(text: string): Owner | null {
 
 function isAlive(owner: Owner): boolean {
   if (owner.machineBoot !== machineBoot()) return false
-  const started = startOf(owner.pid)
+  const started = startTimeOf(owner.pid)
   if (started !== null || owner.started !== null) return started === owner.started
   try {
     process.kill(owner.pid, 0)
@@ -151,7 +151,7 @@ function isAlive(owner: Owner): boolean {
  * Returns field 22 of /proc/PID/stat; the name in field 2 may hold anything, so the fields are counted from its closing bracket. Null for
  * a process that is gone or only waits to be reaped.
  */
-function startOf(pid: number): string | null {
+function startTimeOf(pid: number): string | null {
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8')
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')

@@ -21,9 +21,9 @@ const SOCKETS_OF_OPEN_FILES = 0.7
 /** Each port has room for so many, whatever the others have taken: nodes have to reach each other, and operators the node. */
 const RESERVED = 16
 /** With a very low limit, it has room for this part of all. */
-const RESERVED_PART = 0.1
+const RESERVED_FRACTION = 0.1
 
-export interface PortBounds {
+export interface PortLimits {
   /** The most that this port accepts, whatever room there is. */
   readonly connectionsMax?: number
   /** Called when a connection was closed because there was no room, once. */
@@ -51,11 +51,11 @@ export class OpenSockets {
 
   constructor(max: number) {
     this.max = max
-    this.#reserved = Math.min(RESERVED, Math.floor(max * RESERVED_PART))
+    this.#reserved = Math.min(RESERVED, Math.floor(max * RESERVED_FRACTION))
   }
 
   /** Holds for the connections that the server accepts from now on. */
-  bound(server: Server, { connectionsMax = Infinity, full = () => undefined }: PortBounds = {}): void {
+  limit(server: Server, { connectionsMax = Infinity, full = () => undefined }: PortLimits = {}): void {
     const port = { connectionsMax, full, open: 0, hasReportedFull: false }
     this.#ports.add(port)
     server.on('connection', (socket) => this.#opened(socket, port))
@@ -84,10 +84,10 @@ export class OpenSockets {
   }
 
   /** Closes the oldest silent connection of those ports. The newest is one of them, so there is one. */
-  #close(acceptingPort: Port, isMeant: (port: Port) => boolean): void {
+  #close(acceptingPort: Port, isCandidate: (port: Port) => boolean): void {
     for (const [socket, { port, ended }] of this.#silent) {
       if (socket.bytesRead > 0) this.#silent.delete(socket)
-      else if (isMeant(port)) {
+      else if (isCandidate(port)) {
         // Its event comes later, and others may be accepted before.
         socket.off('close', ended)
         socket.destroy()

@@ -8,7 +8,7 @@ import process from 'node:process'
  * Gives a file or directory the owner of the directory that it is in, if this process runs as root. Errors are no failure: some file servers
  * let nobody change an owner, and then everything belongs to the same user anyway.
  */
-export function giveToOwner(made: string): void {
+export function chownToParent(made: string): void {
   if (process.getuid?.() !== 0) return
   try {
     const { uid, gid } = fs.statSync(path.dirname(path.resolve(made)))
@@ -20,10 +20,10 @@ export function giveToOwner(made: string): void {
 }
 
 /** Does the same with a directory and everything in it: the files of a library, which does not say when it makes one. */
-export function giveAllToOwner(directory: string): void {
+export function chownAllToParent(directory: string): void {
   if (process.getuid?.() !== 0) return
-  giveToOwner(directory)
-  for (const name of namesIn(directory)) giveToOwner(path.join(directory, name))
+  chownToParent(directory)
+  for (const name of namesIn(directory)) chownToParent(path.join(directory, name))
 }
 
 function namesIn(directory: string): string[] {

@@ -2,7 +2,7 @@ import type { Network } from '../network.ts'
 import type { Runtime } from '../runtime.ts'
 import { createRealClock } from './clock.ts'
 import { createRealDisk } from './disk.ts'
-import { createRealEffort } from './effort.ts'
+import { createRealCpuLoad } from './cpu-load.ts'
 import { machineBoot } from './machine-boot.ts'
 import { createRealProcessMemory } from './process-memory.ts'
 import { createRealRandom } from './random.ts'
@@ -21,7 +21,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     random: createRealRandom(),
     disk: createRealDisk(),
     network: options.network,
-    effort: createRealEffort(),
+    effort: createRealCpuLoad(),
     memory: createRealProcessMemory(),
     machineBoot,
   }

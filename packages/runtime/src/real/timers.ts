@@ -1,5 +1,5 @@
 import type { Timer, Timers } from '../timers.ts'
-import { clearTimeout, now, setImmediate, setTimeout } from './own-functions.ts'
+import { clearTimeout, now, setImmediate, setTimeout } from './native-timers.ts'
 
 /** Node turns a longer delay into 1 ms (with a warning), so that a long wait consists of several. */
 const DELAY_MS_MAX = 2_147_483_647

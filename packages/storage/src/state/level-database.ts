@@ -1,5 +1,5 @@
 // The one place where a LevelDB is opened, deleted and closed, and where its errors get a meaning for people.
-import { giveAllToOwner, isError } from '@quorate/runtime'
+import { chownAllToParent, isError } from '@quorate/runtime'
 import { Level } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
 import { classifyDiskError, StorageRefusedError } from '../failure.ts'
@@ -42,13 +42,13 @@ export async function openDatabase<Database>(
     throw error
   } finally {
     // The next process may be another user's, also if this one is killed: of what LevelDB makes until then, it only has to read.
-    giveAllToOwner(directory)
+    chownAllToParent(directory)
   }
   return {
     database: database as unknown as Database,
     close: async () => {
       await database.close()
-      giveAllToOwner(directory)
+      chownAllToParent(directory)
       open.delete(inodeKey)
     },
   }

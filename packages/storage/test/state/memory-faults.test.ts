@@ -13,7 +13,7 @@ import { parseKeyPrefix } from '../../src/state/row-key.ts'
 
 function newWorld(seed: number): MemoryStateWorld {
   return createMemoryStateWorld({
-    timers: new VirtualTime().runByItself().timers,
+    timers: new VirtualTime().autoAdvance().timers,
     random: createSeededRandom(seed),
   })
 }

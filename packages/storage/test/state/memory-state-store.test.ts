@@ -7,7 +7,7 @@ import { stateStoreConformance } from '../../src/conformance.ts'
 for (const powerLoss of [false, true]) {
   stateStoreConformance(powerLoss ? 'memory twin, power loss' : 'memory twin, kill', async (seed) => {
     const world = createMemoryStateWorld({
-      timers: new VirtualTime().runByItself().timers,
+      timers: new VirtualTime().autoAdvance().timers,
       random: createSeededRandom(seed),
     })
     const { lockDirectory = () => expect.fail('it has no lock') } = world.open

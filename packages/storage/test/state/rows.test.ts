@@ -165,7 +165,7 @@ describe('chains of numbers', () => {
     for (const [key, value] of operations) directory.rows.set(key, value ?? new Uint8Array(0))
     corrupt(directory)
     const engine = new MemoryEngine(directory, {
-      timers: new VirtualTime().runByItself().timers,
+      timers: new VirtualTime().autoAdvance().timers,
       random: createSeededRandom(1),
       latency: () => ({ minMs: 0, maxMs: 0 }),
     })
@@ -198,7 +198,7 @@ describe('chains of numbers', () => {
 
 describe('slices', () => {
   it('no turn of the event loop puts more than about a millisecond of rows into a batch', async () => {
-    const timers = new VirtualTime().runByItself().timers
+    const timers = new VirtualTime().autoAdvance().timers
     const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')
     const generation = await store.nextGeneration()
     // The turn that brought the generation ends before any turn is counted.

@@ -90,7 +90,7 @@ async function listen(
   const httpListener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
   const { tcpServer } = httpListener
-  openSockets.bound(tcpServer, {
+  openSockets.limit(tcpServer, {
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
   })

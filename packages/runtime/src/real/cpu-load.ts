@@ -1,8 +1,8 @@
 import { cpus, loadavg } from 'node:os'
 import { performance } from 'node:perf_hooks'
-import type { Effort } from '../effort.ts'
+import type { CpuLoad } from '../cpu-load.ts'
 
-export function createRealEffort(): Effort {
+export function createRealCpuLoad(): CpuLoad {
   // Counting the CPUs takes longer the more there are.
   const count = cpus().length
   return {

@@ -14,26 +14,26 @@ export interface SessionCookie {
 const SAME_AGE_MS = 1_000
 
 /** Returns when the session ends, ms by this machine's clock; undefined if the cookie does not say. */
-export function endOf({ expires }: SessionCookie): number | undefined {
+export function expiresAtOf({ expires }: SessionCookie): number | undefined {
   return types.isDate(expires) || typeof expires === 'string'
     ? numberOf(new Date(expires).valueOf())
     : undefined
 }
 
 /** Returns how long the session lives after each use, ms; undefined if the cookie does not say. */
-export function ageOf({ originalMaxAge, maxAge }: SessionCookie): number | undefined {
+export function maxAgeOf({ originalMaxAge, maxAge }: SessionCookie): number | undefined {
   return numberOf(originalMaxAge) ?? numberOf(maxAge)
 }
 
 /** Returns how long the session has left, ms, 0 or less if it is over; undefined if the cookie does not say. */
-export function leftOf(cookie: SessionCookie): number | undefined {
-  const end = endOf(cookie)
-  return end === undefined ? ageOf(cookie) : end - Date.now()
+export function remainingMsOf(cookie: SessionCookie): number | undefined {
+  const end = expiresAtOf(cookie)
+  return end === undefined ? maxAgeOf(cookie) : end - Date.now()
 }
 
 /** Whether two cookies differ at most in when they end. */
 export function isSameCookie(one: SessionCookie, other: SessionCookie): boolean {
-  const [age, otherAge] = [ageOf(one), ageOf(other)]
+  const [age, otherAge] = [maxAgeOf(one), maxAgeOf(other)]
   const isSameAge =
     age === undefined || otherAge === undefined ? age === otherAge : Math.abs(age - otherAge) < SAME_AGE_MS
   return isSameAge && isDeepStrictEqual(settingsOf(one), settingsOf(other))

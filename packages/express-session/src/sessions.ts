@@ -1,10 +1,10 @@
 // Keeps sessions as entries of the cache, and makes sure that a session that has ended does not come back.
 import { type Cache, type Codec, type Entry, type Keyspace, QuorateError } from '@quorate/client'
 import session from 'express-session'
-import { type SessionCookie, ageOf, asStored, endOf, isSameCookie, leftOf } from './cookie.ts'
+import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 
 /** The session in an object, as this process last read or wrote it. */
-interface Seen {
+interface LoadedSession {
   readonly id: string
   readonly version: number
   readonly cookie: SessionCookie
@@ -16,11 +16,11 @@ const DAY_MS = 86_400_000
 /** The longest time to live that the cluster takes. */
 const TEN_YEARS_MS = 3_650 * DAY_MS
 /** How long the mark of an ended session stays, ms: longer than any request takes, as servers and proxies allow minutes. */
-const ENDED_MS = 3_600_000
+const TOMBSTONE_TTL_MS = 3_600_000
 /** How many sessions `clear` ends together. */
 const CLEAR_BATCH_SIZE = 2_000
 /** If this part of the time is left, another request has just prolonged the session, and it is not done again. */
-const NEARLY_ALL = 0.99
+const SKIP_TOUCH_RATIO = 0.99
 /** How often a write is tried again because others wrote first. */
 const ATTEMPTS_MAX = 100
 
@@ -40,26 +40,27 @@ export class Sessions {
   /** The same entries, undecoded. */
   readonly #bytes: Keyspace<Uint8Array>
   /** The marks of ended sessions, by id. They have another prefix, as everything behind the first is a session, also for older versions. */
-  readonly #ended: Keyspace<number>
+  readonly #tombstones: Keyspace<number>
   readonly #ttl: number
-  readonly #seen = new WeakMap<object, Seen>()
+  readonly #seen = new WeakMap<object, LoadedSession>()
 
   constructor(cache: Cache, prefix: string, ttl: number) {
     // The keyspace refuses an invalid ttl.
     this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
-    this.#ended = cache.keyspace(`ended/${prefix}`, { ttl: ENDED_MS })
+    this.#tombstones = cache.keyspace(`ended/${prefix}`, { ttl: TOMBSTONE_TTL_MS })
     this.#ttl = ttl
   }
 
   async read(id: string): Promise<session.SessionData | null> {
     const entry = await this.#entries.getEntry(id)
-    return entry === undefined ? null : this.#shown(id, entry)
+    return entry === undefined ? null : this.#toSessionData(id, entry)
   }
 
   async all(): Promise<Record<string, session.SessionData>> {
     const found: [string, session.SessionData][] = []
-    for await (const { key, ...entry } of this.#entries.scan()) found.push([key, this.#shown(key, entry)])
+    for await (const { key, ...entry } of this.#entries.scan())
+      found.push([key, this.#toSessionData(key, entry)])
     return Object.fromEntries(found)
   }
 
@@ -76,19 +77,19 @@ export class Sessions {
   }
 
   async write(id: string, data: session.SessionData): Promise<void> {
-    const seen = this.#seenAs(id, data)
-    if (seen !== undefined && isAsRead(data.cookie, seen)) return this.#writeBack(id, data, seen)
-    const left = leftOf(data.cookie) ?? this.#ttl
-    if (left <= 0) return this.end(id)
-    const ttl = clampTtl(left)
+    const seen = this.#trackedAs(id, data)
+    if (seen !== undefined && hasUnchangedExpiry(data.cookie, seen)) return this.#writeBack(id, data, seen)
+    const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
+    if (remainingMs <= 0) return this.end(id)
+    const ttl = clampTtl(remainingMs)
     if (seen !== undefined) {
       const { applied, version } = await this.#entries.set(id, data, { ttl, ifPresent: true })
-      if (applied) this.#see(id, data, version)
+      if (applied) this.#track(id, data, version)
     } else if (data instanceof session.Session) {
       // Express makes such an object for data that was read, or for a new session. This is the latter, as the data was not read.
       const { version } = await this.#entries.set(id, data, { ttl })
-      this.#see(id, data, version)
-    } else await this.#writeForeign(id, data, ttl)
+      this.#track(id, data, version)
+    } else await this.#writeUntracked(id, data, ttl)
   }
 
   /**
@@ -96,15 +97,15 @@ export class Sessions {
    * live changes, this is one small write.
    */
   async touch(id: string, data: session.SessionData): Promise<void> {
-    const seen = this.#seenAs(id, data)
-    const left = leftOf(data.cookie) ?? this.#ttl
-    if (left <= 0) {
-      if (seen === undefined || !isAsRead(data.cookie, seen)) return this.end(id)
+    const seen = this.#trackedAs(id, data)
+    const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
+    if (remainingMs <= 0) {
+      if (seen === undefined || !hasUnchangedExpiry(data.cookie, seen)) return this.end(id)
       // Deleted only as it was read: others may have prolonged it since.
       await this.#entries.del(id, { ifVersion: seen.version })
       return
     }
-    const ttl = clampTtl(left)
+    const ttl = clampTtl(remainingMs)
     if (seen !== undefined && isSameCookie(data.cookie, seen.cookie)) {
       const { applied, version } = await this.#entries.touch(id, ttl, { ifVersion: seen.version })
       if (applied || version === 0) return
@@ -114,7 +115,7 @@ export class Sessions {
 
   async end(id: string): Promise<void> {
     // A session that never was leaves no mark: otherwise requests with invented ids could fill the memory.
-    if ((await this.#bytes.getEntry(id)) !== undefined) await this.#endAll([id])
+    if ((await this.#bytes.getEntry(id)) !== undefined) await this.#destroyAll([id])
   }
 
   async clear(): Promise<void> {
@@ -122,33 +123,35 @@ export class Sessions {
     for await (const { key } of this.#bytes.scan()) {
       ids.push(key)
       if (ids.length < CLEAR_BATCH_SIZE) continue
-      await this.#endAll(ids)
+      await this.#destroyAll(ids)
       ids = []
     }
-    await this.#endAll(ids)
+    await this.#destroyAll(ids)
   }
 
   /** Writes the marks before it deletes: a writer that finds a session gone looks for its mark. */
-  async #endAll(ids: readonly string[]): Promise<void> {
-    const marked = await this.#ended.setMany(ids.map((id) => [id, 1]))
+  async #destroyAll(ids: readonly string[]): Promise<void> {
+    const marked = await this.#tombstones.setMany(ids.map((id) => [id, 1]))
     const deleted = await this.#entries.delMany(ids)
     for (const result of [...deleted.values(), ...marked.values()])
       if (result instanceof QuorateError) throw result
   }
 
   /** Saves a session whose cookie has not changed since it was read. Its end stays, as others may have prolonged it meanwhile. */
-  async #writeBack(id: string, data: session.SessionData, seen: Seen): Promise<void> {
-    const left = leftOf(data.cookie) ?? this.#ttl
+  async #writeBack(id: string, data: session.SessionData, seen: LoadedSession): Promise<void> {
+    const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
     const write = async (ms: number, ifVersion: number): Promise<boolean> => {
       if (ms <= 0) return (await this.#entries.del(id, { ifVersion })).applied
       const { applied, version } = await this.#entries.set(id, data, { ttl: clampTtl(ms), ifVersion })
-      if (applied) this.#see(id, data, version)
+      if (applied) this.#track(id, data, version)
       return applied
     }
-    if (await write(left, seen.version)) return
+    if (await write(remainingMs, seen.version)) return
     // The time that is left may come from a cookie of another request, which this write replaces. So it is at most this cookie's age.
-    const most = ageOf(data.cookie) ?? this.#ttl
-    await this.#overwrite(id, ({ version, ttl = 0 }) => write(Math.max(left, Math.min(ttl, most)), version))
+    const maxAgeMs = maxAgeOf(data.cookie) ?? this.#ttl
+    await this.#overwrite(id, ({ version, ttl = 0 }) =>
+      write(Math.max(remainingMs, Math.min(ttl, maxAgeMs)), version),
+    )
   }
 
   /** Reads the session and calls `write` with it, until no other write came between or the session is gone. */
@@ -164,56 +167,57 @@ export class Sessions {
   }
 
   /** Saves data that was not read by this process: a new session, or one that has ended, perhaps just now. */
-  async #writeForeign(id: string, data: session.SessionData, ttl: number): Promise<void> {
+  async #writeUntracked(id: string, data: session.SessionData, ttl: number): Promise<void> {
     const { applied } = await this.#entries.set(id, data, { ttl, ifPresent: true })
-    if (applied || (await this.#wasEnded(id))) return
+    if (applied || (await this.#hasTombstone(id))) return
     const { version } = await this.#entries.set(id, data, { ttl })
-    if (await this.#wasEnded(id)) await this.#entries.del(id, { ifVersion: version })
+    if (await this.#hasTombstone(id)) await this.#entries.del(id, { ifVersion: version })
   }
 
-  async #wasEnded(id: string): Promise<boolean> {
-    return (await this.#ended.get(id)) !== undefined
+  async #hasTombstone(id: string): Promise<boolean> {
+    return (await this.#tombstones.get(id)) !== undefined
   }
 
   /** Prolongs the session as it was just read. Resolves with false if others wrote first. */
   async #touchEntry(
     id: string,
-    { value, version, ttl: left = 0 }: Entry<session.SessionData>,
-    { cookie, ttl, seen }: { cookie: session.Cookie; ttl: number; seen: Seen | undefined },
+    { value, version, ttl: remainingMs = 0 }: Entry<session.SessionData>,
+    { cookie, ttl, seen }: { cookie: session.Cookie; ttl: number; seen: LoadedSession | undefined },
   ): Promise<boolean> {
     const ifVersion = version
     if (!isSameCookie(cookie, seen?.cookie ?? value.cookie)) {
       const { applied } = await this.#entries.set(id, { ...value, cookie }, { ttl, ifVersion })
       return applied
     }
-    const wanted = isSameCookie(cookie, value.cookie) ? ttl : clampTtl(ageOf(value.cookie) ?? this.#ttl)
-    if (left >= wanted * NEARLY_ALL) return true
+    const wanted = isSameCookie(cookie, value.cookie) ? ttl : clampTtl(maxAgeOf(value.cookie) ?? this.#ttl)
+    if (remainingMs >= wanted * SKIP_TOUCH_RATIO) return true
     const { applied } = await this.#entries.touch(id, wanted, { ifVersion })
     return applied
   }
 
   /** Returns the session, with the end of its entry in the cookie: a touch prolongs the entry and does not change the data in it. */
-  #shown(id: string, { value, version, ttl }: Entry<session.SessionData>): session.SessionData {
+  #toSessionData(id: string, { value, version, ttl }: Entry<session.SessionData>): session.SessionData {
     const { cookie } = value
-    if (ttl !== undefined && (endOf(cookie) !== undefined || typeof cookie.originalMaxAge === 'number'))
+    if (ttl !== undefined && (expiresAtOf(cookie) !== undefined || typeof cookie.originalMaxAge === 'number'))
       cookie.expires = new Date(Date.now() + ttl)
-    this.#see(id, value, version)
+    this.#track(id, value, version)
     return value
   }
 
   /** Notes what the session in `data` is like in the cluster now. */
-  #see(id: string, data: session.SessionData, version: number): void {
-    this.#seen.set(data, { id, version, cookie: asStored(data.cookie), end: endOf(data.cookie) })
+  #track(id: string, data: session.SessionData, version: number): void {
+    this.#seen.set(data, { id, version, cookie: asStored(data.cookie), end: expiresAtOf(data.cookie) })
   }
 
   /** Returns what is noted for `data`, if that was under this id. */
-  #seenAs(id: string, data: session.SessionData): Seen | undefined {
+  #trackedAs(id: string, data: session.SessionData): LoadedSession | undefined {
     const seen = this.#seen.get(data)
     return seen?.id === id ? seen : undefined
   }
 }
 
 /** Whether the cookie still names the end that it had when the session was read. Without an end its life begins anew with each use. */
-const isAsRead = (cookie: SessionCookie, { end }: Seen): boolean => end !== undefined && endOf(cookie) === end
+const hasUnchangedExpiry = (cookie: SessionCookie, { end }: LoadedSession): boolean =>
+  end !== undefined && expiresAtOf(cookie) === end
 
 const clampTtl = (ms: number): number => Math.min(Math.max(1, Math.ceil(ms)), TEN_YEARS_MS)

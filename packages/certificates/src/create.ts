@@ -41,27 +41,27 @@ export interface CertificateSpec {
 
 const DAY_MS = 86_400_000
 /** Clocks differ: a certificate that is made here must not be from the future there. */
-const BEFORE_MS = 3_600_000
+const BACKDATE_MS = 3_600_000
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 
 /**
- * Makes an authority that signs itself. Whoever has its key can speak for everybody in the cluster. `authoritiesBelow`: how many others may stand
+ * Makes an authority that signs itself. Whoever has its key can speak for everybody in the cluster. `pathLength`: how many others may stand
  * between it and a certificate.
  */
 export async function createAuthority({
   name,
   days,
-  authoritiesBelow = 0,
-}: Pick<CertificateSpec, 'name' | 'days'> & { readonly authoritiesBelow?: number }): Promise<KeyPair> {
-  const keys = await makeKeys()
+  pathLength = 0,
+}: Pick<CertificateSpec, 'name' | 'days'> & { readonly pathLength?: number }): Promise<KeyPair> {
+  const keys = await generateKeys()
   const certificate = await X509CertificateGenerator.createSelfSigned({
     ...validFor(days),
     name: subject(name),
     keys,
     signingAlgorithm: algorithm,
-    extensions: [...signing(authoritiesBelow), await SubjectKeyIdentifierExtension.create(keys.publicKey)],
+    extensions: [...caExtensions(pathLength), await SubjectKeyIdentifierExtension.create(keys.publicKey)],
   })
-  return pairOf(certificate, keys)
+  return toPemPair(certificate, keys)
 }
 
 /** Makes a certificate that serves for both sides of a connection. */
@@ -77,7 +77,7 @@ export async function createCertificate(
     false,
     ['sign'],
   )
-  const keys = await makeKeys()
+  const keys = await generateKeys()
   const names: JsonGeneralName[] = [
     ...hosts.map((value) => ({ type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const), value })),
     ...uris.map((value) => ({ type: 'url' as const, value })),
@@ -91,7 +91,7 @@ export async function createCertificate(
     signingAlgorithm: algorithm,
     extensions: [
       ...(isAuthority
-        ? [...signing(0), await SubjectKeyIdentifierExtension.create(keys.publicKey)]
+        ? [...caExtensions(0), await SubjectKeyIdentifierExtension.create(keys.publicKey)]
         : [
             new BasicConstraintsExtension(false, undefined, true),
             new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
@@ -101,25 +101,25 @@ export async function createCertificate(
       await AuthorityKeyIdentifierExtension.create(issuer),
     ],
   })
-  return pairOf(certificate, keys)
+  return toPemPair(certificate, keys)
 }
 
-const signing = (authoritiesBelow: number): Extension[] => [
-  new BasicConstraintsExtension(true, authoritiesBelow, true),
+const caExtensions = (pathLength: number): Extension[] => [
+  new BasicConstraintsExtension(true, pathLength, true),
   new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
 ]
 
-const makeKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+const generateKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
 
 function validFor(days: number): { notBefore: Date; notAfter: Date } {
   const now = Date.now()
-  return { notBefore: new Date(now - BEFORE_MS), notAfter: new Date(now + days * DAY_MS) }
+  return { notBefore: new Date(now - BACKDATE_MS), notAfter: new Date(now + days * DAY_MS) }
 }
 
 const subject = (name: string): { CN: string[] }[] => [{ CN: [name] }]
 
-async function pairOf(
+async function toPemPair(
   certificate: X509Certificate,
   { privateKey }: webcrypto.CryptoKeyPair,
 ): Promise<KeyPair> {

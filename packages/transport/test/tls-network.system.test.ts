@@ -243,7 +243,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     presentedTo: 'nodes' | 'clients' = 'nodes',
     wallMs: number = Date.now(),
   ): readonly string[] => new Credentials(files, { presentedTo, trusted: ca }, at(wallMs)).objections
-  const root = createAuthority({ name: 'root', days: 9, authoritiesBelow: 1 })
+  const root = createAuthority({ name: 'root', days: 9, pathLength: 1 })
 
   it('is found fit exactly if TLS takes it on both sides, and what is wrong is told beforehand', async () => {
     const above = await root

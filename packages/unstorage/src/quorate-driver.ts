@@ -14,7 +14,7 @@ export interface QuorateDriverOptions {
 /** How many keys `clear` deletes together. */
 const CLEAR_BATCH_SIZE = 1_000
 /** How many items `setItems` writes together. A client allows only 100,000 operations under way. */
-const WRITES_AT_ONCE = 2_000
+const WRITE_BATCH_SIZE = 2_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
 
 /**
@@ -58,8 +58,8 @@ export function quorateDriver(
     setItemRaw: set,
     setItems: async (given, common) => {
       const results: PromiseSettledResult<void>[] = []
-      for (let at = 0; at < given.length; at += WRITES_AT_ONCE) {
-        const slice = given.slice(at, at + WRITES_AT_ONCE)
+      for (let at = 0; at < given.length; at += WRITE_BATCH_SIZE) {
+        const slice = given.slice(at, at + WRITE_BATCH_SIZE)
         const all = slice.map(({ key, value, options }) => set(key, value, { ...common, ...options }))
         results.push(...(await Promise.allSettled(all)))
       }

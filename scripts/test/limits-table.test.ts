@@ -18,14 +18,14 @@ const rows = [
   ['shards |', 'protocol/limits', 'shardBytesMin'],
   ['[connections]', 'cli/serve/redis-port', 'CONNECTIONS_MAX'],
   ['frame of', 'protocol/limits', 'frameBytes'],
-  ['requests of one connection', 'node/doors/native/client-connection', 'requests bytes'],
-  ['requests of one node', 'node/doors/native/client-acceptor', 'requests bytes'],
+  ['requests of one connection', 'node/server/native/client-connection', 'requests bytes'],
+  ['requests of one node', 'node/server/native/client-acceptor', 'requests bytes'],
   ['sessions of', 'protocol/limits', 'sessionsPerShard'],
-  ['locks held', 'node/locks/lock-table', 'SHARD_LOCKS_MAX'],
+  ['locks held', 'node/shard/locks/lock-table', 'SHARD_LOCKS_MAX'],
   ['streams of', 'protocol/limits', 'watchStreams'],
   ['messages of one transaction', 'redis/pending-publishes', 'BYTES_MAX'],
-  ['channels of one', 'node/pubsub/broker-client', 'NAMES_MAX'],
-  ['messages that wait', 'node/pubsub/broker', 'WAITING_BYTES_MAX'],
+  ['channels of one', 'node/server/pubsub/broker-client', 'NAMES_MAX'],
+  ['messages that wait', 'node/server/pubsub/broker', 'WAITING_BYTES_MAX'],
   ['messages that a subscriber', 'redis/pushes', 'UNREAD_BYTES_MAX'],
   ['unread messages', 'redis/pushes', 'PORT_BYTES_MAX'],
   ['command |', 'redis/protocol/command-reader', 'COMMAND_BYTES_MAX ARGUMENTS_MAX'],
@@ -55,7 +55,7 @@ const rows = [
   ['keys that a file', 'cli/files/last-lines', 'REPEATED_BYTES_MAX'],
   ['record of', 'cli/backup/format', 'PAYLOAD_BYTES_MAX'],
   ['Keyv namespaces', 'cli/backup/saved-generations', 'GENERATIONS_MAX KEY_BYTES_MAX'],
-  ['shards that one node', 'node/checkpoint/shard-copies', 'COPIES_MAX'],
+  ['shards that one node', 'node/replication/checkpoint/shard-copies', 'COPIES_MAX'],
 ] as const
 
 const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }

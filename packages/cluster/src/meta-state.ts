@@ -321,12 +321,10 @@ export class MetaState implements ReplicatedState {
 
   #form(command: Extract<MetaCommand, { type: 'form' }>, index: number): void {
     if (this.formed || command.nodes.length === 0) return
-    const replicas = command.nodes
-      .slice(0, metaReplicas(command.nodes.length))
-      .map((node, at) => ({
-        incarnation: at === 0 ? FIRST_INCARNATION : this.#allocateIncarnation(),
-        node: node.dirId,
-      }))
+    const replicas = command.nodes.slice(0, metaReplicas(command.nodes.length)).map((node, at) => ({
+      incarnation: at === 0 ? FIRST_INCARNATION : this.#allocateIncarnation(),
+      node: node.dirId,
+    }))
     this.#fields.shards = command.shards
     this.#fields.replicas = command.replicas
     // The group begins with one member. The others join as in any other change.

@@ -1,11 +1,11 @@
 // Makes the node's service for its client doors.
-import { STATUS_TEXT_BYTES, statusText } from './report/status-text.ts'
+import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
-import { LevelCheck } from './access/level-check.ts'
-import type { Service } from './doors/service.ts'
+import { LevelCheck } from './server/access/level-check.ts'
+import type { Service } from './server/service.ts'
 import { slotsMovedWith } from './shard/slots-moved-with.ts'
 import { VersionBumps } from './shard/version-bumps.ts'
-import type { NodeDeps } from './life/node-deps.ts'
+import type { NodeDeps } from './lifecycle/node-deps.ts'
 import type { NodeStatus } from './status.ts'
 
 interface Reports {

@@ -12,9 +12,13 @@ export type {
   ShardStatus,
   SlotMoveStatus,
 } from './status.ts'
-export { MembershipRefusedError, type MembershipRefusal } from './members/membership-request.ts'
-export { defaultSettings, type NodeSettings } from './settings.ts'
-export { BadRecordingError, decodeRecording, type Recording } from './flight/recording.ts'
-export { type Replay, replayRecording } from './flight/replay.ts'
-export type { LostGroup } from './recover/lost-groups.ts'
-export { RecoveryRefusedError, type RecoveryOptions, UnsafeRecovery } from './recover/unsafe-recovery.ts'
+export { MembershipRefusedError, type MembershipRefusal } from './control/members/membership-request.ts'
+export { defaultSettings, type NodeSettings } from './base/settings.ts'
+export { BadRecordingError, decodeRecording, type Recording } from './observability/flight/recording.ts'
+export { type Replay, replayRecording } from './observability/flight/replay.ts'
+export type { LostGroup } from './control/recovery/lost-groups.ts'
+export {
+  RecoveryRefusedError,
+  type RecoveryOptions,
+  UnsafeRecovery,
+} from './control/recovery/unsafe-recovery.ts'

@@ -12,7 +12,7 @@ import type { Network, PemSource, Runtime, TlsOptions } from '@quorate/runtime'
 import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
-import type { NodeSettings } from './settings.ts'
+import type { NodeSettings } from './base/settings.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
 
 /** Options of {@link createNode}. */

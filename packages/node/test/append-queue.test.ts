@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { groupMessageBytesMax } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { AppendQueue } from '../src/links/append-queue.ts'
+import { AppendQueue } from '../src/replication/links/append-queue.ts'
 import { append } from './support/link-world.ts'
 
 const indexOf = (queue: AppendQueue): [number, number] | null => {

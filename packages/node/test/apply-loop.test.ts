@@ -3,9 +3,9 @@ import { setImmediate as immediate } from 'node:timers/promises'
 import type { LogEntry } from '@quorate/storage'
 import type { ReplicatedState } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
-import { APPLY_BYTES_PER_TURN, ApplyLoop, type ApplyTarget } from '../src/group/apply-loop.ts'
-import type { ReplicaHost } from '../src/group/host.ts'
-import { fixed } from '../src/settings.ts'
+import { APPLY_BYTES_PER_TURN, ApplyLoop, type ApplyTarget } from '../src/replication/group/apply-loop.ts'
+import type { ReplicaHost } from '../src/replication/group/host.ts'
+import { fixed } from '../src/base/settings.ts'
 
 interface Course {
   /** Entries applied in each turn of the event loop. */

@@ -1,9 +1,9 @@
 // What one connection, all connections together, or a very large cluster may cost is counted, and refused at a limit.
 import type { Connection } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
-import { limitedAccept } from '../src/doors/accept-limits.ts'
-import { RequestBudget } from '../src/doors/native/request-budget.ts'
-import { statusText } from '../src/report/status-text.ts'
+import { limitedAccept } from '../src/server/accept-limits.ts'
+import { RequestBudget } from '../src/server/native/request-budget.ts'
+import { statusText } from '../src/observability/status-text.ts'
 import { encodeMetaCommand, MetaState } from '@quorate/cluster'
 import type { NodeStatus } from '../src/status.ts'
 

@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
-import type { ReplicaHost } from '../src/group/host.ts'
+import type { ReplicaHost } from '../src/replication/group/host.ts'
 import { byteLimitOf } from '../src/shard/byte-limit.ts'
 
 const MIB = 1_048_576

@@ -1,8 +1,8 @@
 // A replica that was started may show its data once it has applied all that its leader once called committed.
 import type { PairHeartbeat } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
-import type { QuiescibleReplica } from '../src/heartbeat/quiescible-replica.ts'
+import { HeartbeatReceiver } from '../src/replication/heartbeat/heartbeat-receiver.ts'
+import type { QuiescibleReplica } from '../src/replication/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const LEADER = 11

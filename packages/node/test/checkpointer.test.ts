@@ -1,9 +1,9 @@
 // The checkpointer alone: what it leaves out, and what waits for it.
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
-import { Checkpointer, type CheckpointerDeps } from '../src/checkpoint/checkpointer.ts'
-import { Journal } from '../src/journal.ts'
-import type { Turn } from '../src/turn.ts'
+import { Checkpointer, type CheckpointerDeps } from '../src/replication/checkpoint/checkpointer.ts'
+import { Journal } from '../src/base/journal.ts'
+import type { Turn } from '../src/base/turn.ts'
 import type { WriteAheadLog } from '@quorate/storage'
 import { VirtualProcess } from './support/virtual-process.ts'
 

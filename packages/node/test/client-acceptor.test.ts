@@ -7,16 +7,16 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { anonymousAdmin } from '../src/access/access.ts'
-import { TokenUses } from '../src/access/token-uses.ts'
-import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
-import type { ServedShard } from '../src/doors/service.ts'
-import { Turn } from '../src/turn.ts'
+import { anonymousAdmin } from '../src/server/access/access.ts'
+import { TokenUses } from '../src/server/access/token-uses.ts'
+import { ClientAcceptor } from '../src/server/native/client-acceptor.ts'
+import type { ServedShard } from '../src/server/service.ts'
+import { Turn } from '../src/base/turn.ts'
 import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
-import { OverloadCounts } from '../src/overloads.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
 
 /** A client takes a node for dead that says nothing for so long, ms. */
 const SILENCE_MS = 500

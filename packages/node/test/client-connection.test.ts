@@ -1,5 +1,5 @@
 // One connection of one client answers each request as if it were the only one.
-import { anonymousAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/server/access/access.ts'
 import {
   type Answer,
   type ClientReply,
@@ -14,19 +14,19 @@ import type { Connection } from '@quorate/runtime'
 import { durationBoundsMs } from '@quorate/storage'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ClientConnection } from '../src/doors/native/client-connection.ts'
-import { RequestCounts } from '../src/report/request-counts.ts'
-import { MapFrames } from '../src/doors/native/map-frames.ts'
-import { RequestBudget } from '../src/doors/native/request-budget.ts'
-import type { ServedShard } from '../src/doors/service.ts'
-import type { Caller } from '../src/access/caller.ts'
-import type { NearCaller } from '../src/near/invalidation-barrier.ts'
-import { Turn } from '../src/turn.ts'
+import { ClientConnection } from '../src/server/native/client-connection.ts'
+import { RequestCounts } from '../src/observability/request-counts.ts'
+import { MapFrames } from '../src/server/native/map-frames.ts'
+import { RequestBudget } from '../src/server/native/request-budget.ts'
+import type { ServedShard } from '../src/server/service.ts'
+import type { Caller } from '../src/server/access/caller.ts'
+import type { NearCaller } from '../src/shard/near/invalidation-barrier.ts'
+import { Turn } from '../src/base/turn.ts'
 import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
-import { OverloadCounts } from '../src/overloads.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
 
 const NOW = 1_000_000
 const OWN = 1

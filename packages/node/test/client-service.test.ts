@@ -1,7 +1,7 @@
 // What the node's service shows to clients.
 import { expect, test } from 'vitest'
 import { clientService } from '../src/client-service.ts'
-import type { NodeDeps } from '../src/life/node-deps.ts'
+import type { NodeDeps } from '../src/lifecycle/node-deps.ts'
 import type { NodeStatus } from '../src/status.ts'
 
 test('only an admin learns the token of a program that has delayed others', () => {

@@ -1,6 +1,6 @@
 // Leases and ages rest on a monotonic clock. These tests say when it may not be believed.
 import { describe, expect, it } from 'vitest'
-import { ClockMonitor } from '../src/heartbeat/clock-monitor.ts'
+import { ClockMonitor } from '../src/replication/heartbeat/clock-monitor.ts'
 
 function watched(): {
   readonly watch: ClockMonitor

@@ -2,10 +2,10 @@
 import { MetaState } from '@quorate/cluster'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { type ControllerDeps, MetaController } from '../src/members/controller.ts'
-import type { QueuedSection } from '../src/group/proposals.ts'
-import type { Replica } from '../src/group/replica.ts'
-import { Turn } from '../src/turn.ts'
+import { type ControllerDeps, MetaController } from '../src/control/members/controller.ts'
+import type { QueuedSection } from '../src/replication/group/proposals.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
+import { Turn } from '../src/base/turn.ts'
 
 it('what is refused is proposed again at the next tick, and not in the same moment', async () => {
   const time = new VirtualTime()

@@ -1,7 +1,7 @@
 // What a copy puts into one entry of the log.
 import { encodeSection, slotOf, type StagedEntry } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { type CopyDeps, copySlots } from '../src/moving/copy-slots.ts'
+import { type CopyDeps, copySlots } from '../src/control/slot-moves/copy-slots.ts'
 
 const keyOf = (name: string): Uint8Array => new TextEncoder().encode(`{a}${name}`)
 

@@ -2,7 +2,7 @@
 import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { commandsEntry, foundFor, StateTestReplica } from '../../state-machine/test/support/replica.ts'
-import { deleteRows } from '../src/moving/delete-rows.ts'
+import { deleteRows } from '../src/control/slot-moves/delete-rows.ts'
 import type { MovingShard } from '../src/shard/moving-shard.ts'
 
 const ROWS = 6_000

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DiskLatency } from '../src/fitness/disk-latency.ts'
+import { DiskLatency } from '../src/control/eligibility/disk-latency.ts'
 
 test('a disk that has become slow is seen within a minute, and one that has recovered is forgiven', () => {
   let now = 0

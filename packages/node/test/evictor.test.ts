@@ -3,8 +3,8 @@ import type { ShardState } from '@quorate/state-machine'
 import type { Victim } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { EVICT_RETRY_MS, EVICT_IDLE_MS, Evictor } from '../src/shard/evictor.ts'
-import type { ReplicaHost } from '../src/group/host.ts'
-import type { Replica } from '../src/group/replica.ts'
+import type { ReplicaHost } from '../src/replication/group/host.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
 import { type Body, BoundedShard, BYTES_MAX } from './support/bounded-shard.ts'
 
 const set = (key: number, pins = false): Body => ({ op: 'set', key, length: pins ? 200 : 300, pins })

@@ -1,7 +1,7 @@
 // For how long a node has been silent, whoever leads the meta group meanwhile.
 import { limits, type MapNode } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { FailureDetector } from '../src/members/failure-detector.ts'
+import { FailureDetector } from '../src/control/members/failure-detector.ts'
 
 const REPLACE_AFTER_MS = 60_000
 const node: MapNode = { dirId: 'a', name: 'n1', peerAddress: 'h:1', clientAddress: 'c:1' }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { FrequentItems } from '../src/report/hot/frequent-items.ts'
+import { FrequentItems } from '../src/observability/hot/frequent-items.ts'
 
 it('names the heaviest of any number of names; a count lacks a thousandth of all weight at most, and never has too much', () => {
   fc.assert(

@@ -2,9 +2,9 @@
 import { limits, type PairHeartbeat } from '@quorate/protocol'
 import type { Raft } from '@quorate/raft'
 import { describe, expect, it } from 'vitest'
-import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
-import { AGE_UNKNOWN } from '../src/heartbeat/led-groups.ts'
-import type { HeartbeatInput, QuiescibleReplica } from '../src/heartbeat/quiescible-replica.ts'
+import { HeartbeatReceiver } from '../src/replication/heartbeat/heartbeat-receiver.ts'
+import { AGE_UNKNOWN } from '../src/replication/heartbeat/led-groups.ts'
+import type { HeartbeatInput, QuiescibleReplica } from '../src/replication/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const GROUP = 1

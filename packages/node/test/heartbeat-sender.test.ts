@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { type LedGroupUpdate, HeartbeatSender } from '../src/heartbeat/heartbeat-sender.ts'
-import type { DeferredInput } from '../src/heartbeat/quiescible-replica.ts'
+import { type LedGroupUpdate, HeartbeatSender } from '../src/replication/heartbeat/heartbeat-sender.ts'
+import type { DeferredInput } from '../src/replication/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const led = (group: number, term = 1, commitIndex = 5, capped = false): LedGroupUpdate => ({

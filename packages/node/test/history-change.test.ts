@@ -1,7 +1,7 @@
 import { encodeValue, encodeWatchRecord } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { ChunkAllocator, HistoryChange } from '../src/watch/history-change.ts'
+import { ChunkAllocator, HistoryChange } from '../src/shard/watch/history-change.ts'
 
 const facts = { move: 0, at: 0, isRenewal: false, transactionVersion: 0 }
 /** Lengths of values: tiny ones, those around the limit for shared chunks, and those beyond a whole chunk. */

@@ -1,9 +1,9 @@
 import { limits, type Section } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
-import type { ReplicaHost } from '../src/group/host.ts'
-import type { Replica } from '../src/group/replica.ts'
-import type { InvalidationBarrier } from '../src/near/invalidation-barrier.ts'
+import type { ReplicaHost } from '../src/replication/group/host.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
+import type { InvalidationBarrier } from '../src/shard/near/invalidation-barrier.ts'
 import { HostedShard } from '../src/shard/hosted-shard.ts'
 
 it('a shard takes no part in moves before it has the slots that it is founded with, or it would never get them', async () => {

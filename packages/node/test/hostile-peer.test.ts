@@ -8,14 +8,14 @@ import {
   type PeerHello,
 } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
-import { MetaController } from '../src/members/controller.ts'
+import { MetaController } from '../src/control/members/controller.ts'
 import { encodeMetaCommand } from '@quorate/cluster'
-import { fixed } from '../src/settings.ts'
+import { fixed } from '../src/base/settings.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientHello, HostileCaller, peerHello } from './support/hostile-caller.ts'
 import { written } from './support/test-client.ts'
 import { plainBeat } from './support/plain-beat.ts'
-import { HELLO_TIMEOUT_MS } from '../src/doors/native/client-acceptor.ts'
+import { HELLO_TIMEOUT_MS } from '../src/server/native/client-acceptor.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 

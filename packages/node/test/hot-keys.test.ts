@@ -1,6 +1,6 @@
 // What a node tells of its busiest and largest keys, in a cluster of real nodes.
 import { expect, it, vi } from 'vitest'
-import { prefixesOf } from '../src/report/hot/key-name.ts'
+import { prefixesOf } from '../src/observability/hot/key-name.ts'
 import { TestCluster } from './support/cluster.ts'
 import { written } from './support/test-client.ts'
 

@@ -1,6 +1,6 @@
 // When a node that rests has its garbage collected.
 import { expect, it } from 'vitest'
-import { IdleGc } from '../src/life/idle-gc.ts'
+import { IdleGc } from '../src/lifecycle/idle-gc.ts'
 
 const MIB = 2 ** 20
 

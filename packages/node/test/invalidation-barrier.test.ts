@@ -1,8 +1,8 @@
 // The gate of a leader lets an answer leave only when no near cache contradicts it (rule 28).
 import { limits, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { NearRequests, type NearRequestsDeps } from '../src/doors/native/near-requests.ts'
-import type { ReadRequest, Requester } from '../src/requests.ts'
+import { NearRequests, type NearRequestsDeps } from '../src/server/native/near-requests.ts'
+import type { ReadRequest, Requester } from '../src/base/requests.ts'
 import { bytesOf, BarrierWorld, Outcome, type TestNear } from './support/barrier-world.ts'
 
 const WAIT_MS = limits.nearWaitMs

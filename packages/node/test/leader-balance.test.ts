@@ -2,9 +2,9 @@
 import { describe, expect, it, vi } from 'vitest'
 import { noPlan } from '@quorate/cluster'
 import type { PeerFrame } from '@quorate/protocol'
-import { LeaderBalancer } from '../src/members/leader-balancer.ts'
-import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
-import type { HostedReplica } from '../src/hosting/host-replica.ts'
+import { LeaderBalancer } from '../src/control/members/leader-balancer.ts'
+import { IdleDetector } from '../src/replication/heartbeat/idle-detector.ts'
+import type { HostedReplica } from '../src/control/hosting/host-replica.ts'
 import { TestCluster } from './support/cluster.ts'
 
 // Virtual time costs real time, more of it on a busy machine.

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeEvent } from '../src/event.ts'
-import { LeaderChangeLogger } from '../src/life/leader-change-logger.ts'
+import { LeaderChangeLogger } from '../src/lifecycle/leader-change-logger.ts'
 
 test('a leader on another node is told once in each term, by the name of its node', () => {
   const events: NodeEvent[] = []

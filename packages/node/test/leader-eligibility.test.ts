@@ -1,9 +1,12 @@
 // What a node says of its disk, and what a leader concludes from what its voters say.
 import type { LeaderEligibility } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { EligibilityMonitor, type EligibilityMonitorDeps } from '../src/fitness/eligibility-monitor.ts'
-import { eligibilityFor } from '../src/links/peer-transport.ts'
-import type { Replica } from '../src/group/replica.ts'
+import {
+  EligibilityMonitor,
+  type EligibilityMonitorDeps,
+} from '../src/control/eligibility/eligibility-monitor.ts'
+import { eligibilityFor } from '../src/replication/links/peer-transport.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
 
 type Said = LeaderEligibility | null
 

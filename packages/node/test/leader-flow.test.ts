@@ -3,10 +3,10 @@ import { noPlan } from '@quorate/cluster'
 import type { LeaderPolicy } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import type { Replica } from '../src/group/replica.ts'
-import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
-import type { HostedReplica } from '../src/hosting/host-replica.ts'
-import { type BalancerDeps, LeaderBalancer } from '../src/members/leader-balancer.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
+import { IdleDetector } from '../src/replication/heartbeat/idle-detector.ts'
+import type { HostedReplica } from '../src/control/hosting/host-replica.ts'
+import { type BalancerDeps, LeaderBalancer } from '../src/control/members/leader-balancer.ts'
 
 const POLL_MS = 500
 const TICK_MS = 50

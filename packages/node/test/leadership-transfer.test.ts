@@ -1,8 +1,8 @@
 // What an orderly stop waits for.
 import type { Runtime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { transferAllLeadership } from '../src/fitness/leadership-transfer.ts'
-import type { Replica } from '../src/group/replica.ts'
+import { transferAllLeadership } from '../src/control/eligibility/leadership-transfer.ts'
+import type { Replica } from '../src/replication/group/replica.ts'
 
 interface Course {
   /** When each voter was asked to take over, in ms after the beginning. */

@@ -2,7 +2,7 @@
 import { noPlan } from '@quorate/cluster'
 import type { OperationAnswer } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { LevelCheck } from '../src/access/level-check.ts'
+import { LevelCheck } from '../src/server/access/level-check.ts'
 
 it('asks once for it to be allowed, and says soon that a node is too old', async () => {
   let [requested, nowMs] = [0, 0]

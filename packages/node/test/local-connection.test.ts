@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isLocalConnection } from '../src/access/local-connection.ts'
+import { isLocalConnection } from '../src/server/access/local-connection.ts'
 
 test.each([
   ['127.0.0.1:9'],

@@ -2,11 +2,11 @@
 import { type Answer, encodeLockValue, type LockOutcome, type Result } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { type ArbiterTable, LockArbiter } from '../src/locks/lock-arbiter.ts'
-import { LockConnection, type LockReply, OFFER_TIMEOUT_MS } from '../src/locks/waiter.ts'
-import type { ReadRequest } from '../src/requests.ts'
-import { OverloadCounts } from '../src/overloads.ts'
-import { Refusals } from '../src/doors/native/refusals.ts'
+import { type ArbiterTable, LockArbiter } from '../src/shard/locks/lock-arbiter.ts'
+import { LockConnection, type LockReply, OFFER_TIMEOUT_MS } from '../src/shard/locks/waiter.ts'
+import type { ReadRequest } from '../src/base/requests.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
+import { Refusals } from '../src/server/native/refusals.ts'
 
 const KEY = Uint8Array.of(1)
 const TTL = 4_000

@@ -1,13 +1,13 @@
 // The door in front of the locks: rights, versions and the bound on waiters.
 import type { ErrorCode, LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import type { Caller } from '../src/access/caller.ts'
-import { LockRequests, type LockRequestsDeps } from '../src/doors/native/lock-requests.ts'
-import { RequestBudget } from '../src/doors/native/request-budget.ts'
-import { type ArbiterTable, LockArbiter } from '../src/locks/lock-arbiter.ts'
-import type { LockTable } from '../src/locks/lock-table.ts'
-import { OverloadCounts } from '../src/overloads.ts'
-import { Refusals } from '../src/doors/native/refusals.ts'
+import type { Caller } from '../src/server/access/caller.ts'
+import { LockRequests, type LockRequestsDeps } from '../src/server/native/lock-requests.ts'
+import { RequestBudget } from '../src/server/native/request-budget.ts'
+import { type ArbiterTable, LockArbiter } from '../src/shard/locks/lock-arbiter.ts'
+import type { LockTable } from '../src/shard/locks/lock-table.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
+import { Refusals } from '../src/server/native/refusals.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 const writer = (prefix: string): Caller => ({

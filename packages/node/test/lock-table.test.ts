@@ -2,9 +2,9 @@
 import type { LockOutcome } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { LockTable, type LockTableDeps } from '../src/locks/lock-table.ts'
-import type { LockReply } from '../src/locks/waiter.ts'
-import type { ReadRequest } from '../src/requests.ts'
+import { LockTable, type LockTableDeps } from '../src/shard/locks/lock-table.ts'
+import type { LockReply } from '../src/shard/locks/waiter.ts'
+import type { ReadRequest } from '../src/base/requests.ts'
 
 const KEY = Uint8Array.of(1)
 

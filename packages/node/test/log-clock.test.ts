@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { limits } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import { LeaderClock, type LeaderClockDeps } from '../src/group/leader-clock.ts'
-import { QuorumClock } from '../src/heartbeat/quorum-clock.ts'
-import { PeerHealth } from '../src/heartbeat/peer-health.ts'
-import { agreedTime, type QuorumTime, LogClock } from '../src/heartbeat/log-clock.ts'
+import { LeaderClock, type LeaderClockDeps } from '../src/replication/group/leader-clock.ts'
+import { QuorumClock } from '../src/replication/heartbeat/quorum-clock.ts'
+import { PeerHealth } from '../src/replication/heartbeat/peer-health.ts'
+import { agreedTime, type QuorumTime, LogClock } from '../src/replication/heartbeat/log-clock.ts'
 
 /** The time that all clocks show. */
 const all = (wallMs: number): QuorumTime => ({ reached: wallMs, atMost: wallMs })

@@ -2,10 +2,10 @@
 import { VirtualTime } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { expect, it } from 'vitest'
-import { MemoryBudget } from '../src/group/memory-budget.ts'
-import { memorySizes } from '../src/group/memory-sizes.ts'
-import type { HostedReplica } from '../src/hosting/host-replica.ts'
-import { MemoryQuotas } from '../src/hosting/memory-quotas.ts'
+import { MemoryBudget } from '../src/replication/group/memory-budget.ts'
+import { memorySizes } from '../src/replication/group/memory-sizes.ts'
+import type { HostedReplica } from '../src/control/hosting/host-replica.ts'
+import { MemoryQuotas } from '../src/control/hosting/memory-quotas.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
 
 const MIB = 2 ** 20

@@ -3,9 +3,9 @@ import type { ProcessMemory } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { MemoryBudget } from '../src/group/memory-budget.ts'
-import { baseBytes, memorySizes, neededBytes } from '../src/group/memory-sizes.ts'
-import { memoryShortage, resolveMemorySizes } from '../src/life/memory-limit.ts'
+import { MemoryBudget } from '../src/replication/group/memory-budget.ts'
+import { baseBytes, memorySizes, neededBytes } from '../src/replication/group/memory-sizes.ts'
+import { memoryShortage, resolveMemorySizes } from '../src/lifecycle/memory-limit.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30

@@ -3,8 +3,8 @@ import type { PeerFrame } from '@quorate/protocol'
 import type { EntryMeta } from '@quorate/raft'
 import type { LogEntry } from '@quorate/storage'
 import { expect, test } from 'vitest'
-import { RaftMessageSender } from '../src/group/message-sender.ts'
-import { EntrySource } from '../src/group/entry-source.ts'
+import { RaftMessageSender } from '../src/replication/group/message-sender.ts'
+import { EntrySource } from '../src/replication/group/entry-source.ts'
 
 const entry = (index: number, term = 2): LogEntry => ({
   index,

@@ -1,7 +1,7 @@
 // Which terms of other replicas a replica believes.
 import { limits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { validateMessage } from '../src/heartbeat/message-validation.ts'
+import { validateMessage } from '../src/replication/heartbeat/message-validation.ts'
 
 const isBelieved = (currentTerm: number, term: number): boolean =>
   validateMessage(

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
 import type { NodeEvent } from '../src/event.ts'
-import { NearClients } from '../src/near/near-clients.ts'
+import { NearClients } from '../src/shard/near/near-clients.ts'
 
 function open(): { clients: NearClients; events: NodeEvent[]; time: { now: number } } {
   const events: NodeEvent[] = []

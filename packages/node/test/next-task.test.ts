@@ -1,6 +1,6 @@
 // What the leader of a move's target does next, where the order matters.
 import { expect, it } from 'vitest'
-import { type MoveView, nextTask, SlotMoveProgress } from '../src/moving/next-task.ts'
+import { type MoveView, nextTask, SlotMoveProgress } from '../src/control/slot-moves/next-task.ts'
 
 const MOVE = 20
 const seal = { count: 0, low: 0, high: 0 }

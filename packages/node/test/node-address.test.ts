@@ -2,8 +2,8 @@
 import { QuorateError } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { createNode, type NodeOptions } from '../src/index.ts'
-import { resolveNodeOptions } from '../src/life/resolve-options.ts'
-import { PortAddress, NodeAddresses } from '../src/life/node-address.ts'
+import { resolveNodeOptions } from '../src/lifecycle/resolve-options.ts'
+import { PortAddress, NodeAddresses } from '../src/lifecycle/node-address.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientAddress, peerAddress } from './support/machine.ts'
 

@@ -1,7 +1,7 @@
 // Nodes come back at other addresses than those under which they were known.
 import { levels, META_GROUP, peerFeatures, peerFrameTypes } from '@quorate/protocol'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { PeerHandshake } from '../src/links/handshake.ts'
+import { PeerHandshake } from '../src/replication/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientAddress, type Machine, peerAddress } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'

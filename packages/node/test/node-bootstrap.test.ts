@@ -8,7 +8,7 @@ import {
   peerFeatures,
 } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
-import { PeerHandshake } from '../src/links/handshake.ts'
+import { PeerHandshake } from '../src/replication/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import { isIn } from './support/members.ts'
 import { type Machine, peerAddress } from './support/machine.ts'

@@ -1,7 +1,7 @@
 // Copies of shards for backups, and the rise of versions before a restore, in a cluster of real nodes.
 import type { CopiedEntry, CopyAnswer } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { COPIES_MAX } from '../src/checkpoint/shard-copies.ts'
+import { COPIES_MAX } from '../src/replication/checkpoint/shard-copies.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, written } from './support/test-client.ts'

@@ -2,7 +2,7 @@
 import { LEVEL_MIN, META_GROUP, peerFeatures } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../src/index.ts'
-import { PeerHandshake } from '../src/links/handshake.ts'
+import { PeerHandshake } from '../src/replication/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 

@@ -1,7 +1,7 @@
 // After a restart a replica applies again what its last checkpoint lacks. These tests say which node leads meanwhile.
 import { limits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { fixed } from '../src/settings.ts'
+import { fixed } from '../src/base/settings.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'

@@ -1,7 +1,7 @@
 // Which node leads when a disk hangs, a direction of the network is gone, or a process slept. Each node judges itself.
 import { describe, expect, it } from 'vitest'
-import { classifyDiskStall } from '../src/fitness/eligibility-monitor.ts'
-import { classifyCommitStall } from '../src/fitness/commit-watchdog.ts'
+import { classifyDiskStall } from '../src/control/eligibility/eligibility-monitor.ts'
+import { classifyCommitStall } from '../src/control/eligibility/commit-watchdog.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'

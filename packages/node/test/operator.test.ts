@@ -13,11 +13,11 @@ import {
 import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf } from '../../cluster/test/placement-world.ts'
-import { NodeViews } from '../src/members/node-views.ts'
-import { OperationExecutor } from '../src/members/operation-executor.ts'
-import { Placement } from '../src/members/placement.ts'
-import { PlanHolder } from '../src/members/plan-holder.ts'
-import { defaultSettings } from '../src/settings.ts'
+import { NodeViews } from '../src/control/members/node-views.ts'
+import { OperationExecutor } from '../src/control/members/operation-executor.ts'
+import { Placement } from '../src/control/members/placement.ts'
+import { PlanHolder } from '../src/control/members/plan-holder.ts'
+import { defaultSettings } from '../src/base/settings.ts'
 
 const MIB = 1_048_576
 

@@ -1,11 +1,11 @@
 // Which callers are let in, which frames belong on which connection, and how much is remembered of each caller.
 import { encodePeerFrame, limits, type PeerFrame, peerFeatures } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
-import { fixed } from '../src/settings.ts'
+import { fixed } from '../src/base/settings.ts'
 import { A, append, B, heartbeat, helloOf, LinkWorld, RawPeer, vote } from './support/link-world.ts'
-import { PROGRESS_MS } from '../src/links/inbound-link.ts'
-import { PENDING_HANDSHAKES_MAX } from '../src/links/peer-acceptor.ts'
-import { NON_MEMBERS_MAX } from '../src/links/known-peers.ts'
+import { PROGRESS_MS } from '../src/replication/links/inbound-link.ts'
+import { PENDING_HANDSHAKES_MAX } from '../src/replication/links/peer-acceptor.ts'
+import { NON_MEMBERS_MAX } from '../src/replication/links/known-peers.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

@@ -1,9 +1,9 @@
 // A link is three connections: either all of them are there or none, and none is silent.
 import { channels, encodePeerFrame, limits, type PeerFrame } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { IDLE_PROBE_MS, PROBE_MS } from '../src/links/outbound-channel.ts'
+import { IDLE_PROBE_MS, PROBE_MS } from '../src/replication/links/outbound-channel.ts'
 import { append, heartbeat, LinkWorld, vote } from './support/link-world.ts'
-import { APPEND_QUEUE_BYTES } from '../src/links/peer-link.ts'
+import { APPEND_QUEUE_BYTES } from '../src/replication/links/peer-link.ts'
 
 /** Time until a silent link is noticed: the idle time before a probe, an election timeout, and a tick. */
 const NOTICED_MS = limits.electionTimeoutMsMax + IDLE_PROBE_MS + PROBE_MS

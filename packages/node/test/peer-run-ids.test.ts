@@ -1,7 +1,7 @@
 // What a node keeps of the lives that it has met if its disk does not take it.
 import { DiskError } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { type PeerRunId, PeerRunIds } from '../src/links/peer-run-ids.ts'
+import { type PeerRunId, PeerRunIds } from '../src/replication/links/peer-run-ids.ts'
 
 const RUN_IDS: readonly PeerRunId[] = [['a'.repeat(32), 2, 7]]
 

@@ -10,8 +10,8 @@ import {
 } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf, PlacementWorld } from '../../cluster/test/placement-world.ts'
-import { REPORT_INTERVAL_TICKS } from '../src/members/failure-report-table.ts'
-import { Placement } from '../src/members/placement.ts'
+import { REPORT_INTERVAL_TICKS } from '../src/control/members/failure-report-table.ts'
+import { Placement } from '../src/control/members/placement.ts'
 
 const REPLACE_AFTER_MS = 5_000
 /** As long as the newest findings of a member may be on their way, and a plan may wait. */

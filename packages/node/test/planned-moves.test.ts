@@ -3,7 +3,7 @@ import type { MetaCommand, MetaState } from '@quorate/cluster'
 import { type DirId, emptyPlan } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { dirId, mapOf, upTo, PlacementWorld } from '../../cluster/test/placement-world.ts'
-import { Placement } from '../src/members/placement.ts'
+import { Placement } from '../src/control/members/placement.ts'
 
 const NODES = 20
 

@@ -1,7 +1,7 @@
 import { limits } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { Proposals } from '../src/group/proposals.ts'
-import type { Requester } from '../src/requests.ts'
+import { Proposals } from '../src/replication/group/proposals.ts'
+import type { Requester } from '../src/base/requests.ts'
 
 function requester(): Requester & { readonly heard: string[] } {
   const heard: string[] = []

@@ -9,13 +9,13 @@ import {
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
-import { anonymousAdmin } from '../src/access/access.ts'
-import { Broker, type BrokerDeps } from '../src/pubsub/broker.ts'
-import { BrokerClient } from '../src/pubsub/broker-client.ts'
-import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
-import { BusStream } from '../src/pubsub/bus-stream.ts'
+import { anonymousAdmin } from '../src/server/access/access.ts'
+import { Broker, type BrokerDeps } from '../src/server/pubsub/broker.ts'
+import { BrokerClient } from '../src/server/pubsub/broker-client.ts'
+import { mayList, mayReceive, maySubscribe } from '../src/server/pubsub/channel-rights.ts'
+import { BusStream } from '../src/server/pubsub/bus-stream.ts'
 import { notificationsOf } from '../src/shard/notifications.ts'
-import { OverloadCounts } from '../src/overloads.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
 
 const messageOf = (bytes: number): ChannelMessage => ({
   kind: 'channel',

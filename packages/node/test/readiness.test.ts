@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
-import { type HostedReplica, type ReadinessInfo, readinessOf } from '../src/report/readiness.ts'
+import { type HostedReplica, type ReadinessInfo, readinessOf } from '../src/observability/readiness.ts'
 
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { ReadRounds } from '../src/heartbeat/read-rounds.ts'
+import { ReadRounds } from '../src/replication/heartbeat/read-rounds.ts'
 import { ReadQueue } from '../src/shard/read-queue.ts'
-import type { ReadRequest } from '../src/requests.ts'
+import type { ReadRequest } from '../src/base/requests.ts'
 
 function read(): ReadRequest & { readonly heard: string[] } {
   const heard: string[] = []

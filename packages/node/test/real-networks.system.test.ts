@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
-import { realNetworks } from '../src/life/real-networks.ts'
+import { realNetworks } from '../src/lifecycle/real-networks.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -12,9 +12,9 @@ import {
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { answerReconciliation } from '../src/moving/answer-reconciliation.ts'
-import { decidedSlots, SlotMoveProgress } from '../src/moving/next-task.ts'
-import { SlotMover } from '../src/moving/slot-mover.ts'
+import { answerReconciliation } from '../src/control/slot-moves/answer-reconciliation.ts'
+import { decidedSlots, SlotMoveProgress } from '../src/control/slot-moves/next-task.ts'
+import { SlotMover } from '../src/control/slot-moves/slot-mover.ts'
 import { MovingWorld } from './support/moving-world.ts'
 import { RecoveredWorld } from './support/recovered-world.ts'
 
@@ -168,7 +168,7 @@ test('a recovered shard believes only a census that knows of its recovery, and t
   })
   expect(await sendRequest({ type: 'fence', move: 30, recoveryId })).toEqual({
     type: 'told',
-    told: [{ isServed: false, epoch: 5, slots: world.slots }],
+    reported: [{ isServed: false, epoch: 5, slots: world.slots }],
   })
   const strange = all.find((slot) => !world.slots.includes(slot)) ?? 0
   const slots = [strange, first, second].toSorted((left, right) => left - right)

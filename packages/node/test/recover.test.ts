@@ -1,7 +1,7 @@
 import { encodeConfiguration } from '@quorate/protocol'
 import type { RecoveredReplica, ReplicaHead } from '@quorate/storage'
 import { describe, expect, it } from 'vitest'
-import { recoverReplica } from '../src/hosting/recover.ts'
+import { recoverReplica } from '../src/control/hosting/recover.ts'
 
 const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
 const encoded = encodeConfiguration(configuration)

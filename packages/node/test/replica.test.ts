@@ -4,8 +4,8 @@ import type { Effects, Input, Message, Raft } from '@quorate/raft'
 import type { ReplicatedState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { expect, it } from 'vitest'
-import type { ReplicaHost } from '../src/group/host.ts'
-import { Replica } from '../src/group/replica.ts'
+import type { ReplicaHost } from '../src/replication/group/host.ts'
+import { Replica } from '../src/replication/group/replica.ts'
 
 const nothing: Effects = {
   send: [],

@@ -1,6 +1,6 @@
 // A node without a given runtime gets a network of real sockets, closed to web pages.
 import { expect, test } from 'vitest'
-import { resolveNodeOptions } from '../src/life/resolve-options.ts'
+import { resolveNodeOptions } from '../src/lifecycle/resolve-options.ts'
 import { createNode, type NodeEvent } from '../src/index.ts'
 
 const place = { name: 'n1', dataDirectory: 'nowhere' }

@@ -2,8 +2,8 @@
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { RpcClient } from '../src/rpc-client.ts'
-import { CancellableTimeouts } from '../src/timeouts.ts'
+import { RpcClient } from '../src/base/rpc-client.ts'
+import { CancellableTimeouts } from '../src/base/timeouts.ts'
 
 const TIMEOUT_MS = 100
 const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: '' })

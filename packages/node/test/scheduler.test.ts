@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { BACKLOG_BYTES, type RequestQueue, WAIT_MS_MAX } from '../src/shares/request-queue.ts'
-import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../src/shares/scheduler.ts'
-import { PERIOD_MS } from '../src/shares/fair-queuing.ts'
+import { BACKLOG_BYTES, type RequestQueue, WAIT_MS_MAX } from '../src/server/fairness/request-queue.ts'
+import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../src/server/fairness/scheduler.ts'
+import { PERIOD_MS } from '../src/server/fairness/fair-queuing.ts'
 import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 
 interface Submission {

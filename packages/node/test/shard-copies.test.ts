@@ -2,7 +2,7 @@
 import { VirtualTime } from '@quorate/runtime'
 import { DamagedRowError, type ReplicaHead, type StateRow } from '@quorate/storage'
 import { expect, it } from 'vitest'
-import { ShardCopies } from '../src/checkpoint/shard-copies.ts'
+import { ShardCopies } from '../src/replication/checkpoint/shard-copies.ts'
 import { createShardState } from '@quorate/state-machine'
 
 const all = new Uint8Array(2048).fill(0xff)

@@ -1,5 +1,5 @@
 // A node tells clients where slots went that it refuses, if they know such hints, and ahead of the refusals.
-import { anonymousAdmin } from '../src/access/access.ts'
+import { anonymousAdmin } from '../src/server/access/access.ts'
 import {
   type Answer,
   type ClientRequest,
@@ -14,17 +14,17 @@ import {
   slotOf,
 } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { ClientConnection } from '../src/doors/native/client-connection.ts'
-import { MapFrames } from '../src/doors/native/map-frames.ts'
-import { RequestBudget } from '../src/doors/native/request-budget.ts'
-import type { ServedShard } from '../src/doors/service.ts'
-import { RequestCounts } from '../src/report/request-counts.ts'
-import { Turn } from '../src/turn.ts'
+import { ClientConnection } from '../src/server/native/client-connection.ts'
+import { MapFrames } from '../src/server/native/map-frames.ts'
+import { RequestBudget } from '../src/server/native/request-budget.ts'
+import type { ServedShard } from '../src/server/service.ts'
+import { RequestCounts } from '../src/observability/request-counts.ts'
+import { Turn } from '../src/base/turn.ts'
 import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
-import { OverloadCounts } from '../src/overloads.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
 
 const NOW = 1_000_000
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))

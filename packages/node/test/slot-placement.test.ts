@@ -10,7 +10,7 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { SlotPlacement } from '../src/members/slot-placement.ts'
+import { SlotPlacement } from '../src/control/members/slot-placement.ts'
 
 const node = (at: number): MapNode => ({
   dirId: String(at).repeat(32),

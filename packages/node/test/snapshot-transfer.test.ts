@@ -4,11 +4,14 @@ import { limits } from '@quorate/protocol'
 import { DamagedRowError, type StateRow } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { SNAPSHOT_BYTES_PER_MS, SnapshotThrottle } from '../src/checkpoint/snapshot-throttle.ts'
-import { fixed } from '../src/settings.ts'
+import { SNAPSHOT_BYTES_PER_MS, SnapshotThrottle } from '../src/replication/checkpoint/snapshot-throttle.ts'
+import { fixed } from '../src/base/settings.ts'
 import { SnapshotWorld } from './support/snapshot-world.ts'
-import { SNAPSHOT_WINDOW_BYTES } from '../src/checkpoint/snapshot-sender.ts'
-import { SNAPSHOT_RETENTION_MS, SNAPSHOT_RETENTION_BYTES } from '../src/checkpoint/log-retention.ts'
+import { SNAPSHOT_WINDOW_BYTES } from '../src/replication/checkpoint/snapshot-sender.ts'
+import {
+  SNAPSHOT_RETENTION_MS,
+  SNAPSHOT_RETENTION_BYTES,
+} from '../src/replication/checkpoint/log-retention.ts'
 
 /** The snapshot has 40 chunks of 100 kB, and one that says that it is the last. */
 const ROWS = 400

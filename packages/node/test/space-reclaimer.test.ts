@@ -1,6 +1,6 @@
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { SpaceReclaimer, type SpaceReclaimerDeps } from '../src/checkpoint/space-reclaimer.ts'
+import { SpaceReclaimer, type SpaceReclaimerDeps } from '../src/replication/checkpoint/space-reclaimer.ts'
 
 /** Shards whose files hold 100 bytes each, of which so many are entries that live. Each merge frees the rest. */
 function worldOf(ttls: readonly number[]) {

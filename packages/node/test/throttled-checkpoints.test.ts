@@ -1,7 +1,7 @@
 // Clients that ask for copies again and again leave a node time for those who write.
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { ThrottledCheckpoints } from '../src/checkpoint/throttled-checkpoints.ts'
+import { ThrottledCheckpoints } from '../src/replication/checkpoint/throttled-checkpoints.ts'
 
 it('the node makes one at a time, and rests four times as long, also after one that has failed', async () => {
   const time = new VirtualTime()

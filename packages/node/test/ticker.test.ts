@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { Ticker } from '../src/life/ticker.ts'
+import { Ticker } from '../src/lifecycle/ticker.ts'
 
 interface Rig {
   readonly time: VirtualTime

@@ -1,7 +1,7 @@
 // The work of a turn runs in the order of its phases, and takes no more turns of the event loop than it needs.
 import type { Timers } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { Turn } from '../src/turn.ts'
+import { Turn } from '../src/base/turn.ts'
 
 it.each([
   ['a later', 'clients', [['first', 'second']]],

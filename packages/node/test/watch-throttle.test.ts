@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { WatchThrottle } from '../src/watch/throttle.ts'
+import { WatchThrottle } from '../src/shard/watch/throttle.ts'
 
 /** A node whose time passes only in `pass` and `wave`. */
 class FakeNode {

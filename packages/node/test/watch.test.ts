@@ -13,14 +13,14 @@ import {
 import { VirtualTime } from '@quorate/runtime'
 import { createShardState } from '@quorate/state-machine'
 import { expect, test, vi } from 'vitest'
-import type { Caller } from '../src/access/caller.ts'
-import { Outbox } from '../src/doors/native/outbox.ts'
-import { WatchRequests, type WatchRequestsDeps } from '../src/doors/native/watch-requests.ts'
-import type { ReadRequest, Requester } from '../src/requests.ts'
-import { Turn } from '../src/turn.ts'
-import { ShardWatch, type ShardWatchDeps } from '../src/watch/shard-watch.ts'
-import { WINDOW_MS, WINDOWS_BYTES, Watches } from '../src/watch/watches.ts'
-import { OverloadCounts } from '../src/overloads.ts'
+import type { Caller } from '../src/server/access/caller.ts'
+import { Outbox } from '../src/server/native/outbox.ts'
+import { WatchRequests, type WatchRequestsDeps } from '../src/server/native/watch-requests.ts'
+import type { ReadRequest, Requester } from '../src/base/requests.ts'
+import { Turn } from '../src/base/turn.ts'
+import { ShardWatch, type ShardWatchDeps } from '../src/shard/watch/shard-watch.ts'
+import { WINDOW_MS, WINDOWS_BYTES, Watches } from '../src/shard/watch/watches.ts'
+import { OverloadCounts } from '../src/base/overloads.ts'
 
 const group = 1
 const never = Number.MAX_SAFE_INTEGER

@@ -1,7 +1,7 @@
 /**
  * Consensus of one replicated group as a deterministic function: `step` takes an input and returns what the host has to do. The core
  * does no I/O and keeps no payloads; time and chance come with each input. This comment is the contract between the core and its host.
- * In a server the host is `Replica` in packages/node/src/group/replica.ts.
+ * In a server the host is `Replica` in packages/node/src/replication/group/replica.ts.
  *
  * ## The loop
  *

@@ -1,7 +1,7 @@
 // How much of the cluster's limit of bytes a shard has (docs/internals/time.md, "Eviction").
 import { limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
-import type { ReplicaHost } from '../group/host.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
 
 /**
  * Returns the bytes that the shard's entries may take; 0 = no limit. While no slot can move, all shards have the same. Later each has its

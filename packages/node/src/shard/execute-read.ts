@@ -3,10 +3,10 @@
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
-import type { ReplicaHost } from '../group/host.ts'
-import type { ReadRequest } from '../requests.ts'
-import type { Replica } from '../group/replica.ts'
-import type { Rejection } from '../overloads.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { ReadRequest } from '../base/requests.ts'
+import type { Replica } from '../replication/group/replica.ts'
+import type { Rejection } from '../base/overloads.ts'
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void

@@ -5,8 +5,8 @@
 import { encodeSection } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import type { ShardState, ShardStats } from '@quorate/state-machine'
-import type { ReplicaHost } from '../group/host.ts'
-import type { Replica } from '../group/replica.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { Replica } from '../replication/group/replica.ts'
 
 /** Expired entries that one sweep removes: if they are small, about a millisecond of apply. */
 const SWEEP_ENTRIES = 256

@@ -2,10 +2,10 @@
 import { type Answer, encodeSection, type GroupId, type Section, type StagedEntry } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
-import type { ReplicaHost } from '../group/host.ts'
-import type { Replica } from '../group/replica.ts'
-import type { ShardBarriers } from '../near/shard-barriers.ts'
-import type { Requester } from '../requests.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { Replica } from '../replication/group/replica.ts'
+import type { ShardBarriers } from './near/shard-barriers.ts'
+import type { Requester } from '../base/requests.ts'
 import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
 
 export class HostedShard implements MovingShard {

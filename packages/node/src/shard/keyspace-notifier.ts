@@ -1,8 +1,8 @@
 // A leader's keyspace notifications: at most once, in the order of the log, and only when no near cache has the old value (rule 28).
 import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
 import type { EntryChange, ShardState } from '@quorate/state-machine'
-import type { ReplicaHost } from '../group/host.ts'
-import type { ShardBarriers } from '../near/shard-barriers.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { ShardBarriers } from './near/shard-barriers.ts'
 import { notificationsOf } from './notifications.ts'
 
 const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent

@@ -1,7 +1,7 @@
 // Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/node.md, "Read rounds"), others for
 // apply or the log clock alone.
-import type { ReadRequest } from '../requests.ts'
-import type { Rejection } from '../overloads.ts'
+import type { ReadRequest } from '../base/requests.ts'
+import type { Rejection } from '../base/overloads.ts'
 
 interface RoundReads {
   readonly round: number

@@ -1,7 +1,7 @@
 // What a shard does after somebody has made the limit of the cluster smaller: it evicts what is too much slowly, as clients go on meanwhile.
 import { type LimitForecast, limits } from '@quorate/protocol'
 import type { ShardStats } from '@quorate/state-machine'
-import { fixed } from '../settings.ts'
+import { fixed } from '../base/settings.ts'
 import { quotaOf } from './byte-limit.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 

@@ -2,9 +2,9 @@
 // read").
 import type { ShardState } from '@quorate/state-machine'
 import { executeRead } from './execute-read.ts'
-import type { ReplicaHost } from '../group/host.ts'
-import type { ReadRequest } from '../requests.ts'
-import type { Replica } from '../group/replica.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { ReadRequest } from '../base/requests.ts'
+import type { Replica } from '../replication/group/replica.ts'
 
 /**
  * Answers with the shard as its log had it at a moment at most `age` ms ago. Deadlines are judged at that moment as well, by the log clock:

@@ -1,7 +1,7 @@
 // Lets the versions of a shard begin anew above all that any cluster has given, before entries of a backup come (decision 36).
 import { encodeSection, type GroupId, limits, validateSection } from '@quorate/protocol'
 import type { Shard } from './shard.ts'
-import type { Rejection } from '../overloads.ts'
+import type { Rejection } from '../base/overloads.ts'
 
 /**
  * No shard has ever changed more than a million times a second since 1970. So versions that begin here are above all that any shard has

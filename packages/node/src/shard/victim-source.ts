@@ -5,9 +5,9 @@
 import { asError } from '@quorate/runtime'
 import type { Victim } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
-import { fixed } from '../settings.ts'
-import type { ReplicaHost } from '../group/host.ts'
-import type { Replica } from '../group/replica.ts'
+import { fixed } from '../base/settings.ts'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { Replica } from '../replication/group/replica.ts'
 
 /** Scans of the store for one eviction. */
 const EVICT_SCANS = 16

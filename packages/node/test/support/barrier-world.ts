@@ -10,12 +10,12 @@ import {
   validateSection,
 } from '@quorate/protocol'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
-import { Proposals } from '../../src/group/proposals.ts'
-import type { InvalidationBarrier, BarrierDeps } from '../../src/near/invalidation-barrier.ts'
-import { ShardBarriers } from '../../src/near/shard-barriers.ts'
-import { NearClient } from '../../src/near/near-client.ts'
-import { NearClients } from '../../src/near/near-clients.ts'
-import type { Requester } from '../../src/requests.ts'
+import { Proposals } from '../../src/replication/group/proposals.ts'
+import type { InvalidationBarrier, BarrierDeps } from '../../src/shard/near/invalidation-barrier.ts'
+import { ShardBarriers } from '../../src/shard/near/shard-barriers.ts'
+import { NearClient } from '../../src/shard/near/near-client.ts'
+import { NearClients } from '../../src/shard/near/near-clients.ts'
+import type { Requester } from '../../src/base/requests.ts'
 
 export const bytesOf = (key: string): Uint8Array => new Uint8Array(Buffer.from(key))
 const textOf = (key: Uint8Array): string => Buffer.from(key).toString()

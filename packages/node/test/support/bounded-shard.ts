@@ -2,9 +2,9 @@
 import { type Command, encodeSection, limits, type Section, validateSection } from '@quorate/protocol'
 import { type AppliedEntry, createShardState, type ShardState } from '@quorate/state-machine'
 import { Evictor } from '../../src/shard/evictor.ts'
-import type { ReplicaHost } from '../../src/group/host.ts'
-import { Proposals, type QueuedSection } from '../../src/group/proposals.ts'
-import type { Replica } from '../../src/group/replica.ts'
+import type { ReplicaHost } from '../../src/replication/group/host.ts'
+import { Proposals, type QueuedSection } from '../../src/replication/group/proposals.ts'
+import type { Replica } from '../../src/replication/group/replica.ts'
 
 export const BYTES_MAX = 4_000
 const never = Number.MAX_SAFE_INTEGER

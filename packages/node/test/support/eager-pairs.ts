@@ -1,6 +1,6 @@
 // Pair heartbeats in their simplest form: every group is stepped with every heartbeat and every answer, at once.
 import type { DirId, GroupId, LedGroup, HeartbeatAnswer, PairHeartbeat } from '@quorate/protocol'
-import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
+import type { QuiescibleReplica } from '../../src/replication/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './plain-beat.ts'
 
 interface Heard {

@@ -12,9 +12,13 @@ import {
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
-import { type InboundPeer, type AcceptorDeps, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
-import { PeerLink } from '../../src/links/peer-link.ts'
-import { Turn } from '../../src/turn.ts'
+import {
+  type InboundPeer,
+  type AcceptorDeps,
+  PeerAcceptor,
+} from '../../src/replication/links/peer-acceptor.ts'
+import { PeerLink } from '../../src/replication/links/peer-link.ts'
+import { Turn } from '../../src/base/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
 import { plainBeat } from './plain-beat.ts'
 

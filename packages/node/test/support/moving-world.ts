@@ -15,8 +15,8 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import type { NodeEvent } from '../../src/index.ts'
-import { SlotMovesHolder } from '../../src/members/slot-moves-holder.ts'
-import { SlotMover } from '../../src/moving/slot-mover.ts'
+import { SlotMovesHolder } from '../../src/control/members/slot-moves-holder.ts'
+import { SlotMover } from '../../src/control/slot-moves/slot-mover.ts'
 import { Dice } from './dice.ts'
 import { SimulatedGroup } from './simulated-group.ts'
 

@@ -1,7 +1,7 @@
 // Stand-ins for tests of shards and connections in which nobody watches.
 import { expect } from 'vitest'
-import type { ServedShard } from '../../src/doors/service.ts'
-import { Watches } from '../../src/watch/watches.ts'
+import type { ServedShard } from '../../src/server/service.ts'
+import { Watches } from '../../src/shard/watch/watches.ts'
 
 const unexpected = (): never => expect.fail('nobody watches')
 

@@ -2,10 +2,10 @@
 // visible is noted.
 import type { DirId, GroupId, HeartbeatAnswer, PairHeartbeat } from '@quorate/protocol'
 import { createRaft, type Effects, type Envelope, type Input, type Message, type Raft } from '@quorate/raft'
-import { ClockMonitor } from '../../src/heartbeat/clock-monitor.ts'
-import { IdleDetector } from '../../src/heartbeat/idle-detector.ts'
-import { Quiescence } from '../../src/heartbeat/quiescence.ts'
-import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
+import { ClockMonitor } from '../../src/replication/heartbeat/clock-monitor.ts'
+import { IdleDetector } from '../../src/replication/heartbeat/idle-detector.ts'
+import { Quiescence } from '../../src/replication/heartbeat/quiescence.ts'
+import type { QuiescibleReplica } from '../../src/replication/heartbeat/quiescible-replica.ts'
 import { EagerPairs } from './eager-pairs.ts'
 import { plainBeat } from './plain-beat.ts'
 

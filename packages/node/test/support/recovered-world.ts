@@ -13,7 +13,7 @@ import { changeSlots } from '../../../cluster/src/slots/change-slots.ts'
 import type { SlotFields } from '../../../cluster/src/slots/slot-fields.ts'
 import { epochOfIndex, stateAfterRecovery } from '../../../cluster/src/slots/recovered-numbers.ts'
 import { type SlotStep, stepSlot } from '../../../state-machine/src/slots/slot-steps.ts'
-import { phaseOf } from '../../src/moving/next-task.ts'
+import { phaseOf } from '../../src/control/slot-moves/next-task.ts'
 
 type Slots = readonly SlotOwner[]
 

@@ -11,7 +11,11 @@ import {
 import { crc32 } from 'node:zlib'
 import { encodeMetaCommand, MetaState } from '@quorate/cluster'
 import type { NodeEvent } from '../../src/event.ts'
-import { type ScrubbedReplica, Scrubber, type ScrubberDeps } from '../../src/checkpoint/scrubber.ts'
+import {
+  type ScrubbedReplica,
+  Scrubber,
+  type ScrubberDeps,
+} from '../../src/replication/checkpoint/scrubber.ts'
 
 export const DIRECTORY = 'n1'
 export const KEYS = 120

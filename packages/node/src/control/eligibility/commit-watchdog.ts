@@ -1,0 +1,94 @@
+// Finds leaders whose entries do not commit although a quorum answers their heartbeats: the network may fail in one direction only.
+import { isQuorum, type Raft } from '@quorate/raft'
+import { fixed } from '../../base/settings.ts'
+
+/** A leader that is stuck for so long steps down: one election timeout after it asked another voter to lead. */
+const STEP_DOWN_MS = 2_400
+
+export type ProgressVerdict = 'wait' | 'transfer' | 'stepDown'
+
+/** Judges a leader by how long its oldest uncommitted entry has been the same. A leader without a quorum steps down before this matters. */
+export function classifyCommitStall(stuckMs: number, transferred: boolean): ProgressVerdict {
+  if (stuckMs >= STEP_DOWN_MS) return 'stepDown'
+  return stuckMs >= fixed.progressTransferMs && !transferred ? 'transfer' : 'wait'
+}
+
+interface CommitStall {
+  readonly term: number
+  readonly commitIndex: number
+  since: number
+  transferred: boolean
+  /** The index that each voter had acknowledged after half the time; null before. */
+  matchIndexesAtHalfTime: ReadonlyMap<number, number> | null
+}
+
+/** Looks at every leader with uncommitted entries, at each tick. */
+export class CommitWatchdog {
+  readonly #stuck = new Map<number, CommitStall>()
+
+  /** `isReceivingSnapshot` tells whether the voter is storing a snapshot from this leader. */
+  check(
+    group: number,
+    raft: Raft,
+    now: number,
+    isReceivingSnapshot: (voter: number) => boolean,
+  ): ProgressVerdict {
+    const { role, commitIndex, lastIndex, currentTerm: term } = raft
+    if (role !== 'leader' || commitIndex === lastIndex || !hasOtherVoters(raft)) {
+      this.#stuck.delete(group)
+      return 'wait'
+    }
+    const known = this.#stuck.get(group)
+    if (known === undefined || known.commitIndex !== commitIndex || known.term !== term) {
+      this.#stuck.set(group, {
+        term,
+        commitIndex,
+        since: now,
+        transferred: false,
+        matchIndexesAtHalfTime: null,
+      })
+      return 'wait'
+    }
+    const stuckMs = now - known.since
+    if (2 * stuckMs >= fixed.progressTransferMs) known.matchIndexesAtHalfTime ??= matchIndexesOf(raft)
+    const verdict = classifyCommitStall(stuckMs, known.transferred)
+    if (verdict === 'wait') return verdict
+    if (isQuorumCatchingUp(raft, known.matchIndexesAtHalfTime, isReceivingSnapshot)) {
+      known.since = now
+      known.matchIndexesAtHalfTime = null
+      return 'wait'
+    }
+    if (verdict === 'transfer') known.transferred = true
+    return verdict
+  }
+}
+
+function matchIndexesOf(raft: Raft): Map<number, number> {
+  const { voters, outgoing } = raft.configuration
+  return new Map([...voters, ...outgoing].map((voter) => [voter, raft.matchIndexOf(voter) ?? 0]))
+}
+
+/**
+ * Returns true if there will be a quorum together with the voters that are still catching up. Any other leader would have to wait for them,
+ * too, and what they have of a snapshot is of use to this leader alone.
+ */
+function isQuorumCatchingUp(
+  raft: Raft,
+  before: ReadonlyMap<number, number> | null,
+  isReceivingSnapshot: (voter: number) => boolean,
+): boolean {
+  return isQuorum(raft.configuration, (voter) => {
+    const matchIndex = raft.matchIndexOf(voter) ?? 0
+    return (
+      voter === raft.self ||
+      matchIndex === raft.lastIndex ||
+      matchIndex > (before?.get(voter) ?? matchIndex) ||
+      isReceivingSnapshot(voter)
+    )
+  })
+}
+
+/** Returns false for a group of one, in which no other voter could do better. */
+const hasOtherVoters = ({ configuration, self }: Raft): boolean =>
+  configuration.voters.some((voter) => voter !== self) ||
+  configuration.outgoing.some((voter) => voter !== self)

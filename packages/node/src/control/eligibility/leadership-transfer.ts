@@ -1,0 +1,73 @@
+// Hands leaderships to the best other replicas before an orderly stop, so that clients wait for a round trip and not for an election.
+import type { Runtime } from '@quorate/runtime'
+import type { NodeReplica, ReplicaLocations } from '../../replication/group/host.ts'
+import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
+
+/** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
+const TRANSFER_TIMEOUT_MS = 400
+/** A replica that does not lead after so long has refused, is away or is slow: the next one is asked. */
+const NEXT_TARGET_MS = 125
+const POLL_MS = 10
+
+/**
+ * Hands over all groups that this node leads, and waits up to `TRANSFER_TIMEOUT_MS` until others lead them: their elections may need this node's
+ * vote.
+ */
+export async function transferAllLeadership(
+  hosted: Iterable<{ readonly replica: NodeReplica }>,
+  { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
+): Promise<void> {
+  const deadline = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
+  const leaving = new Map<NodeReplica, Set<number>>()
+  for (const { replica } of hosted) if (replica.isLeader) leaving.set(replica, new Set())
+  let nextAttemptAt = clock.monotonicMs()
+  while (clock.monotonicMs() < deadline) {
+    const isDue = clock.monotonicMs() >= nextAttemptAt
+    if (isDue) nextAttemptAt = clock.monotonicMs() + NEXT_TARGET_MS
+    for (const [replica, tried] of leaving)
+      if (replica.isLeader ? isDue && !tryNextTarget(replica, tried) : replica.raft.leader !== null)
+        leaving.delete(replica)
+    if (leaving.size === 0) return
+    await new Promise<void>((resolve) => {
+      timers.after(POLL_MS, resolve)
+    })
+  }
+}
+
+/** Asks the best voter not asked yet, then starts over. Returns false if there is no other. */
+function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
+  const next = successorOf(replica, (voter) => !tried.has(voter)) ?? successorOf(replica, () => true)
+  if (next === null) return false
+  tried.add(next)
+  replica.transferTo(next)
+  return true
+}
+
+/** Hands the leadership to the voter with most of the log among those that may lead. Returns false if there is none. */
+export function transferLeadership(replica: NodeReplica, mayLead: (voter: number) => boolean): boolean {
+  const successor = successorOf(replica, mayLead)
+  if (successor === null) return false
+  replica.transferTo(successor)
+  return true
+}
+
+export interface TransferDeps {
+  readonly map: Pick<ReplicaLocations, 'nodeOf'>
+  readonly peerHealth: Pick<PeerHealth, 'isEligible'>
+}
+
+/** The same among the voters whose nodes answer and have a fit disk. */
+export function transferToEligible({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
+  return transferLeadership(replica, (voter) => {
+    const node = map.nodeOf(replica.group, voter)
+    return node !== null && peerHealth.isEligible(node)
+  })
+}
+
+function successorOf({ raft, incarnation }: NodeReplica, mayLead: (voter: number) => boolean): number | null {
+  const others = raft.configuration.voters.filter((voter) => voter !== incarnation && mayLead(voter))
+  const [best = null] = others.toSorted(
+    (left, right) => (raft.matchIndexOf(right) ?? 0) - (raft.matchIndexOf(left) ?? 0),
+  )
+  return best
+}

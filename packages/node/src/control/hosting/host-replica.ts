@@ -1,0 +1,76 @@
+// Makes a replica run on this node: its core, its state and the parts around them.
+import { type GroupId, META_GROUP } from '@quorate/protocol'
+import { type Configuration, createRaft, type Recovered } from '@quorate/raft'
+import { keySeedOf, type ShardState } from '@quorate/state-machine'
+import type { ReplicaHead, Storage } from '@quorate/storage'
+import type { Checkpointer } from '../../replication/checkpoint/checkpointer.ts'
+import { SnapshotReceiver } from '../../replication/checkpoint/snapshot-receiver.ts'
+import { SnapshotSender } from '../../replication/checkpoint/snapshot-sender.ts'
+import type { ReplicaHost } from '../../replication/group/host.ts'
+import { Replica } from '../../replication/group/replica.ts'
+import { StateHashes } from '../../replication/group/state-hashes.ts'
+import type { NearClients } from '../../shard/near/near-clients.ts'
+import { Shard } from '../../shard/shard.ts'
+import type { Watches } from '../../shard/watch/watches.ts'
+import { restoreState } from './restore-state.ts'
+
+export interface HostedReplica {
+  readonly replica: Replica
+  /** Null for the meta group. */
+  readonly shard: Shard | null
+  readonly sender: SnapshotSender
+  readonly receiver: SnapshotReceiver
+  readonly hashes: StateHashes
+}
+
+export interface HostReplicaDeps {
+  readonly host: ReplicaHost
+  readonly storage: Storage
+  readonly checkpointer: Checkpointer
+  readonly nearClients: NearClients
+  readonly watches: Watches
+  readonly joining: { readonly clusterId: string | null }
+  /** Monotonic ms of the process start. */
+  readonly startedAt: number
+}
+
+/** What a replica goes on from: what recovery found, or nothing. */
+export interface ReplicaStart {
+  readonly group: GroupId
+  readonly incarnation: number
+  readonly recovered: Recovered
+  readonly head: ReplicaHead | null
+  readonly configuration: Configuration
+  readonly configurationIndex: number
+  readonly lastStamp: number
+}
+
+export async function hostReplica(
+  deps: HostReplicaDeps,
+  start: ReplicaStart,
+  newSnapshotId: () => string,
+): Promise<HostedReplica> {
+  const { host, storage, joining, startedAt } = deps
+  const { group, incarnation, head, recovered } = start
+  const draw = host.draw()
+  // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
+  const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
+  const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
+    restoreState(storage.store, group, joining.clusterId ?? '', from, options)
+  const state = await restore(head)
+  const generation = head?.generation ?? (await storage.store.nextGeneration())
+  const raft = createRaft({ self: incarnation, recovered, startedAt, draw })
+  const firstIndex = recovered.compacted.index + 1
+  const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
+  const hashes = new StateHashes(host, replica)
+  const shard =
+    group === META_GROUP
+      ? null
+      : new Shard(host, replica as Replica<ShardState>, hashes, deps.nearClients, deps.watches)
+  if (shard !== null) replica.behaviour = shard
+  const sender = new SnapshotSender(host, replica, deps, newSnapshotId)
+  const receiver = new SnapshotReceiver(host, replica, deps, (identity, fresh) =>
+    restore({ ...identity, appliedIndex: identity.index, appliedTerm: identity.term, generation: fresh }),
+  )
+  return { replica, shard, sender, receiver, hashes }
+}

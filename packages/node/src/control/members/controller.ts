@@ -1,0 +1,281 @@
+// Drives the meta group while this node leads it: forms the cluster, opens it, adds nodes, and keeps the group's members
+// (docs/internals/shards.md).
+import {
+  encodeMetaCommand,
+  type MembershipCommand,
+  type MetaCommand,
+  type MetaReport,
+  type MetaState,
+  planForSuccessor,
+  sharedMachines,
+} from '@quorate/cluster'
+import { type GroupId, levels, type MapNode } from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { ReplicaBehaviour } from '../../replication/group/replica-deps.ts'
+import type { NodeOptions } from '../../node.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MembershipRequest, PlanRequest } from './membership-request.ts'
+import type { NodeViews } from './node-views.ts'
+import type { Placement } from './placement.ts'
+import type { PlanHolder } from './plan-holder.ts'
+import type { SlotMovesHolder } from './slot-moves-holder.ts'
+
+/** The founder's note, written to its disk before the cluster existed. */
+export interface BootstrapRecord {
+  readonly clusterId: string
+  readonly nodes: readonly MapNode[]
+  readonly shards: number
+  readonly replicas: number
+  readonly bytesMax: number
+}
+
+export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
+  readonly options: Pick<NodeOptions, 'labels'>
+  readonly map: Pick<MapHolder, 'offer'>
+  readonly plan: Pick<PlanHolder, 'offer'>
+  readonly slotMoves: Pick<SlotMovesHolder, 'offer'>
+  readonly nodes: Pick<NodeViews, 'isActive'>
+  readonly placement: Placement
+  /** `bootstrapRecord` is null unless this node formed the cluster. */
+  readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
+  /** Is asked when a shard was recovered, and older nodes could not read in the log what follows from that. */
+  readonly meta: { allowSlotMoves(): void }
+}
+
+/**
+ * Each step is decided from committed state alone, and apply accepts it only once. The next leader can therefore go on where this one
+ * stopped.
+ */
+export class MetaController implements ReplicaBehaviour {
+  readonly #deps: ControllerDeps
+  readonly #replica: Replica
+  readonly #joining: MapNode[] = []
+  readonly #reports: MetaReport[] = []
+  readonly #requests: MembershipRequest[] = []
+  #proposing = false
+
+  constructor(deps: ControllerDeps, replica: Replica) {
+    this.#deps = deps
+    this.#replica = replica
+    this.#publish()
+  }
+
+  get #state(): MetaState {
+    return this.#replica.state as MetaState
+  }
+
+  /** Notes that a blank node asks to be added. Only the leader acts on that. */
+  join(node: MapNode): void {
+    if (this.#joining.length < WAITING_MAX && !this.#joining.some((one) => one.dirId === node.dirId))
+      this.#joining.push(node)
+  }
+
+  /** Takes the report of a group's leader about its open change or move. Lost reports are repeated. */
+  report(report: MetaReport): void {
+    if (!this.#replica.isLeader) return
+    if (report.type === 'shardRecovered' && this.#state.plan.plan.level < levels.slotMoves)
+      return this.#deps.meta.allowSlotMoves()
+    if (this.#reports.length >= WAITING_MAX || this.#reports.some((one) => isSame(one, report))) return
+    this.#reports.push(report)
+    this.#deps.turn.at('propose', this.#next)
+  }
+
+  request(request: MembershipRequest): void {
+    if (!this.#replica.isLeader) return request.refused('NOT_LEADER')
+    if (this.#requests.length >= WAITING_MAX) return request.refused('OVERLOADED')
+    this.#requests.push(request)
+    this.#deps.turn.at('propose', this.#next)
+  }
+
+  tick(): void {
+    if (this.#replica.isLeader) {
+      const { slots, plan } = this.#state
+      if (slots.reconciliation !== null && plan.plan.level < levels.slotMoves)
+        this.#deps.meta.allowSlotMoves()
+      this.#deps.placement.tick(this.#state)
+    } else this.#deps.placement.follow()
+    this.#next()
+  }
+
+  roleChanged(): void {
+    this.#joining.length = 0
+    // Also what nodes told a follower: it never forgets that it was told of damage which is long repaired.
+    this.#deps.placement.clear()
+    if (this.#replica.isLeader) return
+    this.#reports.length = 0
+    for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
+  }
+
+  applied(): void {
+    this.#publish()
+  }
+
+  readsConfirmed(): void {}
+  readsDropped(): void {}
+
+  /** Also called after a snapshot, which brings a new state without entries. */
+  appliedUpTo(): void {
+    this.#publish()
+  }
+
+  ended(): void {
+    this.#joining.length = 0
+    this.#reports.length = 0
+    for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
+  }
+
+  /** Gives the committed state to this node's copies of it. */
+  #publish(): void {
+    const { map, plan, slotMoves } = this.#deps
+    const state = this.#state
+    if (state.formed) map.offer(state.map)
+    plan.offer(state.plan)
+    slotMoves.offer(state.slots)
+  }
+
+  /** Takes the next step that the committed state asks for, if this node leads and has applied all that is committed. */
+  readonly #next = (): void => {
+    const replica = this.#replica
+    if (!replica.isLeader || !replica.raft.servesReads || replica.condition !== 'live') return
+    if (this.#proposing || replica.state.appliedIndex < replica.raft.commitIndex) return
+    const state = this.#state
+    if (!state.formed) return this.#form()
+    const report = this.#reports.shift()
+    if (report !== undefined) {
+      const { placement } = this.#deps
+      const applied = (): void => {
+        placement.reported(report, this.#state)
+        if (report.type === 'settle' && this.#state.refused === null) this.#warnOfColocation(report.group)
+      }
+      return this.#propose(report, { ...noopCallbacks, applied })
+    }
+    if (!state.open) return this.#openWhenAllJoined(state)
+    const request = this.#requests.shift()
+    if (request !== undefined) return this.#execute(request)
+    const node = this.#joining.shift()
+    if (node !== undefined && !isKnownNode(state, node)) return this.#admit(state, node)
+    const { placement } = this.#deps
+    const command = placement.next(state)
+    if (command !== null)
+      return this.#propose(command, { ...noopCallbacks, applied: () => placement.applied(this.#state) })
+    const slots = placement.nextOfSlots(state)
+    if (slots !== null) this.#propose(slots)
+  }
+
+  #admit({ map, plan }: MetaState, node: MapNode): void {
+    const text = planForSuccessor(map, plan, node)
+    const isNew = map.nodes.every(({ dirId, name }) => dirId !== node.dirId && name !== node.name)
+    // While the cluster forms, only this node's own settings show that its operator uses labels.
+    const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#deps.options.labels }).length > 0
+    if (text === null && isNew && usesLabels && plan.plan.labels[node.dirId] === undefined)
+      this.#deps.placement.awaitLabels(node.dirId)
+    if (text === null) return this.#propose({ type: 'addNode', node })
+    this.#joining.unshift(node)
+    this.#propose({ type: 'plan', text })
+  }
+
+  /** The planner puts two copies on one machine rather than leave a copy missing. Operators have to hear of that. */
+  #warnOfColocation(id: GroupId): void {
+    const { map, plan } = this.#state
+    const group = map.groups.find((one) => one.group === id)
+    for (const shared of group === undefined ? [] : sharedMachines(group, map.nodes, plan.plan.labels))
+      this.#deps.event({ code: 'copies_share_machine', group: id, ...shared })
+  }
+
+  #form(): void {
+    const { bootstrapRecord } = this.#deps.joining
+    if (bootstrapRecord === null) return
+    const { nodes, shards, replicas, bytesMax } = bootstrapRecord
+    this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
+  }
+
+  /** The first nodes join the meta group through a change of members like any other. */
+  #openWhenAllJoined({ map }: MetaState): void {
+    if (map.groups[0]?.change === null) this.#propose({ type: 'open' })
+  }
+
+  #execute({ command: requested, accepted, refused }: MembershipRequest): void {
+    const command = requested.type === 'plan' ? this.#planCommand(requested) : requested
+    if (command === null) {
+      this.#deps.turn.at('propose', this.#next)
+      return accepted(this.#state.number)
+    }
+    if (!this.#leavesLiveQuorum(command)) return refused('NO_LIVE_QUORUM')
+    this.#propose(command, {
+      applied: () => {
+        const state = this.#state
+        this.#deps.placement.replanSoon()
+        if (state.refused === null) accepted(state.number)
+        else refused(state.refused)
+      },
+      refused: () => refused('NOT_LEADER'),
+      open: () => refused('UNKNOWN'),
+    })
+  }
+
+  #planCommand({ textFor }: PlanRequest): MetaCommand | null {
+    const text = textFor(this.#state)
+    return text === null ? null : { type: 'plan', text }
+  }
+
+  /**
+   * Returns true if a majority of the named nodes was heard lately. That is no replicated state, so it is judged here, and not in apply;
+   * the group's own leader judges it again (rule 9).
+   */
+  #leavesLiveQuorum(command: MetaCommand): boolean {
+    if (command.type !== 'assign') return true
+    return (
+      command.nodes.filter(this.#deps.nodes.isActive).length * 2 > command.nodes.length || hasNoNodes(command)
+    )
+  }
+
+  #propose(command: MetaCommand, callbacks: CommandCallbacks = noopCallbacks): void {
+    this.#proposing = true
+    const ended = (how: () => void) => (): void => {
+      this.#proposing = false
+      how()
+    }
+    this.#replica.proposals.enqueue({
+      bytes: encodeMetaCommand(command),
+      requester: {
+        answers: ended(() => {
+          callbacks.applied()
+          this.#deps.turn.at('propose', this.#next)
+        }),
+        // A leader that hands over refuses everything for a while. What is next is tried again at the next tick.
+        refused: ended(callbacks.refused),
+        open: ended(callbacks.open),
+      },
+    })
+    this.#deps.turn.at('propose', () => this.#replica.proposeQueued())
+  }
+}
+
+interface CommandCallbacks {
+  /** Called while the state is still as the command left it. */
+  readonly applied: () => void
+  readonly refused: () => void
+  readonly open: () => void
+}
+
+const noopCallbacks: CommandCallbacks = { applied: () => {}, refused: () => {}, open: () => {} }
+
+/** Returns true if the command names no nodes. It is let through, as apply refuses it with a better reason. */
+const hasNoNodes = (command: Extract<MembershipCommand, { type: 'assign' }>): boolean =>
+  command.nodes.length === 0
+
+const isSame = (left: MetaReport, right: MetaReport): boolean =>
+  left.type === right.type && Buffer.compare(encodeMetaCommand(left), encodeMetaCommand(right)) === 0
+
+const isKnownNode = (state: MetaState, node: MapNode): boolean =>
+  state.map.removed.includes(node.dirId) ||
+  state.map.nodes.some(
+    (one) =>
+      one.dirId === node.dirId &&
+      one.peerAddress === node.peerAddress &&
+      one.clientAddress === node.clientAddress,
+  )
+
+/** Most nodes that may wait to be added, and most reports and requests. Any more have to ask again. */
+const WAITING_MAX = 64

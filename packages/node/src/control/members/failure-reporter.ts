@@ -1,0 +1,70 @@
+// Tells the members of the meta group which nodes are silent and which replicas are condemned, so that its leader can replace them.
+import { levels, META_GROUP } from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+import { REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MetaGroup } from './meta-group.ts'
+import type { NodeViews } from './node-views.ts'
+import type { Placement } from './placement.ts'
+
+export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
+  readonly map: Pick<MapHolder, 'map' | 'hostsOf'>
+  readonly nodes: NodeViews
+  readonly replicas: Pick<Replicas, 'quarantinedGroups'>
+  readonly meta: Pick<MetaGroup, 'replica'>
+  readonly placement: Pick<Placement, 'failureReportReceived' | 'silences'>
+  readonly pairs: Pick<PeerTransport, 'send'>
+}
+
+/** How often it is told that nobody is silent any more. Some of that may be lost. */
+const EMPTY_REPORT_REPEATS = 5
+
+export class FailureReporter {
+  readonly #deps: FailureReporterDeps
+  #ticks = 0
+  #hadFailures = false
+  /** How often the silences are told once more, though there are none. */
+  #emptyReportsLeft = 0
+
+  constructor(deps: FailureReporterDeps) {
+    this.#deps = deps
+  }
+
+  tick(): void {
+    this.#ticks += 1
+    if (this.#ticks % REPORT_INTERVAL_TICKS !== 0) return
+    this.#sendFailureReport()
+    this.#sendDowntimes()
+  }
+
+  /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
+  #sendFailureReport(): void {
+    const { self, map, nodes, replicas, placement, pairs } = this.#deps
+    const quarantined = replicas.quarantinedGroups()
+    const silent = (map.map?.nodes ?? [])
+      .map(({ dirId }) => dirId)
+      .filter((node) => ['unfit', null].includes(nodes.eligibilityOf(node)))
+    const hasFailures = quarantined.length > 0 || silent.length > 0
+    if (!hasFailures && !this.#hadFailures) return
+    this.#hadFailures = hasFailures
+    const frame = { type: 'findings' as const, quarantined, silent }
+    for (const node of map.hostsOf(META_GROUP))
+      if (node === self) placement.failureReportReceived(self, frame)
+      else pairs.send(node, frame)
+  }
+
+  /** The leader tells the other members for how long nodes have been silent: one of them may have to replace these nodes. */
+  #sendDowntimes(): void {
+    const { self, map, nodes, meta, placement, pairs } = this.#deps
+    if (meta.replica?.isLeader !== true) return
+    const { silences } = placement
+    if (silences.length > 0) this.#emptyReportsLeft = EMPTY_REPORT_REPEATS
+    else if (this.#emptyReportsLeft === 0) return
+    else this.#emptyReportsLeft -= 1
+    for (const node of map.hostsOf(META_GROUP))
+      if (node !== self && nodes.supportsLevel(node, levels.silences))
+        pairs.send(node, { type: 'silences', silences })
+  }
+}

@@ -1,0 +1,225 @@
+// Puts leaders where they cost least. Each node decides for the shards that it leads, from what the nodes tell each other.
+import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
+import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
+import type { Random } from '@quorate/runtime'
+import type { NodeContext } from '../../base/context.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { IdleDetector } from '../../replication/heartbeat/idle-detector.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+import type { NodeSettings } from '../../base/settings.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { NodeViews } from './node-views.ts'
+import { CpuLoadMeter } from './cpu-load.ts'
+import type { PlanHolder } from './plan-holder.ts'
+
+export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
+  readonly random: Pick<Random, 'next'>
+  readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
+  readonly map: Pick<MapHolder, 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
+  readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
+  readonly nodes: Pick<NodeViews, 'isEligible'>
+  readonly replicas: Pick<Replicas, 'get' | 'all'>
+  readonly idleness: Pick<IdleDetector, 'activityCount'>
+  readonly pairs: Pick<PeerTransport, 'broadcastLater'>
+}
+
+/** Nodes tell their counts at every check. A count that was not repeated for so many checks is ignored. */
+const LOAD_EXPIRY_CHECKS = 2
+/**
+ * A node gets leaderships only after it has told its counts for so many checks without a pause, 10 s by default. One that has just
+ * (re)started still reads its log and catches up, and if nodes come and go, each transfer would add to the gaps.
+ */
+const WARMUP_CHECKS = 20
+/** A leadership that is still here after so long will not go: the core gives up after one election timeout. */
+const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
+/** Pause after a failed transfer, as writes waited while it was tried. */
+const FAILURE_BACKOFF_MS = 10_000
+/** After so many checks a leader that was handed over may go on to a third node. It would not stop otherwise while leaders are spread. */
+const COOLDOWN_CHECKS = 20
+/** A leader stays so long before it goes to others only because that costs less. A node that has just started need not wait. */
+const SETTLED_MS = 300_000
+/** After leaderships have left a busy node it shows only later whether that was enough. */
+const SHED_COOLDOWN_MS = 20_000
+
+interface ReplicaScan {
+  readonly led: readonly Replica[]
+  /** When each of them was first seen to be led here, by its group. */
+  readonly since: ReadonlyMap<number, number>
+  /** True if some replica here has a backlog to apply. */
+  readonly someAreBehind: boolean
+  readonly activityCount: number
+}
+
+interface LoadReport {
+  readonly leads: number
+  readonly time: NodeUtilization | null
+  /** Monotonic ms. */
+  readonly receivedAt: number
+  /** When the node began to tell its counts without a pause. */
+  readonly since: number
+}
+
+/**
+ * The leader of a shard decides because it alone knows which voters could take over; the meta group's leader would have to ask it. If two
+ * nodes check at the same moment, their counts may be out of date. The random pause between checks makes that rare, and the required
+ * difference of two makes it harmless. The meta group's leader is not balanced, as it has next to nothing to do.
+ */
+export class LeaderBalancer {
+  readonly #deps: BalancerDeps
+  /** Average ms between two checks; 0 switches balancing off. */
+  readonly #everyMs: number
+  readonly #loads = new Map<DirId, LoadReport>()
+  readonly #time: CpuLoadMeter
+  readonly #createdAt: number
+  #nextCheckAt = 0
+  #last: ReplicaScan | null = null
+  /** True if a leadership began or ended here since the last tick. Then the peers are told at the next one. */
+  #changed = false
+  /** Nothing is handed over before. */
+  #pausedUntil = 0
+  #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
+  /** How many leaderships each node may get at once: twice as many as it has taken, as all wait if it does not take them. */
+  readonly #batchSizes = new Map<DirId, number>()
+
+  constructor(deps: BalancerDeps) {
+    this.#deps = deps
+    this.#everyMs = deps.settings.balanceLeadersMs
+    this.#createdAt = deps.now()
+    this.#time = new CpuLoadMeter(deps.effort, this.#createdAt)
+    this.#scheduleCheck(this.#createdAt)
+  }
+
+  leadershipChanged(): void {
+    this.#changed = true
+  }
+
+  loadReceived(from: DirId, { leads, time }: Pick<LoadReport, 'leads' | 'time'>): void {
+    const receivedAt = this.#deps.now()
+    const before = this.#loads.get(from)
+    const isContinuous =
+      before !== undefined && receivedAt - before.receivedAt <= LOAD_EXPIRY_CHECKS * this.#everyMs
+    this.#loads.set(from, { leads, time, receivedAt, since: isContinuous ? before.since : receivedAt })
+  }
+
+  tick(): void {
+    const { self, plan, pairs } = this.#deps
+    const now = this.#deps.now()
+    if (this.#everyMs === 0) return
+    const due = now >= this.#nextCheckAt
+    if (!due && !this.#changed) return
+    this.#changed = false
+    const { led, since, someAreBehind } = this.#scanReplicas(now)
+    const time = this.#time.read(now)
+    // A node that is to be emptied hands over all that it leads.
+    const isDrained = plan.isDrained(self)
+    // A node that tells no counts gets no leaderships. One with a backlog says nothing, as its replicas would not take over.
+    if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
+    if (!due) return
+    this.#scheduleCheck(now)
+    if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
+    const transfer = planTransfer({
+      self,
+      own: { leads: led.length, time, host: this.#machineOf(self) },
+      others: this.#known(now),
+      rule: plan.record.plan.leaders,
+      isDrained,
+      maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
+      shards: () => this.#shards(led, since, now),
+    })
+    if (transfer !== null) this.#begin(transfer, now)
+  }
+
+  /** Sets the next check half to one and a half intervals from now, so that nodes do not check at the same moment. */
+  #scheduleCheck(now: number): void {
+    this.#nextCheckAt = now + this.#everyMs * (0.5 + this.#deps.random.next())
+  }
+
+  /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
+  #scanReplicas(now: number): ReplicaScan {
+    const { activityCount } = this.#deps.idleness
+    if (this.#last?.activityCount === activityCount) return this.#last
+    const led: Replica[] = []
+    let someAreBehind = false
+    for (const { replica } of this.#deps.replicas.all()) {
+      if (replica.group !== META_GROUP && replica.isLeader) led.push(replica)
+      someAreBehind ||= replica.isBehind
+    }
+    const before = this.#last?.since
+    const since = new Map(led.map(({ group }) => [group, before?.get(group) ?? now]))
+    this.#last = { led, since, someAreBehind, activityCount }
+    return this.#last
+  }
+
+  #known(now: number): Map<DirId, NodeLoad> {
+    const known = new Map<DirId, NodeLoad>()
+    for (const [node, { leads, time, receivedAt, since }] of this.#loads)
+      if (receivedAt < now - LOAD_EXPIRY_CHECKS * this.#everyMs) this.#forget(node)
+      else if (since <= now - WARMUP_CHECKS * this.#everyMs)
+        known.set(node, { leads, time, host: this.#machineOf(node) })
+    return known
+  }
+
+  /** Returns the machine on which a node runs: its label `host`, or else the host in its address. */
+  #machineOf(node: DirId): string {
+    const { map, plan } = this.#deps
+    const address = map.node(node)?.peerAddress ?? ''
+    return plan.record.plan.labels[node]?.['host'] ?? address.slice(0, address.lastIndexOf(':'))
+  }
+
+  #forget(node: DirId): void {
+    this.#loads.delete(node)
+    this.#batchSizes.delete(node)
+  }
+
+  *#shards(led: readonly Replica[], since: ReplicaScan['since'], now: number): Iterable<LedShard> {
+    const { self, plan } = this.#deps
+    const stayMs = plan.isDrained(self) ? 0 : COOLDOWN_CHECKS * this.#everyMs
+    const isNew = now - this.#createdAt < SETTLED_MS
+    for (const replica of led) {
+      const ledMs = now - (since.get(replica.group) ?? now)
+      if (ledMs >= stayMs) yield this.#shard(replica, isNew || ledMs >= SETTLED_MS)
+    }
+  }
+
+  #shard({ group, incarnation, raft }: Replica, isSettled: boolean): LedShard {
+    const { voters, outgoing } = raft.configuration
+    const { map, plan, nodes } = this.#deps
+    // While the members change, the change itself decides who leads.
+    if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
+      return { group, isSettled, successors: [] }
+    const successors = voters.flatMap((voter) => {
+      const node = map.nodeOf(group, voter)
+      const isSuccessor =
+        voter !== incarnation &&
+        node !== null &&
+        (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex &&
+        nodes.isEligible(node) &&
+        !plan.isDrained(node)
+      return isSuccessor ? [node] : []
+    })
+    return { group, isSettled, successors }
+  }
+
+  /** Returns true while leaderships are under way to a node, since there is one such node at a time, and when one has just failed. */
+  #waitsForTransfer(now: number): boolean {
+    if (this.#inFlight === null) return false
+    const { to, groups, endsAt } = this.#inFlight
+    const failed = groups.some((group) => this.#deps.replicas.get(group)?.replica?.isLeader === true)
+    if (failed && now < endsAt) return true
+    this.#inFlight = null
+    this.#batchSizes.set(to, failed ? 1 : 2 * groups.length)
+    if (failed) this.#nextCheckAt = now + FAILURE_BACKOFF_MS
+    return failed
+  }
+
+  #begin({ groups, to, shedsLoad }: PlannedTransfer, now: number): void {
+    this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
+    if (shedsLoad) this.#pausedUntil = now + SHED_COOLDOWN_MS
+    for (const group of groups) {
+      const replica = this.#deps.replicas.get(group)?.replica
+      const voter = this.#deps.map.incarnationAt(group, to)
+      if (replica !== undefined && voter !== null) replica.transferTo(voter)
+    }
+  }
+}

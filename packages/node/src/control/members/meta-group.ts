@@ -1,0 +1,182 @@
+// This node's access to the meta group: its replica here, if there is one, and the way of requests and reports to its leader.
+import { decodeMetaReport, encodeMetaCommand, type MetaReport, type MetaState } from '@quorate/cluster'
+import {
+  type AdminRequest,
+  BadFrameError,
+  type DirId,
+  type GroupId,
+  levels,
+  META_GROUP,
+  type PeerFrame,
+  serializePlan,
+} from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { NodeContext } from '../../base/context.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+import { type ControllerDeps, MetaController } from './controller.ts'
+import type { MapHolder } from './map-holder.ts'
+import { type MembershipRequest, MembershipRefusedError } from './membership-request.ts'
+import type { NodeViews } from './node-views.ts'
+import type { SlotMovesHolder } from './slot-moves-holder.ts'
+
+export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' | 'event' | 'halt'> {
+  readonly map: MapHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly nodes: NodeViews
+  readonly replicas: Pick<Replicas, 'get' | 'leaderOf'>
+  readonly pairs: Pick<PeerTransport, 'send'>
+}
+
+export class MetaGroup {
+  readonly #deps: MetaGroupDeps
+  /** Null if no replica of the meta group is hosted here. */
+  #controller: MetaController | null = null
+  /** What keeps slots of recovered shards from being served; undefined while that is being asked. */
+  #blocker: string | null | undefined = null
+
+  constructor(deps: MetaGroupDeps) {
+    this.#deps = deps
+  }
+
+  /** Undefined if no replica of the meta group is hosted here. */
+  get replica(): Replica | undefined {
+    return this.#deps.replicas.get(META_GROUP)?.replica
+  }
+
+  /** The state of the replica here, however old; null if there is none. */
+  get state(): MetaState | null {
+    return (this.replica?.state as MetaState | undefined) ?? null
+  }
+
+  /** The state while this node leads the meta group and has applied all that earlier leaders committed; null otherwise. */
+  get leaderState(): MetaState | null {
+    const { replica } = this
+    if (replica?.isLeader !== true || !replica.raft.servesReads) return null
+    return replica.state.appliedTerm === replica.raft.currentTerm ? (replica.state as MetaState) : null
+  }
+
+  /** Called when this node hosts the meta group's replica, which then gets its controller. */
+  hosted(replica: Replica): void {
+    this.#controller = new MetaController(this.#deps, replica)
+    replica.behaviour = this.#controller
+  }
+
+  /** Called when the meta group's replica was removed from this node. */
+  left(): void {
+    this.#controller = null
+  }
+
+  tick(): void {
+    this.#controller?.tick()
+  }
+
+  /** Asks for a change. Resolves with the log index at which it was accepted; rejects with a `MembershipRefusedError`. */
+  request(command: MembershipRequest['command']): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const refused = (code: MembershipRefusedError['code']): void =>
+        reject(new MembershipRefusedError(code, `${command.type} was refused: ${code}`))
+      if (this.#controller === null) return refused('NOT_LEADER')
+      this.#controller.request({ command, accepted: resolve, refused })
+    })
+  }
+
+  /** The same for a request of people, who call nodes by their names. */
+  async requestByNames(request: AdminRequest): Promise<number> {
+    const dirIdOf = (name: string): DirId => {
+      const known = this.#deps.map.map?.nodes.find((node) => node.name === name)
+      if (known === undefined) throw new MembershipRefusedError('UNKNOWN_NODE', `there is no node ${name}`)
+      return known.dirId
+    }
+    switch (request.action) {
+      case 'assign':
+        return this.request({ type: 'assign', group: request.group, nodes: request.nodes.map(dirIdOf) })
+      case 'cancel':
+        return this.request({ type: 'cancel', group: request.group, change: request.change })
+      case 'remove':
+        return this.request({ type: 'removeNode', dirId: dirIdOf(request.node) })
+    }
+  }
+
+  /** Sends a report to every node of the meta group. It may be lost. The leader acts on it, and only once however often it comes. */
+  report(report: MetaReport): void {
+    const { self, map, pairs } = this.#deps
+    const frame: PeerFrame = { type: 'metaReport', command: encodeMetaCommand(report) }
+    for (const node of map.hostsOf(META_GROUP))
+      if (node === self) this.#controller?.report(report)
+      else pairs.send(node, frame)
+  }
+
+  /** Handles the report of a peer. One about a group that the peer does not host is ignored. */
+  reported(from: DirId, command: Uint8Array): void {
+    const { map, event } = this.#deps
+    try {
+      const report = decodeMetaReport(command)
+      const group = 'group' in report ? report.group : this.#targetOf(report.move)
+      if (group !== null && map.hosts(from, group)) this.#controller?.report(report)
+    } catch (error) {
+      if (!(error instanceof BadFrameError)) throw error
+      event({ code: 'peer_bad_report', peer: from, reason: error.message })
+    }
+  }
+
+  /**
+   * Handles a node's request to be entered into the map. The leader of the meta group does that; any other member of the group passes the
+   * request on to the leader, and a node outside of the group to its members.
+   */
+  join(from: DirId, frame: Extract<PeerFrame, { type: 'join' }>): void {
+    const { map, pairs, replicas } = this.#deps
+    const { replica } = this
+    if (replica === undefined) {
+      // Only the request of the node itself, or requests would go round between nodes with old maps.
+      if (from !== frame.dirId) return
+      for (const node of map.hostsOf(META_GROUP)) pairs.send(node, frame)
+      return
+    }
+    const { dirId, name, peerAddress, clientAddress } = frame
+    if (replica.isLeader) this.#controller?.join({ dirId, name, peerAddress, clientAddress })
+    else pairs.send(replicas.leaderOf(META_GROUP), frame)
+  }
+
+  /**
+   * Lets slots move, also if no operator has ever asked for that: a recovered shard needs it. Called at the leader of the meta group, again
+   * and again while such a shard waits.
+   */
+  allowSlotMoves(): void {
+    const { event, halt } = this.#deps
+    const before = this.#blocker
+    if (before === undefined) return
+    this.#blocker = undefined
+    this.#raiseLevel(levels.slotMoves).then(
+      (reason) => {
+        this.#blocker = reason
+        if (reason !== null && reason !== before) event({ code: 'slots_wait', reason })
+      },
+      (error: unknown) => halt(asError(error)),
+    )
+  }
+
+  /** Raises the level of the plan. Resolves with what is in the way, or null. */
+  async #raiseLevel(level: number): Promise<string | null> {
+    let blocker: string | null = null
+    const textFor = (newest: MetaState): string | null => {
+      const { plan, isReadable } = newest.plan
+      if (plan.level >= level || !isReadable) return null
+      blocker = this.#deps.nodes.levelBlocker(newest, level)?.message ?? null
+      return blocker === null ? serializePlan({ ...plan, level }) : null
+    }
+    try {
+      await this.request({ type: 'plan', textFor })
+    } catch (error) {
+      if (error instanceof MembershipRefusedError) return error.message
+      throw error
+    }
+    return blocker
+  }
+
+  /** Returns the shard whose leader carries the move of slots out; null if the move is not open. */
+  #targetOf(move: number): GroupId | null {
+    return this.#deps.slotMoves.moves.find(({ id }) => id === move)?.to ?? null
+  }
+}

@@ -1,0 +1,65 @@
+// How the nodes of the cluster look from here. This node itself counts as heard, fit and of the newest level.
+import type { MetaState } from '@quorate/cluster'
+import { type DirId, LEVEL, LEVEL_MIN, type LeaderEligibility, type OperationAnswer } from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+
+export interface NodeViewsDeps extends Pick<NodeContext, 'self'> {
+  readonly peerHealth: Pick<PeerHealth, 'isActive' | 'isEligible' | 'eligibilityOf'>
+  readonly pairs: Pick<PeerTransport, 'levelOf'>
+}
+
+export class NodeViews {
+  readonly #deps: NodeViewsDeps
+
+  constructor(deps: NodeViewsDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns true if the node was heard lately. */
+  readonly isActive = (node: DirId): boolean =>
+    node === this.#deps.self || this.#deps.peerHealth.isActive(node)
+
+  /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
+  readonly isEligible = (node: DirId): boolean =>
+    node === this.#deps.self || this.#deps.peerHealth.isEligible(node)
+
+  /** Returns what the node last said of its disk; null if it was not heard lately. */
+  eligibilityOf(node: DirId): LeaderEligibility | null {
+    return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.eligibilityOf(node)
+  }
+
+  /** Returns true if the node has told this level or a higher one. */
+  supportsLevel(node: DirId, level: number): boolean {
+    return (this.#levelOf(node) ?? 0) >= level
+  }
+
+  /**
+   * Returns a refusal if the plan cannot get this level, as a node is heard that does not know it. An older node that is away is refused
+   * when it comes back.
+   */
+  levelBlocker({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
+    if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
+    const active = map.nodes.filter(({ dirId }) => this.isActive(dirId))
+    const names = (lacks: (known: number | null) => boolean): string =>
+      active
+        .filter(({ dirId }) => lacks(this.#levelOf(dirId)))
+        .map(({ name }) => name)
+        .join(', ')
+    const older = names((known) => known !== null && known < level)
+    if (older !== '') {
+      const message = `${older} must be upgraded first: older versions do not support this feature`
+      return { ok: false, code: 'MIXED_VERSIONS', message }
+    }
+    // Such a node has just lost its connection, and says hello or is silent in a moment. Until then the operation is tried again.
+    const unknown = names((known) => known === null)
+    if (unknown === '') return null
+    return { ok: false, code: 'NO_LEADER', message: `the version of ${unknown} is not known yet` }
+  }
+
+  /** Returns null if the node has not said hello. */
+  #levelOf(node: DirId): number | null {
+    return node === this.#deps.self ? LEVEL : this.#deps.pairs.levelOf(node)
+  }
+}

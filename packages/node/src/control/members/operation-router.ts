@@ -1,0 +1,200 @@
+// Brings an operator's operation to the node that leads the group it is about. Any node takes operations.
+import {
+  describeOverload,
+  type DirId,
+  type GroupId,
+  META_GROUP,
+  type Operation,
+  type OperationAnswer,
+  type PeerFrame,
+} from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import { RpcClient } from '../../base/rpc-client.ts'
+import type { NodeContext } from '../../base/context.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+import { CancellableTimeouts } from '../../base/timeouts.ts'
+import type { MapHolder } from './map-holder.ts'
+import { type OperationExecutor, refusal } from './operation-executor.ts'
+import type { OverloadCounts } from '../../base/overloads.ts'
+
+/** What nodes ask each other. `who`: only the node that leads the group answers. */
+type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
+
+type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
+
+export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' | 'timers' | 'halt'> {
+  readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
+  readonly replicas: Pick<Replicas, 'get'>
+  readonly pairs: Pick<PeerTransport, 'send'>
+  readonly executor: Pick<OperationExecutor, 'execute'>
+  readonly overloads: OverloadCounts
+}
+
+/** Operations that are under way at a node; more are refused. */
+const IN_FLIGHT_MAX = 64
+/** A leader is looked for so many times, at this distance: longer than two elections take. */
+const ATTEMPTS_MAX = 20
+const RETRY_MS = 250
+/** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_TIMEOUT_MS`. */
+const FORECAST_ATTEMPTS_MAX = 3
+/** The node that leads has so long to answer. */
+const ANSWER_TIMEOUT_MS = 5_000
+/** After so long somebody is asked for a view again, as that does no harm. */
+const VIEW_TIMEOUT_MS = 1_000
+
+export class OperationRouter {
+  readonly #deps: OperationRouterDeps
+  readonly #waits: CancellableTimeouts
+  /** Answers are JSON texts. */
+  readonly #rpc: RpcClient<string>
+  #inFlight = 0
+
+  constructor(deps: OperationRouterDeps) {
+    this.#deps = deps
+    this.#waits = new CancellableTimeouts(deps.timers)
+    this.#rpc = new RpcClient(deps.pairs, this.#waits, deps.boot)
+  }
+
+  /** The same as `operate`, for a text from outside of the node. */
+  operateJson(json: string): Promise<OperationAnswer> {
+    return this.#operate(tryParseJson(json))
+  }
+
+  /** Carries out an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
+  operate(operation: Operation): Promise<OperationAnswer> {
+    return this.#operate(operation)
+  }
+
+  /** Ends what is still under way without an answer, as the node stops. */
+  close(): void {
+    this.#waits.close()
+  }
+
+  received(from: DirId, { type, requestId, json }: OperationFrame): void {
+    if (type === 'operated') return this.#rpc.handleResponse(from, requestId, json)
+    const request = tryParseJson(json)
+    if (!isRouterRequest(request)) return
+    const { pairs, executor, halt } = this.#deps
+    const answer = (given: OperationAnswer): void =>
+      pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
+    if (request.do === 'who') {
+      if (this.#leads(request.group)) answer({ ok: true, view: null })
+      return
+    }
+    if (!this.#leads(groupOf(request))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
+    executor.execute(request).then(answer, (error: unknown) => halt(asError(error)))
+  }
+
+  async #operate(operation: unknown): Promise<OperationAnswer> {
+    if (!isRouterRequest(operation)) return refusal('BAD_REQUEST', 'unknown or malformed operation')
+    if (this.#inFlight >= IN_FLIGHT_MAX) return this.#overloaded('too many operations are in progress')
+    this.#inFlight += 1
+    try {
+      const answer = await this.#route(operation)
+      // The node that decides has only one reason for this code.
+      return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
+    } catch (error) {
+      this.#deps.halt(asError(error))
+      return refusal('UNKNOWN', 'the node halted')
+    } finally {
+      this.#inFlight -= 1
+    }
+  }
+
+  #overloaded(cause: string): OperationAnswer {
+    this.#deps.overloads.add('admin_limit')
+    return refusal('OVERLOADED', describeOverload('admin_limit', cause))
+  }
+
+  async #route(operation: RouterRequest): Promise<OperationAnswer> {
+    if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
+    const group = groupOf(operation)
+    const { executor } = this.#deps
+    if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
+    const attempts = operation.do === 'forecast' ? FORECAST_ATTEMPTS_MAX : ATTEMPTS_MAX
+    for (let attempt = 0; attempt < attempts && !this.#waits.isClosed; attempt += 1) {
+      const leader = this.#leads(group) ? null : await this.#findLeader(group)
+      if (leader === undefined) continue
+      const answer =
+        leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
+      // It did not lead any more, and did nothing.
+      if (answer.ok || answer.code !== 'NO_LEADER') return answer
+      await this.#waits.pause(RETRY_MS)
+    }
+    const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
+    return refusal('NO_LEADER', `${what} has no leader right now, or its leader runs an older version`)
+  }
+
+  /** Returns false if there is no such group. A node that does not know the map yet cannot rule a group out. */
+  #mayExist(group: GroupId): boolean {
+    const { map } = this.#deps
+    return group === META_GROUP || map.map === null || map.group(group) !== null
+  }
+
+  /** Returns true if this node leads the group and serves it. */
+  #leads(group: GroupId): boolean {
+    const replica = this.#deps.replicas.get(group)?.replica
+    return replica?.isLeader === true && replica.raft.servesReads
+  }
+
+  /** Resolves with the node that leads the group; with undefined if none says so in time. */
+  async #findLeader(group: GroupId): Promise<DirId | undefined> {
+    const { self, map } = this.#deps
+    // There may be none for a moment, after a start.
+    const others = map.hostsOf(group).filter((node) => node !== self)
+    const reply = await this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group }))
+    return reply?.from
+  }
+
+  async #forwardToLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
+    const timeoutMs = operation.do === 'view' ? VIEW_TIMEOUT_MS : ANSWER_TIMEOUT_MS
+    const reply = await this.#rpc.request([leader], timeoutMs, frameOf(operation))
+    const answer = reply === null ? null : parseAnswer(reply.answer)
+    if (answer !== null) return answer
+    if (operation.do === 'view') return refusal('NO_LEADER', 'the leader did not answer')
+    return refusal(
+      'UNKNOWN',
+      'the leader did not answer: check whether the operation took effect, or try again',
+    )
+  }
+}
+
+const frameOf =
+  (request: RouterRequest) =>
+  (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: JSON.stringify(request) })
+
+const groupOf = (operation: Operation): GroupId =>
+  operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
+
+/** Returns null for a text that is no JSON. */
+function tryParseJson(json: string): unknown {
+  try {
+    return JSON.parse(json)
+  } catch {
+    return null
+  }
+}
+
+/** Returns null for anything that is no answer: a peer's mistake must not end this node. */
+function parseAnswer(json: string): OperationAnswer | null {
+  const value = tryParseJson(json)
+  const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
+  return isAnswer ? (value as OperationAnswer) : null
+}
+
+/** The fields of a change are checked by the node that decides. */
+function isRouterRequest(value: unknown): value is RouterRequest {
+  if (typeof value !== 'object' || value === null || !('do' in value)) return false
+  const { do: what, change, basis, node, group, to, maxBytes } = value as Record<string, unknown>
+  const isChange = typeof change === 'object' && change !== null && !Array.isArray(change)
+  const isGroup = Number.isSafeInteger(group) && (group as number) >= 0
+  return (
+    (what === 'view' && (change === undefined || isChange)) ||
+    (what === 'change' && isChange && (basis === undefined || typeof basis === 'string')) ||
+    (what === 'remove' && typeof node === 'string') ||
+    (what === 'transfer' && isGroup && (to === undefined || typeof to === 'string')) ||
+    (what === 'forecast' && isGroup && Number.isSafeInteger(maxBytes) && (maxBytes as number) >= 0) ||
+    (what === 'who' && isGroup)
+  )
+}

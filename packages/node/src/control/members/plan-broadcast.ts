@@ -1,0 +1,73 @@
+// Sends the plan and the open moves of slots to every node, while this node leads the meta group.
+import type { MetaState } from '@quorate/cluster'
+import type { DirId, PeerFrame } from '@quorate/protocol'
+import type { PeerTransport } from '../../replication/links/peer-transport.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MetaGroup } from './meta-group.ts'
+import type { PlanHolder } from './plan-holder.ts'
+import type { SlotMovesHolder } from './slot-moves-holder.ts'
+
+export interface PlanBroadcastDeps {
+  readonly map: Pick<MapHolder, 'map'>
+  readonly plan: PlanHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly meta: Pick<MetaGroup, 'replica'>
+  readonly pairs: Pick<PeerTransport, 'send'>
+}
+
+/** Ticks after which the plan is sent again to everybody: a node that has just started, or missed it, knows it then. */
+const PLAN_RESEND_TICKS = 100
+/** The same while slots move: a node that has just started may lead a shard whose slots stand still. */
+const MOVES_RESEND_TICKS = 10
+
+export class PlanBroadcast {
+  readonly #deps: PlanBroadcastDeps
+  #ticks = 0
+
+  constructor(deps: PlanBroadcastDeps) {
+    this.#deps = deps
+  }
+
+  tick(): void {
+    this.#ticks += 1
+    const isMoving = this.#deps.slotMoves.moves.length > 0
+    if (this.#ticks % (isMoving ? MOVES_RESEND_TICKS : PLAN_RESEND_TICKS) !== 0) return
+    this.sendPlan()
+    this.sendSlotMoves()
+  }
+
+  /** Called when a peer is connected, in either direction. It may have just started: until it knows the plan, it lets nobody in by a token. */
+  peerConnected(peer: DirId): void {
+    const { epoch, text } = this.#deps.plan.record
+    if (epoch > 0 && this.#leadsWithNewestPlan()) this.#deps.pairs.send(peer, { type: 'plan', epoch, text })
+  }
+
+  /** Sends the plan, if there is one. */
+  sendPlan(): void {
+    const { epoch, text } = this.#deps.plan.record
+    if (epoch > 0 && this.#leadsWithNewestPlan()) this.#sendToAll({ type: 'plan', epoch, text })
+  }
+
+  /** Sends the open moves of slots, if there was ever one. */
+  sendSlotMoves(): void {
+    const { slotMoves, meta } = this.#deps
+    const { epoch, moves } = slotMoves
+    if (epoch > 0 && meta.replica?.isLeader === true) this.#sendToAll({ type: 'slotMoves', epoch, moves })
+  }
+
+  #sendToAll(frame: PeerFrame): void {
+    const { map, pairs } = this.#deps
+    for (const { dirId } of map.map?.nodes ?? []) pairs.send(dirId, frame)
+  }
+
+  /** Returns true if this node leads the meta group. Its own state is then the newest plan, once it has applied all of its log. */
+  #leadsWithNewestPlan(): boolean {
+    const { plan, meta } = this.#deps
+    const { replica } = meta
+    if (replica?.isLeader !== true) return false
+    const { raft, state } = replica
+    if (plan.isFromDisk && raft.servesReads && state.appliedIndex >= raft.commitIndex)
+      plan.offer((state as MetaState).plan, true)
+    return !plan.isFromDisk
+  }
+}

@@ -1,0 +1,138 @@
+// Knows whether other copies are on their way: a node that is new waits for them before it says that it is ready, and one that stops waits for
+// those that take its place (docs/internals/shards.md, "Rolling replacement").
+import {
+  copiesToAwait,
+  nodesWithCopy,
+  type ReplicationView,
+  type MissingCopy,
+  missingCopies,
+} from '@quorate/cluster'
+import { type DirId, type GroupId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
+import { DamageError } from '@quorate/storage'
+import type { NodeContext } from '../../base/context.ts'
+import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import { StateFile, type StateFileDeps } from './state-file.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { NodeViews } from './node-views.ts'
+import type { PlanHolder } from './plan-holder.ts'
+
+/** Name of the file in the data directory. */
+const FILLING_FILE = 'filling'
+
+export interface ReplicationMonitorDeps
+  extends StateFileDeps, Pick<NodeContext, 'self' | 'settings' | 'now'> {
+  readonly map: Pick<MapHolder, 'map' | 'onChange' | 'nodeOf'>
+  readonly plan: Pick<PlanHolder, 'record'>
+  readonly peerHealth: Pick<PeerHealth, 'lastContactAt'>
+  readonly nodes: Pick<NodeViews, 'eligibilityOf' | 'isEligible'>
+  readonly replicas: Pick<Replicas, 'get'>
+}
+
+/** Where no copy will come, nobody waits for it. */
+export const isWaitedFor = ({ prospect }: MissingCopy): boolean =>
+  prospect === 'coming' || prospect === 'noMajority' || prospect === 'outage'
+
+export class ReplicationMonitor {
+  readonly #deps: ReplicationMonitorDeps
+  readonly #views: ReplicationView
+  readonly #file: StateFile
+  #isFilling = false
+  /** The hosts of each group by the last map in which its members did not change. */
+  readonly #settled = new Map<GroupId, readonly DirId[]>()
+
+  constructor(deps: ReplicationMonitorDeps) {
+    this.#deps = deps
+    const { peerHealth, nodes, now, map } = deps
+    const { replaceAfterMs } = deps.settings
+    this.#file = new StateFile(deps, FILLING_FILE)
+    this.#views = {
+      isPresent: (node) => ['fit', 'full'].includes(nodes.eligibilityOf(node) ?? ''),
+      mayJoin: nodes.isEligible,
+      isLost: (node) => {
+        const lastContactAt = peerHealth.lastContactAt(node)
+        return replaceAfterMs > 0 && lastContactAt !== null && now() - lastContactAt >= replaceAfterMs
+      },
+      membersOf: (group) => this.#membersOf(group),
+      isAutomatic: replaceAfterMs > 0,
+    }
+    map.onChange((newest) => {
+      for (const { group, replicas, change } of newest.groups)
+        if (change === null)
+          this.#settled.set(
+            group,
+            replicas.map(({ node }) => node),
+          )
+      if (!this.#isFilling && hasShards(newest) && !this.#hostsShards(newest)) this.#set(true)
+    })
+  }
+
+  /** Reads what the process before has noted. */
+  load(): void {
+    try {
+      this.#isFilling = this.#file.read()?.[0] === 1
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error
+      this.#isFilling = true
+    }
+  }
+
+  /**
+   * True from when this node hosts no shard until it has some, and no copy is missing that will come. A disk remembers it: a node that restarts
+   * half-way has copies of some shards, and the others still need it.
+   */
+  get isFilling(): boolean {
+    return this.#isFilling
+  }
+
+  /** Returns true while a copy of the group is being made here. This node does its part without it. */
+  isArriving(group: MapGroup): boolean {
+    const { self } = this.#deps
+    const isHost = group.replicas.some(({ node }) => node === self)
+    return isHost && !nodesWithCopy(group, this.#membersOf(group.group)).includes(self)
+  }
+
+  /** Returns the groups of the cluster with too few live copies, as far as this node hears. */
+  missing(): MissingCopy[] {
+    const { map, plan } = this.#deps
+    return map.map === null ? [] : missingCopies(map.map, plan.record.plan, this.#views)
+  }
+
+  /** Returns the groups for which this node should stay a little longer, though it is to stop. */
+  awaited(): GroupId[] {
+    const { map, plan, self } = this.#deps
+    return map.map === null ? [] : copiesToAwait(map.map, plan.record.plan, this.#views, self)
+  }
+
+  tick(): void {
+    const { map } = this.#deps.map
+    if (!this.#isFilling || map === null || !this.#hostsShards(map)) return
+    // While moves are paused this node may still be needed later.
+    if (this.missing().every((one) => !isWaitedFor(one) && one.prospect !== 'paused')) this.#set(false)
+  }
+
+  #membersOf(group: GroupId): readonly DirId[] | null {
+    const { map, replicas } = this.#deps
+    const { voters = [] } = replicas.get(group)?.replica.raft.configuration ?? {}
+    const nodes = voters.flatMap((voter) => map.nodeOf(group, voter) ?? [])
+    // A replica that is being copied here may not know yet who votes.
+    return nodes.length > 0 ? nodes : (this.#settled.get(group) ?? null)
+  }
+
+  #hostsShards({ groups }: ShardMap): boolean {
+    const { self } = this.#deps
+    return groups.some(
+      (group) =>
+        group.group !== META_GROUP &&
+        group.replicas.some(({ node }) => node === self) &&
+        !this.isArriving(group),
+    )
+  }
+
+  #set(isFilling: boolean): void {
+    this.#isFilling = isFilling
+    this.#file.write(() => Uint8Array.of(isFilling ? 1 : 0))
+  }
+}
+
+const hasShards = ({ groups }: ShardMap): boolean => groups.some(({ group }) => group !== META_GROUP)

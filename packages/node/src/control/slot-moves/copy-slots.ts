@@ -1,0 +1,181 @@
+// Makes the rows of slots at the target of a move as they are at its source (docs/internals/shards.md, "Moving slots").
+import { slotOf, type StagedEntry } from '@quorate/protocol'
+import {
+  type MovingShard,
+  type RowCursor,
+  noKey,
+  type RowPage,
+  type RowRange,
+  type RowVersion,
+} from '../../shard/moving-shard.ts'
+
+/** Pairs of key and version that the source tells at a time. */
+const VERSIONS_PER_PAGE = 4_000
+/** Keys that are deleted at a time: they fit one section, however long they are. */
+const DELETES_PER_BATCH = 2_000
+/** The same beside a page of rows. */
+const PIGGYBACKED_DELETES_MAX = 90
+/** Single rows that are asked for at a time. */
+const ROWS_PER_FETCH = 500
+/** 64 KiB: so much is copied anew rather than compared first, as every further question makes clients wait longer. */
+const FULL_COPY_BYTES_MAX = 65_536
+
+export interface PickedEntries {
+  readonly entries: readonly StagedEntry[]
+  readonly cursors: number
+}
+
+export interface CopyDeps {
+  readonly target: Pick<MovingShard, 'state' | 'versions'>
+  /** Ask the source. Resolve with null if it does not answer in time, or not with that. */
+  readonly versions: (range: RowRange) => Promise<RowPage<RowVersion> | null>
+  readonly entries: (range: RowRange) => Promise<RowPage<StagedEntry> | null>
+  /** Asks the source for the first entry behind each place, if there is one: `places` says how many of them were looked at. */
+  readonly picked: (places: readonly RowCursor[]) => Promise<PickedEntries | null>
+  /** Makes rows in the target's log. Resolves with false if that is not known to have happened. */
+  readonly stage: (entries: readonly StagedEntry[], absent: readonly Uint8Array[]) => Promise<boolean>
+}
+
+/**
+ * Copies the slots. Where the target has nothing yet, it takes all rows at once; elsewhere it first compares keys and versions, as an
+ * earlier leader, or an earlier copy of the same slot, has left most of them. Resolves with false if it could not finish.
+ */
+export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  const isEmpty = (slot: number): boolean => deps.target.state.slotContent(slot).count === 0
+  const empty = slots.filter(isEmpty)
+  const filled = slots.filter((slot) => !isEmpty(slot))
+  return (await copyAll(deps, empty)) && compareAll(deps, filled)
+}
+
+async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  // The next page is asked for while the target's log takes this one.
+  let staged: Promise<boolean> = Promise.resolve(true)
+  for (let range = rangeFrom(slots, null); range !== null;) {
+    const page = await entries({ ...range, limit: VERSIONS_PER_PAGE })
+    if (!(await staged) || page === null) return false
+    if (page.entries.length > 0) staged = stage(page.entries, [])
+    range = page.next === null ? null : rangeFrom(slots, page.next)
+  }
+  return staged
+}
+
+async function compareAll(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  const bytes = slots.reduce((sum, slot) => sum + deps.target.state.slotContent(slot).bytes, 0)
+  const compare = bytes > FULL_COPY_BYTES_MAX ? compareVersions : compareEntries
+  for (let range = rangeFrom(slots, null); range !== null;) {
+    const next = await compare(deps, range)
+    if (next === undefined) return false
+    range = next === null ? null : rangeFrom(slots, next)
+  }
+  return true
+}
+
+/** Stages what differs in a part of the range. Resolves with where the next part begins; with undefined if that failed. */
+type Compare = (deps: CopyDeps, range: Omit<RowRange, 'limit'>) => Promise<RowCursor | null | undefined>
+
+const compareVersions: Compare = async (deps, range) => {
+  const remote = await deps.versions({ ...range, limit: VERSIONS_PER_PAGE })
+  const local = remote === null ? null : await versionsUpTo(deps.target, range, remote.next)
+  if (remote === null || local === null) return undefined
+  return (await repair(deps, range, remote.entries, local)) ? remote.next : undefined
+}
+
+const compareEntries: Compare = async (deps, range) => {
+  const remote = await deps.entries({ ...range, limit: VERSIONS_PER_PAGE })
+  const local = remote === null ? null : await versionsUpTo(deps.target, range, remote.next)
+  if (remote === null || local === null) return undefined
+  const { wanted, absent } = differences(remote.entries, local)
+  const piggybacked = absent.length <= PIGGYBACKED_DELETES_MAX ? absent.splice(0) : []
+  if (!(await remove(deps, absent))) return undefined
+  if (wanted.length + piggybacked.length === 0) return remote.next
+  return (await deps.stage(wanted, piggybacked)) ? remote.next : undefined
+}
+
+async function remove({ stage }: Pick<CopyDeps, 'stage'>, absent: Uint8Array[]): Promise<boolean> {
+  while (absent.length > 0) if (!(await stage([], absent.splice(0, DELETES_PER_BATCH)))) return false
+  return true
+}
+
+/** Returns the range of the slots from `next` on; null if there is none. */
+export function rangeFrom(slots: readonly number[], next: RowCursor | null): Omit<RowRange, 'limit'> | null {
+  const left = next === null ? slots : slots.filter((slot) => slot >= next.slot)
+  const [first] = left
+  if (first === undefined) return null
+  return { slots: left, after: next?.slot === first ? next.after : noKey }
+}
+
+/** Reads the target's own rows from the beginning of the range up to `end`, with that key; null if the replica has ended. */
+async function versionsUpTo(
+  target: CopyDeps['target'],
+  range: Omit<RowRange, 'limit'>,
+  end: RowCursor | null,
+): Promise<Map<string, RowVersion> | null> {
+  const rows = new Map<string, RowVersion>()
+  const isWithin = (slot: number, key: Uint8Array): boolean =>
+    end === null || slot < end.slot || (slot === end.slot && Buffer.compare(key, end.after) <= 0)
+  for (let from: Omit<RowRange, 'limit'> | null = range; from !== null;) {
+    const page: RowPage<RowVersion> | null = await target.versions({ ...from, limit: VERSIONS_PER_PAGE })
+    if (page === null) return null
+    for (const row of page.entries) {
+      if (!isWithin(slotOf(row.key), row.key)) return rows
+      rows.set(keyText(row.key), row)
+    }
+    from = page.next === null ? null : rangeFrom(range.slots, page.next)
+  }
+  return rows
+}
+
+/** Returns the rows that are not here, or in another version, and the keys that are only here. */
+function differences<Row extends RowVersion>(
+  remote: readonly Row[],
+  local: Map<string, RowVersion>,
+): { readonly wanted: Row[]; readonly absent: Uint8Array[] } {
+  const wanted = remote.filter(({ key, version }) => {
+    const name = keyText(key)
+    const isEqual = local.get(name)?.version === version
+    local.delete(name)
+    return !isEqual
+  })
+  const absent = [...local.values()].map(({ key }) => key)
+  return { wanted, absent }
+}
+
+/** Returns the place in front of each of these rows, by which the source finds it. */
+function cursorsOf(
+  rows: ReadonlySet<RowVersion>,
+  remote: readonly RowVersion[],
+  { slots: [first], after }: Omit<RowRange, 'limit'>,
+): RowCursor[] {
+  const places: RowCursor[] = []
+  let before: RowCursor = { slot: first ?? 0, after }
+  for (const row of remote) {
+    const slot = slotOf(row.key)
+    if (rows.has(row)) places.push({ slot, after: before.slot === slot ? before.after : noKey })
+    before = { slot, after: row.key }
+  }
+  return places
+}
+
+/** Stages what differs between the rows at the source and those here. */
+async function repair(
+  { picked, stage }: CopyDeps,
+  range: Omit<RowRange, 'limit'>,
+  remote: readonly RowVersion[],
+  local: Map<string, RowVersion>,
+): Promise<boolean> {
+  const { wanted: rows, absent } = differences(remote, local)
+  const wanted = cursorsOf(new Set(rows), remote, range)
+  if (!(await remove({ stage }, absent))) return false
+  while (wanted.length > 0) {
+    const found = await picked(wanted.slice(0, ROWS_PER_FETCH))
+    if (found === null || found.cursors === 0) return false
+    // A row that is gone meanwhile shows at the next comparison, or with the seal.
+    if (found.entries.length > 0 && !(await stage(found.entries, []))) return false
+    wanted.splice(0, found.cursors)
+  }
+  return true
+}
+
+function keyText(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
+}

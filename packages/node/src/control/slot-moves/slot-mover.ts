@@ -1,0 +1,170 @@
+// A node's part in moves of slots: it carries out those whose target it leads, and answers for the shards that are a source
+// (docs/internals/shards.md, "Moving slots").
+import {
+  type DirId,
+  type GroupId,
+  levels,
+  type PeerFrame,
+  type SlotAnswer,
+  type SlotMove,
+  type SlotRequest,
+} from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { NodeContext } from '../../base/context.ts'
+import type { MovingShard } from '../../shard/moving-shard.ts'
+import { CancellableTimeouts } from '../../base/timeouts.ts'
+import { answerReconciliation, recoveryIdOf } from './answer-reconciliation.ts'
+import { ReconciliationRun, type MetaAccess } from './reconciliation-run.ts'
+import { MoveRun, type MoveRunDeps } from './move-run.ts'
+import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
+import { answerTarget, refused } from './source.ts'
+
+/** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
+const IN_FLIGHT_MAX = 32
+/** A report is repeated after so long, until the record shows that it arrived. */
+const REPORT_MS = 250
+/** Clients are told of new owners at most once a second, so that more than one report meanwhile is of no use. */
+const PARTIAL_REPORT_MS = 1_000
+/** Slots in one report: it has to fit a command of the meta group. */
+const REPORTED_SLOTS = 1_000
+
+interface HostedGroup {
+  /** Null for the meta group. */
+  readonly shard: { readonly moving: MovingShard } | null
+}
+
+export interface SlotMoverDeps extends SlotRpcClientDeps, MoveRunDeps, Pick<NodeContext, 'timers' | 'halt'> {
+  readonly replicas: {
+    get(group: GroupId): HostedGroup | undefined
+    all(): Iterable<HostedGroup>
+    leaderOf(group: GroupId): DirId | null
+  }
+  readonly meta: MetaAccess
+}
+
+interface Running {
+  readonly run: MoveRun
+  reportedAt: number
+  /** The last report said that nothing is left of the move. */
+  reportedEnded: boolean
+}
+
+export class SlotMover {
+  readonly #deps: SlotMoverDeps
+  readonly #waits: CancellableTimeouts
+  readonly #rpc: SlotRpcClient
+  readonly #running = new Map<number, Running>()
+  #reconciliation: ReconciliationRun | null = null
+  #recoveriesReportedAt = -Infinity
+  #inFlight = 0
+
+  constructor(deps: SlotMoverDeps) {
+    this.#deps = deps
+    this.#waits = new CancellableTimeouts(deps.timers)
+    this.#rpc = new SlotRpcClient(deps, this.#waits, (group, request) => this.#answer(group, request))
+  }
+
+  /** Called at every tick of the node: begins what this node has to carry out, and reports what became of it. */
+  tick(): void {
+    for (const move of this.#deps.slotMoves.moves) {
+      const running = this.#running.get(move.id)
+      if (running !== undefined) this.#report(move, running)
+      else this.#begin(move)
+    }
+    const meta = this.#deps.meta.leaderState
+    // Older nodes take the questions for damage.
+    const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
+    if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
+      this.#beginReconciliation()
+    this.#reportRecoveries()
+  }
+
+  received(from: DirId, frame: Extract<PeerFrame, { type: 'slotRequest' | 'slotAnswer' }>): void {
+    if (frame.type === 'slotAnswer') return this.#rpc.answered(from, frame)
+    const { requestId, group, request } = frame
+    const answer = (given: SlotAnswer): void =>
+      this.#deps.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
+    if (this.#inFlight >= IN_FLIGHT_MAX) return answer(refused('OVERLOADED'))
+    this.#inFlight += 1
+    this.#answer(group, request)
+      .then(answer)
+      .finally(() => {
+        this.#inFlight -= 1
+      })
+      .catch((error: unknown) => this.#deps.halt(asError(error)))
+  }
+
+  close(): void {
+    this.#waits.close()
+  }
+
+  async #answer(group: GroupId, request: SlotRequest): Promise<SlotAnswer> {
+    const shard = this.#shard(group)
+    const answer: SlotAnswer =
+      shard === null
+        ? refused('NOT_LEADER')
+        : request.type === 'fence' || request.type === 'own'
+          ? await answerReconciliation(shard, request, this.#deps.event)
+          : await answerTarget(shard, request)
+    const isRedirect = answer.type === 'refused' && answer.code === 'NOT_LEADER'
+    return isRedirect ? { ...answer, leader: this.#deps.replicas.leaderOf(group) } : answer
+  }
+
+  #shard(group: GroupId): MovingShard | null {
+    return this.#deps.replicas.get(group)?.shard?.moving ?? null
+  }
+
+  #begin(move: SlotMove): void {
+    const target = this.#shard(move.to)
+    if (target?.leads !== true || this.#waits.isClosed) return
+    // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
+    if (recoveryIdOf(target) !== 0) return
+    const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
+    this.#running.set(move.id, { run, reportedAt: -Infinity, reportedEnded: false })
+    run
+      .run()
+      .finally(() => this.#running.delete(move.id))
+      .catch((error: unknown) => this.#deps.halt(asError(error)))
+  }
+
+  #beginReconciliation(): void {
+    const { meta, halt } = this.#deps
+    this.#reconciliation = new ReconciliationRun(meta, this.#rpc, this.#waits)
+    this.#reconciliation
+      .run()
+      .finally(() => {
+        this.#reconciliation = null
+      })
+      .catch((error: unknown) => halt(asError(error)))
+  }
+
+  /** Repeats the reports of recovered shards until a census has told them what is their own. */
+  #reportRecoveries(): void {
+    const { now, replicas, meta } = this.#deps
+    if (now() - this.#recoveriesReportedAt < REPORT_MS) return
+    this.#recoveriesReportedAt = now()
+    for (const { shard } of replicas.all()) {
+      if (shard?.moving.leads !== true) continue
+      const recoveryId = recoveryIdOf(shard.moving)
+      if (recoveryId !== 0) meta.report({ type: 'shardRecovered', group: shard.moving.group, recoveryId })
+    }
+  }
+
+  #report({ id: move }: SlotMove, running: Running): void {
+    const { now, meta } = this.#deps
+    const sinceMs = now() - running.reportedAt
+    const update = running.run.pendingReport()
+    if (update === null) return
+    const isEnded = update.type === 'ended'
+    if (sinceMs < REPORT_MS && running.reportedEnded === isEnded) return
+    if (isEnded) meta.report({ type: 'moveEnded', move })
+    else if (!update.isAll && sinceMs < PARTIAL_REPORT_MS) return
+    else {
+      const accepted = update.accepted.slice(0, REPORTED_SLOTS)
+      const returned = update.returned.slice(0, REPORTED_SLOTS - accepted.length)
+      meta.report({ type: 'slotsMoved', move, accepted, returned })
+    }
+    running.reportedAt = now()
+    running.reportedEnded = isEnded
+  }
+}

@@ -1,0 +1,98 @@
+// The source of a move answers its target. It remembers nothing between two questions: its log has all there is to know.
+import {
+  type ReconciliationRequest,
+  type MoveStep,
+  type SlotAnswer,
+  type SlotRequest,
+  type StagedEntry,
+  stagedEntryBytes,
+} from '@quorate/protocol'
+import { moveSection, type MovingShard, PAGE_BYTES } from '../../shard/moving-shard.ts'
+import { deleteRows } from './delete-rows.ts'
+
+type RowsRequest = Extract<SlotRequest, { readonly isFrozen: boolean }>
+
+export async function answerTarget(
+  shard: MovingShard,
+  request: Exclude<SlotRequest, ReconciliationRequest>,
+): Promise<SlotAnswer> {
+  switch (request.type) {
+    case 'versions':
+    case 'entries':
+    case 'pick':
+      return hasRows(shard, request) ? answerRows(shard, request) : refused('NOT_HERE')
+    case 'sizes': {
+      if (!shard.leads) return refused('NOT_LEADER')
+      const bytes = request.slots.map((slot) => shard.state.slotContent(slot).bytes)
+      return { type: 'sizes', clock: shard.leaderTime(), bytes }
+    }
+    case 'freeze':
+    case 'thaw':
+      return step(shard, request.type, request.move, request.slots)
+    case 'purge': {
+      if (!shard.leads) return refused('NOT_LEADER')
+      const slots = await deleteRows(shard, request.move, request.slots)
+      if (slots === null) return refused(shard.leads ? 'OVERLOADED' : 'NOT_LEADER')
+      return { type: 'holds', slots, digests: [], lastVersion: 0, clock: 0 }
+    }
+  }
+}
+
+/** Returns true if this replica has the rows that are asked for. A follower may not have applied the freeze yet. */
+function hasRows({ state }: MovingShard, request: RowsRequest): boolean {
+  const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
+  return slots.every((slot) => {
+    const { state: now, move } = state.slotOwner(slot)
+    return request.isFrozen ? now === 'gone' && move === request.move : now === 'owned'
+  })
+}
+
+async function answerRows(shard: MovingShard, request: RowsRequest): Promise<SlotAnswer> {
+  if (request.type === 'pick') return pick(shard, request.cursors)
+  const page = request.type === 'versions' ? await shard.versions(request) : await shard.entries(request)
+  return page === null ? refused('NOT_HERE') : ({ type: request.type, ...page } as SlotAnswer)
+}
+
+async function pick(
+  shard: MovingShard,
+  places: Extract<RowsRequest, { readonly type: 'pick' }>['cursors'],
+): Promise<SlotAnswer> {
+  const entries: StagedEntry[] = []
+  let bytes = 0
+  let visited = 0
+  for (const { slot, after } of places) {
+    if (bytes >= PAGE_BYTES) break
+    const page = await shard.entries({ slots: [slot], after, limit: 1 })
+    if (page === null) return refused('NOT_HERE')
+    visited += 1
+    for (const entry of page.entries) {
+      entries.push(entry)
+      bytes += stagedEntryBytes(entry)
+    }
+  }
+  return { type: 'picked', entries, cursors: visited }
+}
+
+async function step(
+  shard: MovingShard,
+  name: MoveStep,
+  move: number,
+  slots: readonly number[],
+): Promise<SlotAnswer> {
+  const answer = shard.leads ? await shard.propose(moveSection(shard, name, move, slots)) : null
+  if (answer?.type !== 'applied' || answer.result.type !== 'slots') return refused('NOT_LEADER')
+  const { position, result } = answer
+  return {
+    type: 'holds',
+    slots: result.holds,
+    digests: result.digests,
+    lastVersion: position.version,
+    clock: position.t,
+  }
+}
+
+export const refused = (code: Extract<SlotAnswer, { type: 'refused' }>['code']): SlotAnswer => ({
+  type: 'refused',
+  code,
+  leader: null,
+})

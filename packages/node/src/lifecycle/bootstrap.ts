@@ -1,0 +1,184 @@
+// Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
+// (docs/internals/node.md, "How a cluster forms").
+import { selectBootstrapNodes } from '@quorate/cluster'
+import { type DirId, levelFromFeatures, levels, type MapNode, type PeerHello } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { NodeContext } from '../base/context.ts'
+import { haltIfPermanent } from './directory-refused-error.ts'
+import type { NodeOptions } from '../node.ts'
+import type { PeerHandshake } from '../replication/links/handshake.ts'
+import type { Welcome } from '../replication/links/outbound-channel.ts'
+import { PeerLink } from '../replication/links/peer-link.ts'
+
+export interface BootstrapDeps extends Pick<
+  NodeContext,
+  'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
+> {
+  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+  readonly handshake: Pick<PeerHandshake, 'hello' | 'hasStarted'>
+  ownNode(): MapNode
+}
+
+/** Called if all named nodes are blank and this one is the first of them. Forms the cluster of the founders, in the order of the flag. */
+type FormCluster = (nodes: readonly MapNode[]) => void
+
+interface Seed {
+  readonly address: string
+  readonly name: string | null
+  readonly link: PeerLink
+  welcome: Welcome | null
+}
+
+/** Replicas of each group, if there are so many nodes. */
+export const REPLICAS = 3
+/** How often an existing cluster is asked again. */
+const JOIN_RETRY_MS = 250
+/** How often the log says for which nodes this one waits, ms. */
+const WAIT_LOG_INTERVAL_MS = 5_000
+
+export class Bootstrap {
+  readonly #deps: BootstrapDeps
+  readonly #self: MapNode
+  readonly #form: FormCluster
+  /** The names of the nodes that form the cluster. Any other node joins it. */
+  readonly #initialMembers: ReadonlySet<string>
+  readonly #seeds: Seed[] = []
+  readonly #inboundHellos = new Map<DirId, PeerHello>()
+  #timer: Timer | null = null
+  #waitLogTimer: Timer | null = null
+  #ended = false
+
+  constructor(deps: BootstrapDeps, form: FormCluster) {
+    this.#deps = deps
+    this.#self = deps.ownNode()
+    this.#form = form
+    const { bootstrap, join } = deps.options
+    this.#initialMembers = new Set(selectBootstrapNodes(bootstrap, REPLICAS).map(({ name }) => name))
+    for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
+    for (const address of join) this.#dialSeed(address, null)
+    deps.turn.at('propose', () => this.#formOrJoin())
+    if (bootstrap.length + join.length === 0) this.#logWaiting()
+    else this.#scheduleWaitLog()
+  }
+
+  /** Notes that a peer called, blank or not. */
+  arrived(hello: PeerHello): void {
+    this.#inboundHellos.set(hello.dirId, hello)
+    this.#formOrJoin()
+  }
+
+  /**
+   * Returns true if this node may join the cluster of a caller with that name. `--bootstrap` gives names, and only those count; `--join`
+   * gives addresses, and then any name does.
+   */
+  trusts(name: string): boolean {
+    return this.#deps.options.join.length > 0 || this.#deps.options.bootstrap.some((one) => one.name === name)
+  }
+
+  /** Called at every tick of the node; `now` in monotonic ms. */
+  tick(now: number): void {
+    for (const { link } of this.#seeds) link.tick(now)
+  }
+
+  close(): void {
+    this.#ended = true
+    this.#timer?.cancel()
+    this.#waitLogTimer?.cancel()
+    for (const { link } of this.#seeds) link.close()
+  }
+
+  #scheduleWaitLog(): void {
+    this.#waitLogTimer = this.#deps.timers.after(WAIT_LOG_INTERVAL_MS, () => this.#logWaiting())
+  }
+
+  #logWaiting(): void {
+    const { bootstrap, join } = this.#deps.options
+    const silent = this.#seeds.filter(({ welcome }) => welcome === null)
+    const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
+    const isConfigured = bootstrap.length + join.length > 0
+    const reason = !isConfigured
+      ? 'the data directory is empty and no cluster is configured: set bootstrap or join'
+      : nodes.length === 0
+        ? 'all nodes are reachable, but this node has not been added to the cluster yet'
+        : null
+    this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
+    if (isConfigured) this.#scheduleWaitLog()
+  }
+
+  #dialSeed(address: string, name: string | null): void {
+    const { peerNetwork, timers, random, turn, handshake, event, halt } = this.#deps
+    const seed: Seed = {
+      address,
+      name,
+      welcome: null,
+      link: new PeerLink({
+        address: () => address,
+        network: peerNetwork,
+        timers,
+        random,
+        turn,
+        hello: () => handshake.hello(null),
+        welcomed: (welcome) => {
+          seed.welcome = welcome
+          this.#formOrJoin()
+        },
+        refused: (code, message) => {
+          event({ code: 'bootstrap_refused', address, reason: code, message })
+          // A directory that was copied while it was blank, and has belonged to the cluster since, is blank again in the copy.
+          haltIfPermanent(halt, code, message)
+        },
+        lost: () => {
+          seed.welcome = null
+        },
+      }),
+    }
+    this.#seeds.push(seed)
+  }
+
+  #formOrJoin(): void {
+    if (this.#ended) return
+    if (this.#seeds.some((seed) => this.#mayBeMember(seed))) return this.#join()
+    const [first] = this.#deps.options.bootstrap
+    if (first?.name !== this.#self.name) return
+    const nodes: MapNode[] = [this.#self]
+    for (const { address, name } of this.#deps.options.bootstrap.slice(1)) {
+      const seed = this.#seeds.find((one) => one.address === address)
+      const dirId = seed?.welcome?.dirId
+      const caller = dirId === undefined ? undefined : this.#inboundHellos.get(dirId)
+      // The node must have answered that it is blank, and must have called itself, as only its own hello has its address for clients.
+      if (dirId === undefined || caller === undefined) return
+      nodes.push({ dirId, name, peerAddress: address, clientAddress: caller.clientAddress })
+    }
+    if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
+    this.#ended = true
+    this.#form(nodes.filter((node) => this.#isInitialMember(node)))
+  }
+
+  /** An older node takes itself for a founder, and would never ask to join. */
+  #isInitialMember({ name, dirId }: MapNode): boolean {
+    return (
+      this.#initialMembers.has(name) ||
+      levelFromFeatures(this.#inboundHellos.get(dirId)?.features ?? 0) < levels.machines
+    )
+  }
+
+  /**
+   * A node says whether it is blank only when a link opens. If this one is none of the founders, they may have formed their cluster since,
+   * and ignore the request if they have not.
+   */
+  #mayBeMember({ welcome }: Seed): boolean {
+    return welcome !== null && (welcome.clusterId !== null || !this.#initialMembers.has(this.#self.name))
+  }
+
+  /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */
+  #join(): void {
+    const { dirId, name, peerAddress, clientAddress } = this.#self
+    for (const seed of this.#seeds)
+      if (this.#mayBeMember(seed)) seed.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
+    if (this.#timer !== null) return
+    this.#timer = this.#deps.timers.after(JOIN_RETRY_MS, () => {
+      this.#timer = null
+      this.#formOrJoin()
+    })
+  }
+}

@@ -1,0 +1,150 @@
+// Brings a node into its cluster: it resumes as a member, forms a new cluster, or joins an existing one (docs/internals/shards.md).
+import { FIRST_INCARNATION } from '@quorate/cluster'
+import { type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { NodeContext } from '../base/context.ts'
+import type { Replicas } from '../control/hosting/replicas.ts'
+import type { PeerTransport } from '../replication/links/peer-transport.ts'
+import type { InboundPeer } from '../replication/links/peer-acceptor.ts'
+import type { BootstrapRecord } from '../control/members/controller.ts'
+import type { MapHolder } from '../control/members/map-holder.ts'
+import { Bootstrap, type BootstrapDeps, REPLICAS } from './bootstrap.ts'
+import { writeBootstrapRecord } from './bootstrap-file.ts'
+
+export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'storage'> {
+  readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>
+  readonly pairs: Pick<PeerTransport, 'acceptor'>
+  readonly replicas: Pick<Replicas, 'isIncarnationUsed' | 'create'>
+  applyMap(map: ShardMap): void
+}
+
+export interface JoinerOptions {
+  /** The note that an earlier process wrote when it formed the cluster; null if none did. */
+  readonly bootstrapRecord: BootstrapRecord | null
+  /** Size of the cluster that this node may form. */
+  readonly size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
+  /** Returns false once the node stops or has halted; then nothing new may be written. */
+  readonly isRunning: () => boolean
+}
+
+export class ClusterJoiner {
+  readonly #deps: ClusterJoinerDeps
+  readonly #start: JoinerOptions
+  #bootstrapRecord: BootstrapRecord | null
+  #bootstrap: Bootstrap | null = null
+  #isAdopting = false
+  /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
+  #earlyMap: { readonly caller: InboundPeer; readonly map: ShardMap } | null = null
+
+  constructor(deps: ClusterJoinerDeps, start: JoinerOptions) {
+    this.#deps = deps
+    this.#start = start
+    this.#bootstrapRecord = start.bootstrapRecord
+  }
+
+  /** The note that this node wrote when it formed its cluster; null if it formed none. */
+  get bootstrapRecord(): BootstrapRecord | null {
+    return this.#bootstrapRecord
+  }
+
+  /** The cluster to which this node belongs, or which it is about to form. */
+  get clusterId(): string | null {
+    return this.#deps.storage.identity.clusterId ?? this.#bootstrapRecord?.clusterId ?? null
+  }
+
+  /** Called when the node has recovered, and may speak from now on. Returns null if that is done at once. */
+  begin(): Promise<void> | null {
+    if (this.#deps.storage.identity.clusterId !== null) this.#resume()
+    else if (this.#bootstrapRecord !== null) return this.#finishForming(this.#bootstrapRecord)
+    else this.#discover()
+    return null
+  }
+
+  arrived(caller: InboundPeer): void {
+    this.#bootstrap?.arrived(caller.hello)
+  }
+
+  /** Handles a map from a peer. A blank node belongs to a cluster from the first map on that names its directory. */
+  mapOffered(caller: InboundPeer, map: ShardMap): void {
+    const deps = this.#deps
+    const { storage, event, halt } = deps
+    const { clusterId, dirId } = storage.identity
+    if (clusterId !== null) {
+      // A member that called while it was blank named no cluster; the map shows that it is one. What other callers send is ignored.
+      const isKnown = caller.hello.clusterId === clusterId || deps.map.node(caller.hello.dirId) !== null
+      return isKnown && map.clusterId === clusterId ? deps.map.offer(map) : undefined
+    }
+    if (!deps.handshake.hasStarted) this.#earlyMap = { caller, map }
+    // A founder goes on with its own cluster, as peers may have heard of it.
+    if (this.#bootstrapRecord !== null && this.#bootstrapRecord.clusterId !== map.clusterId) return
+    if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return
+    if (!map.nodes.some((one) => one.dirId === dirId)) return
+    this.#isAdopting = true
+    storage
+      .adoptCluster(map.clusterId)
+      .then(() => {
+        // A node that was closed meanwhile must not begin to write again.
+        if (!this.#start.isRunning()) return
+        event({ code: 'cluster_joined', clusterId: map.clusterId })
+        this.close()
+        deps.map.offer(map)
+      })
+      .catch((error: unknown) => halt(asError(error)))
+  }
+
+  /** `now` in monotonic ms. */
+  tick(now: number): void {
+    this.#bootstrap?.tick(now)
+  }
+
+  close(): void {
+    this.#bootstrap?.close()
+    this.#bootstrap = null
+  }
+
+  /** Goes on with the cluster to which the directory belongs. The map on disk is followed until peers have a newer one. */
+  #resume(): void {
+    const { map } = this.#deps.map
+    if (map !== null) this.#deps.applyMap(map)
+  }
+
+  /** Forms or finds a cluster for a blank node. */
+  #discover(): void {
+    this.#bootstrap = new Bootstrap(this.#deps, (nodes) => this.#form(nodes))
+    // Some peers called before this node knew what it was looking for.
+    for (const caller of this.#deps.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
+    if (this.#earlyMap !== null) this.mapOffered(this.#earlyMap.caller, this.#earlyMap.map)
+  }
+
+  #form(nodes: readonly MapNode[]): void {
+    const { storage, random, halt } = this.#deps
+    const { size, isRunning } = this.#start
+    const clusterId = Buffer.from(random.bytes(16)).toString('hex')
+    const bootstrapRecord = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
+    this.#bootstrapRecord = bootstrapRecord
+    writeBootstrapRecord(storage, bootstrapRecord)
+      // If the node was stopped meanwhile, its next start goes on from the note.
+      .then(() => (isRunning() ? this.#finishForming(bootstrapRecord) : undefined))
+      .catch((error: unknown) => halt(asError(error)))
+  }
+
+  /**
+   * Forms the cluster, once the note is durable: creates the meta group's first replica, then makes the directory belong to the cluster.
+   * After a crash at any point the next start goes on here.
+   */
+  async #finishForming({ clusterId, shards, bytesMax }: BootstrapRecord): Promise<void> {
+    const { storage, replicas, event } = this.#deps
+    if (!replicas.isIncarnationUsed(META_GROUP, FIRST_INCARNATION))
+      await replicas.create(META_GROUP, FIRST_INCARNATION, {
+        voters: [FIRST_INCARNATION],
+        outgoing: [],
+        learners: [],
+        learnersNext: [],
+      })
+    await storage.adoptCluster(clusterId)
+    event({ code: 'cluster_formed', clusterId, shards, maxBytes: bytesMax })
+    this.close()
+    // After a crash in between, the map may be known already. No change of it would then make this node follow it.
+    this.#resume()
+  }
+}

@@ -1,0 +1,33 @@
+// What a node may take of the memory of its container or machine.
+import type { ProcessMemory } from '@quorate/runtime'
+import type { NodeEvent } from '../event.ts'
+import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../replication/group/memory-sizes.ts'
+
+const MIB = 1_048_576
+
+/** Throws a RangeError if there is too little for the entries that the settings want in memory. Without `memory` there is no limit. */
+export function resolveMemorySizes(memory: ProcessMemory | undefined, requestedBytes?: number): MemorySizes {
+  if (requestedBytes !== undefined && !(Number.isSafeInteger(requestedBytes) && requestedBytes > 0))
+    throw new RangeError(`memory must be a positive integer (bytes), got ${requestedBytes}`)
+  if (memory === undefined) return memorySizes(Infinity, requestedBytes)
+  const available = availableBytes(memory)
+  const needed = baseBytes(memory.isShared) + neededBytes(requestedBytes)
+  if (requestedBytes !== undefined && needed > available)
+    throw new RangeError(
+      `keeping ${inMebibytes(requestedBytes)} of entries in memory needs ${inMebibytes(needed)} in total, but ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
+    )
+  return memorySizes(available - baseBytes(memory.isShared), requestedBytes)
+}
+
+/** Returns a warning if there is less memory than any node needs; else null. */
+export function memoryShortage(memory: ProcessMemory | undefined): NodeEvent | null {
+  if (memory === undefined) return null
+  const needed = baseBytes(memory.isShared) + neededBytes()
+  const limitBytes = availableBytes(memory)
+  return limitBytes < needed ? { code: 'memory_short', limitBytes, neededBytes: needed } : null
+}
+
+const availableBytes = ({ containerBytes, machineBytes }: ProcessMemory): number =>
+  containerBytes ?? machineBytes
+
+const inMebibytes = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`

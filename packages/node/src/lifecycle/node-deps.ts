@@ -1,0 +1,347 @@
+// Builds the running parts of a node and holds them. Each part is given this object, and names in its own file which of the parts it uses
+// (docs/internals/node.md, "Parts").
+import {
+  directoryFormatOf,
+  type DirId,
+  type GroupId,
+  levels,
+  type MapNode,
+  type ShardMap,
+} from '@quorate/protocol'
+import type { Clock, Disk, CpuLoad, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
+import type { Storage } from '@quorate/storage'
+import { Checkpointer } from '../replication/checkpoint/checkpointer.ts'
+import { SpaceReclaimer } from '../replication/checkpoint/space-reclaimer.ts'
+import { Scrubber } from '../replication/checkpoint/scrubber.ts'
+import { ShardCopies } from '../replication/checkpoint/shard-copies.ts'
+import { SnapshotThrottle } from '../replication/checkpoint/snapshot-throttle.ts'
+import type { NodeContext } from '../base/context.ts'
+import type { NodeEvent } from '../event.ts'
+import { EligibilityMonitor } from '../control/eligibility/eligibility-monitor.ts'
+import { FlightRecorder } from '../observability/flight/flight-recorder.ts'
+import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
+import { MemoryBudget } from '../replication/group/memory-budget.ts'
+import type { MemorySizes } from '../replication/group/memory-sizes.ts'
+import { ClockMonitor } from '../replication/heartbeat/clock-monitor.ts'
+import { PeerHealth } from '../replication/heartbeat/peer-health.ts'
+import { IdleDetector } from '../replication/heartbeat/idle-detector.ts'
+import { Quiescence } from '../replication/heartbeat/quiescence.ts'
+import { ReadRounds } from '../replication/heartbeat/read-rounds.ts'
+import { Replicas } from '../control/hosting/replicas.ts'
+import { Journal } from '../base/journal.ts'
+import { PeerHandshake } from '../replication/links/handshake.ts'
+import { PeerTransport } from '../replication/links/peer-transport.ts'
+import type { LocalIdentity } from '../replication/links/peer-acceptor.ts'
+import { ReplicationMonitor } from '../control/members/replication-monitor.ts'
+import { FailureReporter } from '../control/members/failure-reporter.ts'
+import { LeaderBalancer } from '../control/members/leader-balancer.ts'
+import { MapHolder } from '../control/members/map-holder.ts'
+import { MembershipDriver } from '../control/members/membership-driver.ts'
+import { MetaGroup } from '../control/members/meta-group.ts'
+import { NodeViews } from '../control/members/node-views.ts'
+import { OperationExecutor } from '../control/members/operation-executor.ts'
+import { OperationRouter } from '../control/members/operation-router.ts'
+import { Placement } from '../control/members/placement.ts'
+import { PlanBroadcast } from '../control/members/plan-broadcast.ts'
+import { PlanHolder } from '../control/members/plan-holder.ts'
+import { SlotMovesHolder } from '../control/members/slot-moves-holder.ts'
+import { SlotMover } from '../control/slot-moves/slot-mover.ts'
+import { NearClients } from '../shard/near/near-clients.ts'
+import { Broker } from '../server/pubsub/broker.ts'
+import type { NodeSettings } from '../base/settings.ts'
+import { FairQueuing } from '../server/fairness/fair-queuing.ts'
+import type { Turn } from '../base/turn.ts'
+import { Watches } from '../shard/watch/watches.ts'
+import { IdleGc } from './idle-gc.ts'
+import { AddressAnnouncer } from './address-announcer.ts'
+import type { ResolvedNodeOptions } from './resolve-options.ts'
+import { ClusterJoiner, type JoinerOptions } from './cluster-joiner.ts'
+import { LeaderChangeLogger } from './leader-change-logger.ts'
+import type { NodeAddresses } from './node-address.ts'
+import { PeerDispatcher, raiseFormat } from './peer-dispatcher.ts'
+import { OverloadCounts } from '../base/overloads.ts'
+
+/** What `create-node.ts` has opened and worked out before there are any parts. */
+export interface NodeStart
+  extends
+    JoinerOptions,
+    Pick<NodeContext, 'settings' | 'storage' | 'turn' | 'peerNetwork' | 'event' | 'halt'> {
+  readonly options: ResolvedNodeOptions
+  readonly runtime: Runtime
+  readonly memorySizes: MemorySizes
+  readonly addresses: NodeAddresses
+}
+
+/** Invariant: the constructor of a part uses only parts that were built before it. Its methods may use all. */
+export class NodeDeps implements NodeContext {
+  readonly self: DirId
+  readonly boot: number
+  readonly options: ResolvedNodeOptions
+  readonly settings: NodeSettings
+  readonly memorySizes: MemorySizes
+  readonly addresses: NodeAddresses
+  readonly storage: Storage
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly disk: Disk
+  readonly peerNetwork: Network
+  readonly effort: CpuLoad | undefined
+  /** Null if this process knows nothing of its memory. */
+  readonly processMemory: ProcessMemory | null
+  readonly machineBoot: string | null
+  /** Monotonic ms. */
+  readonly startedAt: number
+  readonly event: (event: NodeEvent) => void
+  readonly halt: (error: Error) => void
+  readonly overloads: OverloadCounts = new OverloadCounts()
+
+  // This node's log and memory, and its copies of what the meta group has decided.
+  readonly journal: Journal
+  readonly memory: MemoryBudget
+  readonly plan: PlanHolder
+  readonly map: MapHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly joining: ClusterJoiner
+
+  // Peers and heartbeats.
+  readonly peerHealth: PeerHealth
+  readonly nodes: NodeViews
+  readonly clocks: ClockMonitor
+  readonly idleness: IdleDetector
+  readonly rounds: ReadRounds
+  readonly handshake: PeerHandshake
+  readonly eligibility: EligibilityMonitor
+  readonly quiet: Quiescence<NodeReplica>
+  readonly listener: PeerDispatcher
+  readonly pairs: PeerTransport
+  readonly broker: Broker
+  readonly fairQueuing: FairQueuing
+
+  // Replicas and their state on disk.
+  readonly reclaimer: SpaceReclaimer
+  readonly checkpointer: Checkpointer
+  readonly flight: FlightRecorder
+  readonly nearClients: NearClients
+  readonly watches: Watches
+  readonly host: ReplicaHost
+  readonly replicas: Replicas
+  readonly scrubber: Scrubber
+  /** Copies of shards that clients are reading, for backups. */
+  readonly shardCopies: ShardCopies
+
+  // Members of groups, operations of operators, and moves of slots.
+  readonly meta: MetaGroup
+  readonly placement: Placement
+  readonly failureReports: FailureReporter
+  readonly planBroadcast: PlanBroadcast
+  readonly executor: OperationExecutor
+  readonly router: OperationRouter
+  readonly driver: MembershipDriver
+  readonly balancer: LeaderBalancer
+  readonly copies: ReplicationMonitor
+  readonly slotMover: SlotMover
+
+  readonly #announcer: AddressAnnouncer
+  readonly #idleGc: IdleGc
+  readonly #leaderChangeLogger: LeaderChangeLogger
+
+  constructor(start: NodeStart) {
+    const { runtime, storage } = start
+    this.self = storage.identity.dirId
+    this.boot = storage.identity.boot
+    this.options = start.options
+    this.settings = start.settings
+    this.memorySizes = start.memorySizes
+    this.addresses = start.addresses
+    this.storage = storage
+    this.turn = start.turn
+    this.clock = runtime.clock
+    this.timers = runtime.timers
+    this.random = runtime.random
+    this.disk = runtime.disk
+    this.peerNetwork = start.peerNetwork
+    this.effort = runtime.effort
+    this.processMemory = runtime.memory ?? null
+    this.machineBoot = runtime.machineBoot?.() ?? null
+    this.startedAt = this.now()
+    this.event = start.event
+    this.halt = start.halt
+
+    this.journal = new Journal(storage.log, this.turn)
+    this.memory = new MemoryBudget(storage, this.memorySizes)
+    this.plan = new PlanHolder(this)
+    this.map = new MapHolder(this)
+    this.slotMoves = new SlotMovesHolder()
+    this.joining = new ClusterJoiner(this, start)
+
+    this.peerHealth = new PeerHealth(this.self, this.clock)
+    this.nodes = new NodeViews(this)
+    this.clocks = new ClockMonitor(this.clock)
+    this.idleness = new IdleDetector()
+    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.sendHeartbeatsIfDue))
+    this.handshake = new PeerHandshake(this)
+    this.eligibility = new EligibilityMonitor(this)
+    this.quiet = new Quiescence<NodeReplica>(this)
+    this.listener = new PeerDispatcher(this)
+    this.pairs = new PeerTransport(this)
+    this.broker = new Broker(this, this.options.events)
+    this.fairQueuing = new FairQueuing(this)
+
+    this.reclaimer = new SpaceReclaimer(this)
+    this.checkpointer = new Checkpointer(this)
+    this.flight = new FlightRecorder(this)
+    this.nearClients = new NearClients(this)
+    this.watches = new Watches(this)
+    this.host = this.#replicaHost()
+    this.replicas = new Replicas(this)
+    this.scrubber = new Scrubber(this)
+    this.shardCopies = new ShardCopies(this)
+
+    this.meta = new MetaGroup(this)
+    this.placement = new Placement(this)
+    this.failureReports = new FailureReporter(this)
+    this.planBroadcast = new PlanBroadcast(this)
+    this.executor = new OperationExecutor(this)
+    this.router = new OperationRouter(this)
+    this.driver = new MembershipDriver(this)
+    this.balancer = new LeaderBalancer(this)
+    this.copies = new ReplicationMonitor(this)
+    this.slotMover = new SlotMover(this)
+
+    this.#announcer = new AddressAnnouncer(this)
+    this.#idleGc = new IdleGc(this)
+    this.#leaderChangeLogger = new LeaderChangeLogger(this.map, this.event)
+    this.#subscribeToMetadata()
+  }
+
+  #subscribeToMetadata(): void {
+    this.map.onChange((map) => this.applyMap(map))
+    this.plan.onChange(() => this.#applyPlan())
+    this.slotMoves.onChange(() => this.#applySlotMoves())
+  }
+
+  /** Monotonic ms. */
+  readonly now = (): number => this.clock.monotonicMs()
+
+  identity(): LocalIdentity {
+    const { dirId, boot, clusterId } = this.storage.identity
+    return { dirId, boot, clusterId, mapEpoch: this.map.epoch }
+  }
+
+  /** Returns this node as others have to know it. */
+  ownNode(): MapNode {
+    const { clients, peers } = this.addresses
+    const known = this.map.node(this.self)
+    return {
+      dirId: this.self,
+      name: this.storage.identity.name,
+      peerAddress: peers.advertisedAddress(known?.peerAddress),
+      clientAddress: clients.advertisedAddress(known?.clientAddress),
+    }
+  }
+
+  /**
+   * Sends heartbeats when a tick is late. The tick itself judges only after the waiting messages are in, but heartbeats must leave at once:
+   * if one long turn follows another, peers would hear nothing.
+   */
+  late(): void {
+    // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
+    this.idleness.recordActivity()
+    this.pairs.sendHeartbeats()
+  }
+
+  /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. `now` in monotonic ms. */
+  tick(now: number): void {
+    this.clocks.ticked()
+    if (this.eligibility.checkDisk()) this.quiet.mapChanged()
+    this.quiet.tick()
+    this.meta.tick()
+    this.failureReports.tick()
+    this.planBroadcast.tick()
+    this.driver.tick()
+    this.balancer.tick()
+    this.copies.tick()
+    this.slotMover.tick()
+    this.#announcer.tick()
+    this.#idleGc.tick()
+    this.eligibility.shedLeadership()
+    // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
+    this.pairs.tick()
+    this.joining.tick(now)
+    this.broker.tick()
+    this.fairQueuing.tick(now)
+  }
+
+  /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
+  checkReplica(replica: NodeReplica): 'tick' | 'skip' {
+    const hosted = this.replicas.get(replica.group)
+    if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
+    return this.eligibility.checkReplica(replica, hosted?.sender)
+  }
+
+  /** Lets peers and replicas follow the map, when it changed or was loaded. */
+  applyMap(map: ShardMap): void {
+    // While a node starts, it speaks to nobody. At the end of its start it follows the newest map.
+    if (!this.handshake.hasStarted) return
+    this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
+    this.replicas.applyMap(map)
+    this.quiet.mapChanged()
+    this.pairs.broadcast({ type: 'map', map })
+  }
+
+  #applyPlan(): void {
+    this.pairs.acceptor.levelChanged()
+    this.planBroadcast.sendPlan()
+    this.broker.checkRights()
+    for (const { shard } of this.replicas.all()) shard?.limitChanged()
+    for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
+    const format = directoryFormatOf(this.plan.record.plan.level)
+    if (format !== null) raiseFormat(this, format)
+  }
+
+  #applySlotMoves(): void {
+    this.watches.recordMoves(this.slotMoves.moves)
+    this.planBroadcast.sendSlotMoves()
+    this.slotMover.tick()
+  }
+
+  #leadershipChanged(group: GroupId): void {
+    this.quiet.changed(group)
+    this.balancer.leadershipChanged()
+    const hosted = this.replicas.get(group)
+    if (hosted === undefined) return
+    if (!hosted.replica.isLeader) hosted.sender.stop()
+    this.#leaderChangeLogger.changed(hosted.replica)
+  }
+
+  #replicaHost(): ReplicaHost {
+    return {
+      turn: this.turn,
+      timers: this.timers,
+      store: this.storage.store,
+      settings: this.settings,
+      journal: this.journal,
+      map: this.map,
+      peers: this.pairs,
+      broker: this.broker,
+      peerHealth: this.peerHealth,
+      rounds: this.rounds,
+      quiet: this.quiet,
+      memory: this.memory,
+      checkpoints: this.checkpointer,
+      snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
+      flight: this.flight,
+      eligibility: this.eligibility,
+      slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
+      mayLock: () => this.plan.record.plan.level >= levels.locks,
+      now: this.now,
+      draw: () => this.random.next(),
+      leadershipChanged: (group) => this.#leadershipChanged(group),
+      event: this.event,
+      removed: (group, removals) => this.options.removed?.(group, removals),
+      halt: this.halt,
+    }
+  }
+}

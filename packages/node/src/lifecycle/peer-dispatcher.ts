@@ -1,0 +1,161 @@
+// Gives each frame of a peer to the part that handles it, and tells the parts when a peer connects. Heartbeats do not come here, as the
+// links answer them (replication/links/peer-transport.ts).
+import { planRecord } from '@quorate/cluster'
+import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { DirectoryFormat } from '@quorate/storage'
+import type { NodeContext } from '../base/context.ts'
+import { PeerFault } from '../replication/heartbeat/message-validation.ts'
+import type { Replicas } from '../control/hosting/replicas.ts'
+import type { PeerTransport, PeerTransportListener } from '../replication/links/peer-transport.ts'
+import type { InboundPeer } from '../replication/links/peer-acceptor.ts'
+import type { LeaderBalancer } from '../control/members/leader-balancer.ts'
+import type { MapHolder } from '../control/members/map-holder.ts'
+import type { MetaGroup } from '../control/members/meta-group.ts'
+import type { OperationRouter } from '../control/members/operation-router.ts'
+import type { Placement } from '../control/members/placement.ts'
+import type { PlanBroadcast } from '../control/members/plan-broadcast.ts'
+import type { PlanHolder } from '../control/members/plan-holder.ts'
+import type { SlotMovesHolder } from '../control/members/slot-moves-holder.ts'
+import type { SlotMover } from '../control/slot-moves/slot-mover.ts'
+import type { Broker } from '../server/pubsub/broker.ts'
+import { haltIfPermanent } from './directory-refused-error.ts'
+import type { ClusterJoiner } from './cluster-joiner.ts'
+
+export interface PeerDispatcherDeps extends Pick<NodeContext, 'storage' | 'event' | 'halt'> {
+  readonly map: MapHolder
+  readonly plan: PlanHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly pairs: PeerTransport
+  readonly replicas: Replicas
+  readonly joining: ClusterJoiner
+  readonly meta: MetaGroup
+  readonly placement: Placement
+  readonly planBroadcast: PlanBroadcast
+  readonly balancer: LeaderBalancer
+  readonly router: OperationRouter
+  readonly slotMover: SlotMover
+  readonly broker: Broker
+}
+
+export class PeerDispatcher implements PeerTransportListener {
+  readonly #deps: PeerDispatcherDeps
+
+  constructor(deps: PeerDispatcherDeps) {
+    this.#deps = deps
+  }
+
+  /** Each case says who may send the frame. The frame of anybody else is ignored. */
+  received(caller: InboundPeer, frame: PeerFrame): void {
+    const deps = this.#deps
+    const { map } = deps
+    const peer = caller.hello.dirId
+    switch (frame.type) {
+      case 'messages':
+      case 'snapshotChunk':
+      case 'snapshotAnswer':
+      case 'stateHash':
+        return deps.replicas.receive(peer, frame)
+      case 'excluded':
+        if (map.hosts(peer, frame.group)) deps.replicas.excluded(frame)
+        return
+      case 'map':
+        return deps.joining.mapOffered(caller, frame.map)
+      case 'join':
+        // A node outside the map may ask only for itself. Members pass on the requests of others.
+        if (frame.dirId !== peer && !this.#isMember(peer))
+          throw new PeerFault('a non-member sent a join request for another node')
+        // What it has proved is the name in its hello.
+        if (frame.dirId === peer && frame.name !== caller.hello.name)
+          throw new PeerFault('the node name in the join request differs from the one in the handshake')
+        return deps.meta.join(peer, frame)
+      case 'metaReport':
+        return deps.meta.reported(peer, frame.command)
+      case 'plan':
+        if (this.#isMetaMember(peer)) deps.plan.offer(planRecord(frame.epoch, frame.text), true)
+        return
+      case 'slotMoves':
+        if (this.#isMetaMember(peer)) deps.slotMoves.offer(frame)
+        return
+      case 'silences':
+        if (this.#isMetaLeader(peer)) deps.placement.downtimesReceived(frame.silences)
+        return
+      case 'findings':
+        if (this.#isMember(peer)) deps.placement.failureReportReceived(peer, frame)
+        return
+      case 'load':
+        if (this.#isMember(peer)) deps.balancer.loadReceived(peer, frame)
+        return
+      case 'demand':
+        // Nodes of 66dfe779 send this for their own scheduler.
+        return
+      case 'sighting':
+        if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
+        return
+      case 'operate':
+      case 'operated':
+        if (this.#isMember(peer)) deps.router.received(peer, frame)
+        return
+      case 'slotRequest':
+      case 'slotAnswer':
+        if (this.#isMember(peer)) deps.slotMover.received(peer, frame)
+        return
+      case 'posts':
+      case 'posted':
+        if (this.#isMember(peer)) deps.broker.bus.received(peer, caller.hello.boot, frame)
+        return
+      case 'hello':
+      case 'welcome':
+      case 'unwelcome':
+      case 'heartbeat':
+      case 'heartbeatAnswer':
+      case 'probe':
+      case 'progress':
+        return deps.event({ code: 'peer_unexpected_frame', peer, type: frame.type })
+    }
+  }
+
+  arrived(caller: InboundPeer): void {
+    const { joining, planBroadcast } = this.#deps
+    raiseFormat(this.#deps, 2)
+    joining.arrived(caller)
+    planBroadcast.peerConnected(caller.hello.dirId)
+    this.#deps.broker.linksChanged()
+  }
+
+  linked(peer: DirId, mapEpoch: number): void {
+    const { pairs, planBroadcast } = this.#deps
+    const { map, epoch } = this.#deps.map
+    if (map !== null && mapEpoch < epoch) pairs.send(peer, { type: 'map', map })
+    planBroadcast.peerConnected(peer)
+    this.#deps.broker.linksChanged()
+  }
+
+  refused(code: PeerRefusal, message: string): void {
+    haltIfPermanent(this.#deps.halt, code, message)
+  }
+
+  #isMember(peer: DirId): boolean {
+    return this.#deps.map.node(peer) !== null
+  }
+
+  #isMetaMember(peer: DirId): boolean {
+    return this.#isMember(peer) && this.#deps.map.hosts(peer, META_GROUP)
+  }
+
+  #isMetaLeader(peer: DirId): boolean {
+    return this.#isMember(peer) && this.#deps.replicas.leaderOf(META_GROUP) === peer
+  }
+}
+
+/**
+ * Raises the format of the data directory, so that a release that would skip entries of its log refuses it. Format 2 is due once
+ * transactions may come into a log: a peer is there that knows them, or the plan lets them in. Format 3 is due once the plan lets the marks
+ * of near caches in, and format 4 once it lets locks and watches in. Until then a node can go back to the release before.
+ */
+export function raiseFormat(
+  { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,
+  format: DirectoryFormat,
+): void {
+  storage.raiseFormat(format).catch((error: unknown) => halt(asError(error)))
+}

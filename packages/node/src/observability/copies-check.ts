@@ -1,0 +1,45 @@
+// Says whether a new node may be counted on: whoever replaces nodes one by one must not take the next one while copies are missing that will come.
+import { isSuperseded, type MissingCopy } from '@quorate/cluster'
+import { type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
+import { isWaitedFor } from '../control/members/replication-monitor.ts'
+import type { ReadinessCheck } from '../status.ts'
+
+/** Groups that are named. Where all shards lack a copy, a few of them say as much. */
+const NAMED_GROUPS = 5
+
+const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
+  coming: 'a new copy is pending or in progress',
+  noMajority: 'copying cannot start until a majority of their nodes is back',
+  outage: 'replacement is suspended because more than a third of the nodes are unreachable',
+  paused: 'copies are not replaced while moves are paused',
+  ordered: 'copies are not replaced automatically because --replace-after is 0',
+  nobody: 'no other node can host a copy',
+}
+
+export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): ReadinessCheck {
+  const waits = missing.filter(isWaitedFor)
+  const relevant = waits.length > 0 ? waits : missing
+  // What is worst is told: for that somebody has to do something.
+  const prospect = (['noMajority', 'outage'] as const).find((one) =>
+    relevant.some((of) => of.prospect === one),
+  )
+  const shown = prospect === undefined ? relevant : relevant.filter((one) => one.prospect === prospect)
+  const [first] = shown
+  if (first === undefined) return { name: 'copies', ok: true, detail: 'every shard is fully replicated' }
+  const groups = shown.map(({ group }) => (group === META_GROUP ? 'the meta group' : `shard ${group}`))
+  const named = groups.slice(0, NAMED_GROUPS).join(', ')
+  const more = groups.length > NAMED_GROUPS ? ` and ${groups.length - NAMED_GROUPS} more` : ''
+  const absent = [...new Set(shown.flatMap((one) => one.absent))].map((node) => nameOf(map, node))
+  const away =
+    absent.length === 0 ? '' : ` while ${absent.join(', ')} ${absent.length === 1 ? 'is' : 'are'} unreachable`
+  const detail = `${named}${more} ${groups.length === 1 ? 'has' : 'have'} too few copies${away}: ${explanations[first.prospect]}`
+  return { name: 'copies', ok: waits.length === 0, detail }
+}
+
+function nameOf({ nodes }: ShardMap, dirId: DirId): string {
+  const node = nodes.find((one) => one.dirId === dirId)
+  if (node === undefined) return dirId
+  if (!isSuperseded(node, nodes)) return node.name
+  const now = nodes.find((one) => one !== node && one.peerAddress === node.peerAddress)
+  return `the old disk of ${now?.name ?? node.name}`
+}

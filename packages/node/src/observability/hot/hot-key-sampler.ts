@@ -1,0 +1,94 @@
+// Finds the busiest and the largest keys of the shards that this node leads. It costs something only while somebody waits for its report.
+import { META_GROUP } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { NodeDeps } from '../../lifecycle/node-deps.ts'
+import type { HotReport } from '../../status.ts'
+import { KeyCounts } from './key-counts.ts'
+import { keyOf } from './key-name.ts'
+import { type SampledShard, SizeSample } from './size-sample.ts'
+
+/** Keys and prefixes of each kind that a report names. */
+const TOP_COUNT = 20
+
+interface LedShard extends SampledShard {
+  /** What is in the shard. */
+  readonly keys: number
+  readonly bytes: number
+}
+
+type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
+
+export class HotKeySampler {
+  /** Null while nobody asks, which is all that doors look at then. */
+  counts: KeyCounts | null = null
+  readonly #deps: HotKeySamplerDeps
+  #inFlight: Promise<HotReport> | null = null
+  #end: () => void = () => undefined
+  #isClosed = false
+
+  constructor(deps: HotKeySamplerDeps) {
+    this.#deps = deps
+  }
+
+  /** Resolves after this time. Whoever asks meanwhile gets the same report, so that many who look cost as much as one. */
+  sample(durationMs: number): Promise<HotReport> {
+    this.#inFlight ??= this.#count(durationMs).finally(() => {
+      this.#inFlight = null
+    })
+    return this.#inFlight
+  }
+
+  /** Ends a count early: the node must not wait for it. */
+  close(): void {
+    this.#isClosed = true
+    this.#end()
+  }
+
+  async #count(durationMs: number): Promise<HotReport> {
+    const { now, timers } = this.#deps
+    const startedAt = now()
+    const counts = new KeyCounts()
+    this.counts = counts
+    const sample = new SizeSample(this.#deps, ledShards(this.#deps))
+    await new Promise<void>((resolve) => {
+      const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, resolve)
+      this.#end = () => {
+        timer.cancel()
+        resolve()
+      }
+    })
+    this.counts = null
+    sample.end()
+    const shards = ledShards(this.#deps)
+    const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
+    // The sample stands for all entries.
+    const scale = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
+    return {
+      seconds: Math.round(now() - startedAt) / 1000,
+      shards: shards.map(({ group }) => group),
+      operations: counts.keys.total,
+      busiestKeys: counts.keys
+        .top(TOP_COUNT)
+        .map(({ name, weight }) => ({ key: keyOf(name), operations: weight })),
+      busiestPrefixes: counts.prefixes
+        .top(TOP_COUNT)
+        .map(({ name, weight }) => ({ prefix: keyOf(name), operations: weight })),
+      entries: sum('keys'),
+      entriesSeen: sample.entries,
+      largestKeys: sample.largest(TOP_COUNT).map(({ name, weight }) => ({ key: keyOf(name), bytes: weight })),
+      largestPrefixes: sample.prefixes
+        .top(TOP_COUNT)
+        .map(({ name, weight }) => ({ prefix: keyOf(name), bytes: Math.round(weight * scale) })),
+    }
+  }
+}
+
+function ledShards({ map, replicas }: HotKeySamplerDeps): LedShard[] {
+  const owners = map.map?.slots ?? new Uint32Array()
+  return [...replicas.all()].flatMap(({ replica: { group, isLeader }, shard }) => {
+    if (!isLeader || shard === null || group === META_GROUP) return []
+    const { keys, bytes } = shard.state.stats
+    const slots = [...owners.keys()].filter((slot) => owners[slot] === group)
+    return [{ group, shard, slots, keys, bytes }]
+  })
+}

@@ -1,0 +1,138 @@
+// Looks at entries of the shards that this node leads, from a random slot on. Keys are spread over slots by their hashes, so that the first
+// thousands of entries are like all others.
+import { type Answer, type GroupId, limits, type ScannedEntry, type ScanCursor } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
+import type { NodeContext } from '../../base/context.ts'
+import type { ReadRequest } from '../../base/requests.ts'
+import { FrequentItems, type WeightedItem } from './frequent-items.ts'
+import { nameOf, prefixesOf } from './key-name.ts'
+
+/** Entries of one page: less than a millisecond of the event loop, unless values are large. */
+const PAGE_ENTRIES = 100
+/** After each page the sample rests, for longer if values are large: it needs less than a twentieth of the event loop. */
+const PAUSE_MS = 20
+const BYTES_PER_MS = 20_000
+/** The largest keys are kept when there are twice as many. */
+const KEPT = 100
+
+export interface SampledShard {
+  readonly group: GroupId
+  readonly shard: {
+    /** Answers once, with a page of entries or a refusal. */
+    read(read: ReadRequest): void
+  }
+  /** The slots that it owns. */
+  readonly slots: readonly number[]
+}
+
+type SampleDeps = Pick<NodeContext, 'timers' | 'random'>
+
+interface ScanRange extends Pick<SampledShard, 'group' | 'shard'> {
+  /** Bits of the slots that are left. */
+  readonly slots: Uint8Array
+  readonly after: Uint8Array
+}
+
+export class SizeSample {
+  readonly prefixes: FrequentItems = new FrequentItems()
+  readonly #deps: SampleDeps
+  readonly #left: ScanRange[]
+  #largest: WeightedItem[] = []
+  #entries = 0
+  #bytes = 0
+  #pauseTimer: Timer | null = null
+  #hasEnded = false
+
+  constructor(deps: SampleDeps, shards: readonly SampledShard[]) {
+    this.#deps = deps
+    const halves = shards.map(({ group, shard, slots }) => {
+      const from = Math.floor(deps.random.next() * slots.length)
+      return [slots.slice(from), slots.slice(0, from)].map((some) => ({
+        group,
+        shard,
+        slots: bitsOf(some),
+        after: none,
+      }))
+    })
+    this.#left = [0, 1]
+      .flatMap((half) => halves.flatMap((both) => both[half] ?? []))
+      .filter(({ slots }) => slots.some((bits) => bits !== 0))
+    this.#next()
+  }
+
+  /** Entries that were looked at, and their bytes. */
+  get entries(): number {
+    return this.#entries
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  largest(count: number): WeightedItem[] {
+    return this.#largest.toSorted((one, other) => other.weight - one.weight).slice(0, count)
+  }
+
+  end(): void {
+    this.#hasEnded = true
+    this.#pauseTimer?.cancel()
+  }
+
+  /** Reads a page of the shard whose turn it is. */
+  #next(): void {
+    const range = this.#left.shift()
+    if (range === undefined || this.#hasEnded) return
+    const bytesBefore = this.#bytes
+    const ended = (): void => {
+      if (this.#hasEnded) return
+      const pauseMs = PAUSE_MS + (this.#bytes - bytesBefore) / BYTES_PER_MS
+      this.#pauseTimer = this.#deps.timers.after(pauseMs, () => this.#next())
+    }
+    range.shard.read({
+      keys: [],
+      scan: { group: range.group, slots: range.slots, after: range.after, prefix: none, limit: PAGE_ENTRIES },
+      answers: ([answer]) => {
+        const cursor = this.#take(answer)
+        if (cursor !== null)
+          this.#left.push({ ...range, slots: bitsFrom(range.slots, cursor.slot), after: cursor.after })
+        ended()
+      },
+      // The shard is led elsewhere by now, or has given slots away, or has too much to do.
+      refused: ended,
+    })
+  }
+
+  #take(answer: Answer | undefined): ScanCursor | null {
+    if (answer?.type !== 'applied' || answer.result.type !== 'page' || this.#hasEnded) return null
+    for (const entry of answer.result.entries) this.#add(entry)
+    return answer.result.next
+  }
+
+  #add({ key, value }: ScannedEntry): void {
+    const valueBytes = value.type === 'bytes' ? value.bytes.length : INTEGER_BYTES
+    const bytes = key.length + valueBytes + ENTRY_OVERHEAD_BYTES
+    const name = nameOf(key)
+    this.#entries += 1
+    this.#bytes += bytes
+    for (const prefix of prefixesOf(name)) this.prefixes.add(prefix, bytes)
+    this.#largest.push({ name, weight: bytes })
+    if (this.#largest.length > 2 * KEPT) this.#largest = this.largest(KEPT)
+  }
+}
+
+const INTEGER_BYTES = 8
+const none = new Uint8Array()
+
+function bitsOf(slots: readonly number[]): Uint8Array {
+  const bits = new Uint8Array(limits.slots / 8)
+  for (const slot of slots) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7))
+  return bits
+}
+
+/** Returns the bits without those of slots before `slot`. */
+function bitsFrom(bits: Uint8Array, slot: number): Uint8Array {
+  const left = bits.slice().fill(0, 0, slot >> 3)
+  left[slot >> 3] = (left[slot >> 3] ?? 0) & (0xff << (slot & 7))
+  return left
+}

@@ -1,0 +1,14 @@
+// Tells what a node takes of its memory.
+import type { NodeDeps } from '../lifecycle/node-deps.ts'
+import type { MemoryStatus } from '../status.ts'
+
+export function memoryStatus({ processMemory, memory, replicas }: NodeDeps): MemoryStatus {
+  const shards = [...replicas.all()].flatMap(({ shard }) => shard ?? [])
+  return {
+    limitBytes: processMemory?.containerBytes ?? null,
+    usedBytes: processMemory?.usedBytes() ?? null,
+    entryBytes: shards.reduce((sum, { state }) => sum + state.hotBytes, 0),
+    entryBytesMax: shards.length * memory.shardEntryBytes(),
+    changedBytes: memory.bytes,
+  }
+}

@@ -1,0 +1,131 @@
+// Collects the numbers of a node at one moment, for a program that shows them. They were counted anyway, or are read here.
+import { zeroShardCounts } from '@quorate/state-machine'
+import { RequestCounts } from './request-counts.ts'
+import { memoryStatus } from './memory-status.ts'
+import type { NodeDeps } from '../lifecycle/node-deps.ts'
+import type { HostedReplica } from '../control/hosting/host-replica.ts'
+import type { LockFigures, NodeMeasures, ShardMeasures } from '../status.ts'
+
+export interface ClientCounts {
+  readonly connections: number
+  readonly counts: RequestCounts
+}
+
+export function collectNodeMetrics(
+  deps: NodeDeps,
+  clients: ClientCounts | null,
+): Omit<NodeMeasures, 'certificates'> {
+  const { storage } = deps
+  const { batches, syncs, bytesWritten, segments, busySince } = storage.log.stats
+  const { dirId } = storage.identity
+  const now = deps.now()
+  const hosted = [...deps.replicas.all()].map((one) =>
+    collectShardMetrics(one, deps.checkpointer.durableIndex(one.replica.group)),
+  )
+  const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...quarantinedMetrics, group }))
+  return {
+    mapEpoch: deps.map.epoch,
+    lowOnSpace: storage.lowOnSpace,
+    log: {
+      batches,
+      syncs,
+      bytesWritten,
+      segments,
+      busyMs: busySince === null ? 0 : now - busySince,
+      durations: storage.log.durations,
+    },
+    clients: {
+      connections: clients?.connections ?? 0,
+      requests: clients?.counts.requests ?? [],
+      operations: clients?.counts.operations ?? { read: 0, write: 0 },
+      durations: clients?.counts.durations ?? noDurations,
+    },
+    overloads: deps.overloads.byReason,
+    near: deps.nearClients.metrics,
+    shares: deps.fairQueuing.metrics,
+    locks: lockStats(deps),
+    pubsub: deps.broker.metrics,
+    watches: { ...deps.watches.counts },
+    overlayBytes: deps.memory.bytes,
+    memory: memoryStatus(deps),
+    clockAheadMs: deps.peerHealth.clockAheadMs(),
+    copiesMissing: copiesMissing(deps),
+    movesPaused: deps.plan.record.plan.paused,
+    peers: (deps.map.map?.nodes ?? [])
+      .filter((node) => node.dirId !== dirId)
+      .map((node) => {
+        const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
+        return { name: node.name, heardMsAgo: lastContactAt === null ? null : now - lastContactAt }
+      }),
+    shards: [...hosted, ...quarantined].toSorted((one, other) => one.group - other.group),
+  }
+}
+
+/** Counts the copies that do not answer, and one where there could be more. A cluster without room for another copy misses none. */
+function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing'] {
+  const missing = new Map(copies.missing().map((one) => [one.group, one]))
+  return (map.map?.groups ?? []).map(({ group }) => {
+    const { absent = [], prospect = 'nobody' } = missing.get(group) ?? {}
+    return { group, count: Math.max(absent.length, prospect === 'nobody' ? 0 : 1) }
+  })
+}
+
+function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex: number): ShardMeasures {
+  const { raft, state } = replica
+  const { slots = 0, keys = 0, bytes = 0, sessions = 0 } = shard?.state.stats ?? {}
+  return {
+    group: replica.group,
+    state: replica.condition,
+    role: raft.role,
+    leaderKnown: raft.leader !== null,
+    servesReads: raft.servesReads,
+    term: raft.currentTerm,
+    lastIndex: raft.lastIndex,
+    commitIndex: raft.commitIndex,
+    appliedIndex: state.appliedIndex,
+    checkpointIndex,
+    slots,
+    keys,
+    bytes,
+    ...(shard?.state.counts ?? zeroShardCounts),
+    sessions,
+    queuedBytes: replica.proposals.queuedBytes,
+    snapshotsInstalled: replica.snapshotsInstalled,
+  }
+}
+
+const noDurations = new RequestCounts().durations
+
+/** For a replica that was condemned before this start or by recovery: it has no core. */
+const quarantinedMetrics: ShardMeasures = {
+  group: 0,
+  state: 'condemned',
+  role: 'follower',
+  leaderKnown: false,
+  servesReads: false,
+  term: 0,
+  lastIndex: 0,
+  commitIndex: 0,
+  appliedIndex: 0,
+  checkpointIndex: 0,
+  slots: 0,
+  keys: 0,
+  bytes: 0,
+  ...zeroShardCounts,
+  sessions: 0,
+  queuedBytes: 0,
+  snapshotsInstalled: 0,
+}
+
+function lockStats({ replicas }: NodeDeps): LockFigures {
+  const all = [...replicas.all()].flatMap(({ shard }) => shard?.locks.stats ?? [])
+  const sum = (name: keyof LockFigures): number => all.reduce((total, stats) => total + stats[name], 0)
+  return {
+    held: sum('held'),
+    waiters: sum('waiters'),
+    grants: sum('grants'),
+    renewals: sum('renewals'),
+    expiries: sum('expiries'),
+    missedTurns: sum('missedTurns'),
+  }
+}

@@ -1,0 +1,167 @@
+// Builds the node's status document from its parts, when it is asked for.
+import { NODE_FEATURES } from '@quorate/protocol'
+import { buildVersion } from '@quorate/runtime'
+import { zeroShardCounts } from '@quorate/state-machine'
+import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
+import type { MapHolder } from '../control/members/map-holder.ts'
+import type { HostedReplica } from '../control/hosting/host-replica.ts'
+import type { NodeDeps } from '../lifecycle/node-deps.ts'
+import type { ClientCounts } from './metrics.ts'
+import { memoryStatus } from './memory-status.ts'
+import { RequestCounts } from './request-counts.ts'
+import type { NodeStatus, ShardStatus } from '../status.ts'
+
+export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex: number): ShardStatus {
+  const { replica, shard } = hosted
+  const { raft, state } = replica
+  const { voters, outgoing, learners } = raft.configuration
+  const names = (incarnations: Iterable<number>): string[] =>
+    [...incarnations].map((one) => map.node(map.nodeOf(replica.group, one) ?? '')?.name ?? `?${one}`)
+  const leader = raft.leader === null ? null : map.nodeOf(replica.group, raft.leader)
+  return {
+    group: replica.group,
+    incarnation: replica.incarnation,
+    state: replica.condition,
+    reason: replica.reason,
+    role: raft.role,
+    term: raft.currentTerm,
+    durableTerm: raft.durableTerm,
+    voters: names(new Set([...voters, ...outgoing])),
+    learners: names(learners),
+    leader: leader === null ? null : (map.node(leader)?.name ?? null),
+    firstIndex: replica.firstIndex,
+    lastIndex: raft.lastIndex,
+    durableIndex: raft.durableIndex,
+    commitIndex: raft.commitIndex,
+    appliedIndex: state.appliedIndex,
+    checkpointIndex: durableIndex,
+    lag: raft.commitIndex - state.appliedIndex,
+    slots: shard?.state.stats.slots ?? 0,
+    keys: shard?.state.stats.keys ?? 0,
+    ...(shard === null ? noContent : contentStatus(shard)),
+    snapshotsInstalled: replica.snapshotsInstalled,
+    stateHash: state.stateHash(),
+    servesReads: raft.servesReads,
+  }
+}
+
+const noContent = {
+  bytes: 0,
+  pinnedBytes: 0,
+  bytesMax: 0,
+  ...zeroShardCounts,
+  lastVersion: 0,
+}
+
+function contentStatus({ state, bytesMax }: NonNullable<HostedReplica['shard']>): typeof noContent {
+  const { bytes, pinnedBytes } = state.stats
+  const { lastVersion } = state
+  return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
+}
+
+/** Returns the status of a replica that was condemned before this start or by recovery: it has no core. */
+export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
+  return {
+    group: found.group,
+    incarnation: found.incarnation,
+    state: 'condemned',
+    reason: found.reason,
+    role: 'follower',
+    term: found.hardState.currentTerm,
+    durableTerm: found.hardState.currentTerm,
+    voters: [],
+    learners: [],
+    leader: null,
+    firstIndex: (found.compacted?.index ?? 0) + 1,
+    lastIndex: found.lastIndex,
+    durableIndex: found.lastIndex,
+    commitIndex: 0,
+    appliedIndex: 0,
+    checkpointIndex: 0,
+    lag: 0,
+    slots: 0,
+    keys: 0,
+    ...noContent,
+    snapshotsInstalled: 0,
+    stateHash: '',
+    servesReads: false,
+  }
+}
+
+function clientsStatus(clients: ClientCounts | null): NonNullable<NodeStatus['clients']> {
+  const { operations, durations } = clients?.counts ?? new RequestCounts()
+  return {
+    connections: clients?.connections ?? 0,
+    reads: operations.read,
+    writes: operations.write,
+    durations: { boundsMs: durationBoundsMs, ...durations },
+  }
+}
+
+interface NodeInfo {
+  readonly state: NodeStatus['state']
+  readonly name: string
+  readonly clientAddress: string
+  readonly peerAddress: string
+  /** Null before the port for clients is open. */
+  readonly clients: ClientCounts | null
+  readonly certificates: NonNullable<NodeStatus['certificates']>
+}
+
+function logStatus(
+  { batches, syncs, bytesWritten }: LogStats,
+  meanWriteMs: number | null,
+): NodeStatus['log'] {
+  return { batches, syncs, bytesWritten, meanWriteMs }
+}
+
+export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
+  const { storage } = deps
+  const { dirId, boot, clusterId } = storage.identity
+  const now = deps.now()
+  const shards = [...deps.replicas.all()].map((hosted) =>
+    shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(hosted.replica.group)),
+  )
+  const slotMoves = deps.slotMoves.moves.map(({ id, from, to, slots, back }) => {
+    return { move: id, from, to, left: slots.length, back }
+  })
+  return {
+    id: info.name,
+    version: buildVersion,
+    features: NODE_FEATURES,
+    dirId,
+    boot,
+    clusterId,
+    pid: process.pid,
+    ...(deps.machineBoot !== null && { machineBoot: deps.machineBoot }),
+    clientAddress: info.clientAddress,
+    peerAddress: info.peerAddress,
+    httpAddress: deps.options.httpAddress?.() ?? null,
+    state: info.state,
+    mapEpoch: deps.map.epoch,
+    lowOnSpace: storage.lowOnSpace,
+    log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
+    memory: memoryStatus(deps),
+    ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
+    clockAheadMs: deps.peerHealth.clockAheadMs(),
+    ...(info.certificates.length > 0 && { certificates: info.certificates }),
+    clients: clientsStatus(info.clients),
+    near: deps.nearClients.status,
+    heldClients: deps.fairQueuing.throttled,
+    nodes: (deps.map.map?.nodes ?? []).map((node) => {
+      const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
+      return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }
+    }),
+    shards: [...shards, ...deps.replicas.quarantined().map(quarantinedStatus)].toSorted(
+      (left, right) => left.group - right.group,
+    ),
+    changes: [...deps.map.changes].map(([group, { id, target, cancelled }]) => ({
+      group,
+      id,
+      target: target.map((one) => deps.map.node(deps.map.nodeOf(group, one) ?? '')?.name ?? `?${one}`),
+      cancelled,
+      step: deps.driver.stepOf(group),
+    })),
+    ...(slotMoves.length > 0 && { slotMoves }),
+  }
+}

@@ -1,0 +1,117 @@
+// Checks whether a node can do its part now. A rolling restart must not go on before it can.
+import type { MissingCopy } from '@quorate/cluster'
+import {
+  type DirId,
+  healthCheck,
+  type MapGroup,
+  META_GROUP,
+  replicaCheck,
+  type ReplicaReadiness,
+  type ShardMap,
+} from '@quorate/protocol'
+import type { NodeDeps } from '../lifecycle/node-deps.ts'
+import type { Replica } from '../replication/group/replica.ts'
+import type { ReadinessCheck } from '../status.ts'
+import { copiesCheck } from './copies-check.ts'
+
+export interface ReadinessInfo {
+  readonly lowOnSpace: boolean
+  readonly mayLead: boolean
+  readonly clusterId: string | null
+  readonly dirId: string
+  readonly map: ShardMap | null
+  readonly isReachable: (node: DirId) => boolean
+  readonly replicaOf: (group: number) => HostedReplica | undefined
+  /** Returns true if the group's replica has applied all that was committed at some moment since this process started. */
+  readonly hasCaughtUp: (group: number) => boolean
+  readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
+  /** True while this node is new, and others count on it for copies that are missing. */
+  readonly isFilling: boolean
+  /** Returns true while a copy of the group is being made here. The node does its part without it. */
+  readonly isArriving: (group: MapGroup) => boolean
+  /** Returns the groups of the whole cluster that have too few live copies. */
+  readonly missing: () => readonly MissingCopy[]
+}
+
+export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
+  readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
+}
+
+export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
+  const { dirId, clusterId } = deps.identity()
+  return {
+    lowOnSpace: deps.memory.admission === 'diskFull',
+    mayLead: deps.eligibility.mayLead,
+    clusterId,
+    dirId,
+    map: deps.map.map,
+    isReachable: (node) => deps.peerHealth.isActive(node),
+    replicaOf: (group) => deps.replicas.get(group)?.replica,
+    hasCaughtUp: (group) => {
+      const replica = deps.replicas.get(group)?.replica
+      return replica !== undefined && deps.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
+    },
+    quarantined: deps.replicas.quarantined(),
+    isFilling: deps.copies.isFilling,
+    isArriving: (group) => deps.copies.isArriving(group),
+    missing: () => deps.copies.missing(),
+  }
+}
+
+/** Checks a running node. Every group that the map places here has a line. */
+export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
+  const { clusterId, map, dirId, quarantined, isReachable } = info
+  // The first shards are the last step of forming a cluster.
+  const formed = map !== null && map.groups.some(({ group }) => group !== META_GROUP)
+  const here = (map?.groups ?? []).filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
+  const arriving = new Set(here.filter(info.isArriving).map(({ group }) => group))
+  const groups = new Set([...here.map(({ group }) => group), ...quarantined.map(({ group }) => group)])
+  const hostsShards = [...groups].some((group) => group !== META_GROUP && !arriving.has(group))
+  const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isReachable(node.dirId))
+  return [
+    storageCheck(info),
+    healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
+    healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
+    ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
+    // A node that hosts nothing misses no leader when it is cut off. It could send clients only to where it hears nobody.
+    ...(formed && groups.size === 0
+      ? [
+          healthCheck(
+            'peers',
+            !isAlone,
+            isAlone ? 'cannot reach any other node' : 'reachable; this node hosts no shard',
+          ),
+        ]
+      : []),
+    ...(formed && !isAlone && (info.isFilling || !hostsShards) ? [copiesCheck(map, info.missing())] : []),
+    ...[...groups]
+      .toSorted((one, other) => one - other)
+      .map((group) => groupCheck(info, group, arriving.has(group))),
+  ]
+}
+
+function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {
+  if (lowOnSpace) return healthCheck('storage', false, 'low on space: writes are refused')
+  return healthCheck('storage', mayLead, mayLead ? 'writable' : 'a disk write or sync is stalled')
+}
+
+function groupCheck(
+  { replicaOf, hasCaughtUp, quarantined }: ReadinessInfo,
+  group: number,
+  isArriving: boolean,
+): ReadinessCheck {
+  const replica = replicaOf(group)
+  const quarantinedReplica = quarantined.find((one) => one.group === group)
+  const found = replicaCheck(group, replica === undefined ? undefined : replicaStateOf(replica))
+  const { name } = found
+  if (isArriving) return healthCheck(name, true, 'being copied to this node')
+  if (replica === undefined && quarantinedReplica !== undefined)
+    return healthCheck(name, false, `condemned: ${quarantinedReplica.reason ?? 'unknown reason'}`)
+  // If the next node were restarted now, this replica might have to lead, and would answer nothing until it has applied its log.
+  if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'still applying its log')
+  return found
+}
+
+function replicaStateOf({ condition, reason, raft }: HostedReplica): ReplicaReadiness {
+  return { state: condition, reason, role: raft.role, leader: raft.leader, servesReads: raft.servesReads }
+}

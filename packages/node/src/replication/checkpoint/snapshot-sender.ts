@@ -1,0 +1,290 @@
+// The leader's side of a snapshot: a checkpoint, a frozen view of the store, and a window of chunks (docs/internals/storage.md).
+import {
+  limits,
+  rowChecksum,
+  type SnapshotFrame,
+  type SnapshotIdentity,
+  type SnapshotRow,
+  snapshotRowBytesMax,
+} from '@quorate/protocol'
+import { DamagedRowError, type StateSnapshot, type Storage, StoreFailedError } from '@quorate/storage'
+import type { Timer } from '@quorate/runtime'
+import { fixed } from '../../base/settings.ts'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Checkpointer } from './checkpointer.ts'
+import { type RetentionStart, LogRetention } from './log-retention.ts'
+import type { Replica } from '../group/replica.ts'
+
+/** 1 MiB: unanswered chunks of one snapshot. The first one is sent whatever its size. */
+export const SNAPSHOT_WINDOW_BYTES = 1_048_576
+/** A chunk without an answer is sent again after so long. */
+const RESEND_MS = 500
+
+type SnapshotAnswer = Extract<SnapshotFrame, { readonly type: 'snapshotAnswer' }>
+
+interface Chunk {
+  readonly number: number
+  readonly frame: SnapshotFrame
+  readonly bytes: number
+}
+
+interface OutgoingSnapshot {
+  readonly peer: number
+  /** Gives this snapshot's place among those of the node to the next. */
+  releasePermit: () => void
+  /** When it got that place; null before. */
+  started: RetentionStart | null
+  identity: SnapshotIdentity | null
+  view: StateSnapshot | null
+  /** Chunks that were sent and are not known to be stored, in order. They are sent again until they are, also over another connection. */
+  window: Chunk[]
+  windowBytes: number
+  /** Number of chunks made so far. Chunks below `resendBelow` may all have been lost on the way. */
+  nextChunkNumber: number
+  resendBelow: number
+  complete: boolean
+  isReading: boolean
+  rows: number
+  lastAckAt: number
+  /** When the receiver last stored something, or was about to begin. */
+  storedAt: number
+  timer: Timer | null
+  ended: boolean
+}
+
+interface SenderDeps {
+  readonly storage: Pick<Storage, 'hasHeadroomAfter'>
+  readonly checkpointer: Pick<Checkpointer, 'durableHead'>
+}
+
+/** The snapshots that a group's leader is sending, at most one per peer. The core hears once how each ended. */
+export class SnapshotSender {
+  readonly #host: ReplicaHost
+  readonly #replica: Replica
+  readonly #outgoing = new Map<number, OutgoingSnapshot>()
+  readonly #retention: LogRetention
+  readonly #newId: () => string
+  readonly #checkpointer: SenderDeps['checkpointer']
+
+  constructor(
+    host: ReplicaHost,
+    replica: Replica,
+    { storage, checkpointer }: SenderDeps,
+    newId: () => string,
+  ) {
+    this.#host = host
+    this.#replica = replica
+    this.#newId = newId
+    this.#checkpointer = checkpointer
+    this.#retention = new LogRetention(host, replica, storage)
+    replica.snapshotWanted = (peer) => this.#start(peer)
+  }
+
+  /**
+   * The log may be deleted up to this index; Infinity if no snapshot needs it. The log since a snapshot stays until its receiver has
+   * installed it and caught up, within limits.
+   */
+  get compactionIndexMax(): number {
+    let upTo = this.#retention.matchIndexMin
+    for (const outgoing of this.#outgoing.values())
+      if (outgoing.started !== null && !this.#exceedsRetention(outgoing))
+        upTo = Math.min(upTo, outgoing.identity?.index ?? 0)
+    return upTo
+  }
+
+  /** Returns true if the peer is storing a snapshot from here, or if one is being made for it. */
+  isMakingProgress(peer: number): boolean {
+    const outgoing = this.#outgoing.get(peer)
+    if (outgoing === undefined) return false
+    // After the last rows the receiver needs longer, as it builds a state from all of them.
+    const timeoutMs = outgoing.complete ? fixed.snapshotSilentMs : fixed.progressTransferMs
+    return outgoing.identity === null || this.#host.now() - outgoing.storedAt < timeoutMs
+  }
+
+  answered(answer: SnapshotAnswer): void {
+    const outgoing = this.#outgoing.get(answer.from)
+    if (outgoing === undefined || outgoing.identity?.id !== answer.snapshot) return
+    outgoing.lastAckAt = this.#host.now()
+    if (answer.outcome !== 'more') return this.#end(outgoing, answer.outcome === 'installed')
+    const { window } = outgoing
+    const [first] = window
+    // The receiver has lost the beginning: it was restarted, or began with another snapshot in between.
+    if (answer.nextChunk === 0 && (first?.number ?? outgoing.nextChunkNumber) > 0)
+      return this.#end(outgoing, false)
+    let stored = 0
+    while ((window[stored]?.number ?? answer.nextChunk) < answer.nextChunk) stored += 1
+    for (const { bytes } of window.splice(0, stored)) outgoing.windowBytes -= bytes
+    if (stored > 0) outgoing.storedAt = outgoing.lastAckAt
+    const [next] = window
+    if (stored > 0 && next !== undefined && next.number < outgoing.resendBelow) this.#send(outgoing, next)
+    this.#readNextChunk(outgoing)
+  }
+
+  /** Ends all snapshots, as the leadership or the replica ends. */
+  stop(): void {
+    for (const outgoing of this.#outgoing.values()) this.#end(outgoing, false)
+    this.#retention.clear()
+  }
+
+  #start(peer: number): void {
+    if (this.#outgoing.has(peer)) return
+    const outgoing: OutgoingSnapshot = {
+      peer,
+      releasePermit: () => {},
+      started: null,
+      identity: null,
+      view: null,
+      window: [],
+      windowBytes: 0,
+      nextChunkNumber: 0,
+      resendBelow: 0,
+      complete: false,
+      isReading: false,
+      rows: 0,
+      lastAckAt: 0,
+      storedAt: 0,
+      timer: null,
+      ended: false,
+    }
+    this.#outgoing.set(peer, outgoing)
+    outgoing.releasePermit = this.#host.snapshotThrottle.acquire(() => {
+      outgoing.started = this.#retention.begin()
+      this.#retention.forget(peer)
+      this.#open(outgoing).then(
+        () => this.#opened(outgoing),
+        (error: unknown) => this.#failed(outgoing, error),
+      )
+    })
+  }
+
+  #failed(outgoing: OutgoingSnapshot, error: unknown): void {
+    this.#host.event({ code: 'snapshot_failed', group: this.#replica.group, reason: String(error) })
+    this.#end(outgoing, false)
+    // If this replica's own rows are damaged, that concerns more than this snapshot.
+    if (error instanceof DamagedRowError || error instanceof StoreFailedError) this.#replica.failed(error)
+  }
+
+  async #open(outgoing: OutgoingSnapshot): Promise<void> {
+    await this.#host.checkpoints.now(this.#replica.group)
+    await this.#host.checkpoints.exclusively(async () => {
+      const head = this.#checkpointer.durableHead(this.#replica.group)
+      if (head === null) throw new Error('no checkpoint to send')
+      const view = this.#host.store.openSnapshot(head.group, head.generation)
+      outgoing.view = view
+      outgoing.identity = {
+        id: this.#newId(),
+        index: head.appliedIndex,
+        term: head.appliedTerm,
+        configuration: head.configuration,
+        configurationIndex: head.configurationIndex,
+        machine: head.machine,
+        rowCount: 0,
+      }
+    })
+    // The snapshot ended while its view was being opened, so nobody else closes the view.
+    if (outgoing.ended) await outgoing.view?.close()
+  }
+
+  #opened(outgoing: OutgoingSnapshot): void {
+    if (outgoing.ended) return
+    outgoing.lastAckAt = this.#host.now()
+    outgoing.storedAt = outgoing.lastAckAt
+    this.#arm(outgoing)
+    this.#readNextChunk(outgoing)
+  }
+
+  /** Makes the next chunk if the window has room. There is one read of the store at a time, at the pace that the node allows. */
+  #readNextChunk(outgoing: OutgoingSnapshot): void {
+    const { view, identity, window } = outgoing
+    if (outgoing.ended || outgoing.isReading || outgoing.complete || view === null || identity === null)
+      return
+    if (outgoing.windowBytes >= SNAPSHOT_WINDOW_BYTES || window.length >= limits.snapshotChunksAhead) return
+    outgoing.isReading = true
+    view.next(this.#host.settings.snapshotChunkBytes).then(
+      (page) => {
+        if (outgoing.ended) return
+        const rows = page.map((row) => ({ ...row, checksum: rowChecksum(row) }))
+        const chunk = this.#chunk(outgoing, identity, rows)
+        const delayMs = this.#host.snapshotThrottle.throttle(chunk.bytes, this.#host.now())
+        if (delayMs === 0) this.#enqueueChunk(outgoing, chunk)
+        else this.#host.timers.after(delayMs, () => this.#enqueueChunk(outgoing, chunk))
+      },
+      (error: unknown) => this.#failed(outgoing, error),
+    )
+  }
+
+  #chunk(outgoing: OutgoingSnapshot, identity: SnapshotIdentity, rows: readonly SnapshotRow[]): Chunk {
+    outgoing.rows += rows.length
+    outgoing.complete = rows.length === 0
+    const number = outgoing.nextChunkNumber
+    outgoing.nextChunkNumber += 1
+    const frame: SnapshotFrame = {
+      type: 'snapshotChunk',
+      group: this.#replica.group,
+      from: this.#replica.incarnation,
+      to: outgoing.peer,
+      term: this.#replica.raft.currentTerm,
+      snapshot: { ...identity, rowCount: outgoing.rows },
+      chunk: number,
+      last: outgoing.complete,
+      rows,
+    }
+    return { number, frame, bytes: rows.reduce((bytes, row) => bytes + snapshotRowBytesMax(row), 0) }
+  }
+
+  #enqueueChunk(outgoing: OutgoingSnapshot, chunk: Chunk): void {
+    if (outgoing.ended) return
+    outgoing.isReading = false
+    outgoing.window.push(chunk)
+    outgoing.windowBytes += chunk.bytes
+    this.#send(outgoing, chunk)
+    this.#readNextChunk(outgoing)
+  }
+
+  #send(outgoing: OutgoingSnapshot, { frame }: Chunk): void {
+    if (!this.#replica.isLeader) return this.#end(outgoing, false)
+    this.#host.peers.send(this.#host.map.nodeOf(this.#replica.group, outgoing.peer), frame)
+  }
+
+  /**
+   * Sends the first unanswered chunk again after a silence, as a connection may have lost them all. The others follow one by one, as
+   * answers come.
+   */
+  #arm(outgoing: OutgoingSnapshot): void {
+    outgoing.timer = this.#host.timers.after(RESEND_MS, () => {
+      const silentMs = this.#host.now() - outgoing.lastAckAt
+      if (this.#exceedsRetention(outgoing) || silentMs > fixed.snapshotSilentMs) {
+        const { group } = this.#replica
+        this.#host.event({ code: 'snapshot_given_up', group, peer: outgoing.peer, silentMs })
+        return this.#end(outgoing, false)
+      }
+      const [first] = outgoing.window
+      if (first !== undefined && silentMs >= RESEND_MS) {
+        outgoing.resendBelow = outgoing.nextChunkNumber
+        this.#send(outgoing, first)
+      }
+      if (!outgoing.ended) this.#arm(outgoing)
+    })
+  }
+
+  #exceedsRetention({ started }: OutgoingSnapshot): boolean {
+    return started !== null && this.#retention.exceedsLimit(started)
+  }
+
+  #end(outgoing: OutgoingSnapshot, installed: boolean): void {
+    if (outgoing.ended) return
+    outgoing.ended = true
+    outgoing.timer?.cancel()
+    outgoing.window = []
+    this.#outgoing.delete(outgoing.peer)
+    outgoing.view
+      ?.close()
+      .catch((error: unknown) => this.#host.event({ code: 'snapshot_failed', reason: String(error) }))
+    const { peer, started, identity } = outgoing
+    if (installed && started !== null && identity !== null) {
+      this.#retention.installed(peer, started, identity.index)
+      this.#replica.step({ type: 'snapshotSent', peer, index: identity.index })
+    } else this.#replica.step({ type: 'snapshotFailed', peer })
+    outgoing.releasePermit()
+  }
+}

@@ -1,0 +1,112 @@
+// Looks for peers that do not answer at their known addresses, and reports them once in the log.
+import type { DirId, MapNode, PeerRefusal } from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { NodeOptions } from '../../node.ts'
+import type { PeerHandshake } from './handshake.ts'
+import type { Peer } from './peer.ts'
+import { PeerSearch } from './peer-search.ts'
+
+/** A peer that cannot be reached for so many ticks, 0.5 s, is looked for at other addresses. */
+const MISSING_TICKS = 10
+/** After so many ticks, 5 s, an event tells the operator. */
+const NOT_FOUND_TICKS = 100
+
+export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'event'> {
+  /** Peers may be at these addresses, besides those in the map. */
+  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+  readonly addresses: { readonly peers: { readonly listens: string } }
+  readonly handshake: Pick<PeerHandshake, 'hello'>
+  readonly listener: { refused(code: PeerRefusal, message: string): void }
+  ownNode(): MapNode
+}
+
+interface Missing {
+  readonly search: PeerSearch
+  ticks: number
+  isLogged: boolean
+}
+
+export class MissingPeers {
+  readonly #deps: MissingPeersDeps
+  readonly #peers: ReadonlyMap<DirId, Peer>
+  readonly #missing = new Map<DirId, Missing>()
+
+  constructor(deps: MissingPeersDeps, peers: ReadonlyMap<DirId, Peer>) {
+    this.#deps = deps
+    this.#peers = peers
+  }
+
+  /** Called at every tick of the node. It counts ticks, not time: if this process stalls, its peers are not missing. */
+  tick(): void {
+    for (const [dirId, peer] of this.#peers)
+      if (peer.link.ready) this.forget(dirId)
+      else this.#tickMissing(dirId, peer)
+  }
+
+  /** Ends the search for a peer that was reached or is no longer one. */
+  forget(dirId: DirId): void {
+    this.#missing.get(dirId)?.search.close()
+    this.#missing.delete(dirId)
+  }
+
+  close(): void {
+    for (const { search } of this.#missing.values()) search.close()
+  }
+
+  #tickMissing(dirId: DirId, peer: Peer): void {
+    const missing = this.#missing.get(dirId) ?? {
+      search: this.#search(dirId, peer),
+      ticks: 0,
+      isLogged: false,
+    }
+    this.#missing.set(dirId, missing)
+    missing.ticks += 1
+    if (missing.ticks > MISSING_TICKS) missing.search.tick()
+    if (missing.ticks >= NOT_FOUND_TICKS && !missing.isLogged) this.#logMissing()
+  }
+
+  #search(dirId: DirId, peer: Peer): PeerSearch {
+    const { peerNetwork, handshake, listener } = this.#deps
+    return new PeerSearch({
+      network: peerNetwork,
+      hello: () => handshake.hello(dirId),
+      next: () => this.#nextCandidateAddress(peer),
+      welcomed: (address, welcome) => peer.answeredAt(address, welcome),
+      failed: (address, reason) => peer.addressBook.failed(address, reason),
+      refused: (code, message) => listener.refused(code, message),
+    })
+  }
+
+  /** Returns the next address to try: of all that are known from any source, the one tried longest ago, but none where another node is. */
+  #nextCandidateAddress({ node, addressBook }: Peer): string | null {
+    const { options, addresses } = this.#deps
+    const own = [this.#deps.ownNode().peerAddress, addresses.peers.listens]
+    const others = [...this.#peers.values()]
+    const linked = others.filter(({ link }) => link.ready).map(({ link }) => link.address)
+    const taken = new Set([...own, ...addressBook.candidates, ...linked])
+    const sameName = options.bootstrap.filter(({ name }) => name === node.name)
+    const named = [...sameName, ...options.bootstrap].map(({ address }) => address)
+    const all = [...named, ...options.join, ...others.map((other) => other.node.peerAddress)]
+    const free = all.filter((one) => !taken.has(one))
+    const tried = [...addressBook.tried.keys()]
+    return free.toSorted((one, other) => tried.indexOf(one) - tried.indexOf(other))[0] ?? null
+  }
+
+  /** Reports all peers that are missing now in one event: after a change of addresses that may be every peer. */
+  #logMissing(): void {
+    const nodes: string[] = []
+    const tried = new Map<string, string>()
+    for (const [dirId, missing] of this.#missing) {
+      const peer = this.#peers.get(dirId)
+      if (peer === undefined) continue
+      missing.isLogged = true
+      nodes.push(peer.node.name)
+      for (const [address, reason] of peer.addressBook.tried) tried.set(address, reason)
+    }
+    const attempts = [...tried].map(([address, reason]) => `${address}: ${reason}`)
+    this.#deps.event({ code: 'peers_not_found', nodes, tried: attempts, hint: HINT })
+  }
+}
+
+const HINT =
+  'start these nodes; if their addresses have changed, restart them or this node with the new addresses in bootstrap or join'

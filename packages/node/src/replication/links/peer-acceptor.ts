@@ -1,0 +1,337 @@
+// The accepting side of links: checks who calls before it believes a frame (docs/internals/shards.md, "Identity").
+import {
+  negotiateProtocol,
+  type DirId,
+  decodePeerFrame,
+  encodePeerFrame,
+  levelFromFeatures,
+  limits,
+  type MapNode,
+  isIncompatibleHello,
+  type PeerFrame,
+  type PeerHello,
+  type PeerRefusal,
+  PROTOCOL_VERSION_MAX,
+  PROTOCOL_VERSION_MIN,
+} from '@quorate/protocol'
+import type { Connection, ConnectionHandlers, Timer } from '@quorate/runtime'
+import { AuditLog } from '../../server/access/audit.ts'
+import type { NodeContext } from '../../base/context.ts'
+import type { Journal } from '../../base/journal.ts'
+import { fixed } from '../../base/settings.ts'
+import { type InboundPeer, InboundLink } from './inbound-link.ts'
+import { type KnownPeer, KnownPeers, type KnownPeersDeps } from './known-peers.ts'
+import { PeerFault } from '../heartbeat/message-validation.ts'
+import { uncertifiedName } from './certificate-names.ts'
+
+/** Connections of peers that have not said hello. The oldest makes room for the next. */
+export const PENDING_HANDSHAKES_MAX = 1_024
+
+export type { InboundPeer } from './inbound-link.ts'
+
+/** This node's identity at the time of a hello. */
+export interface LocalIdentity {
+  readonly dirId: DirId
+  readonly boot: number
+  readonly clusterId: string | null
+  readonly mapEpoch: number
+}
+
+export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 'timers' | 'event'> {
+  readonly map: {
+    /** Returns null if the map does not name the directory. */
+    node(dirId: DirId): MapNode | null
+    isRemoved(dirId: DirId): boolean
+  }
+  /** `neededLevel` is the level without which a peer cannot take part. */
+  readonly plan: { readonly neededLevel: number }
+  readonly journal: Pick<Journal, 'whenSynced'>
+  identity(): LocalIdentity
+}
+
+export interface AcceptorListener {
+  /** Called with each frame of a caller that was welcomed. */
+  received(from: InboundPeer, frame: PeerFrame): void
+  arrived(caller: InboundPeer): void
+  /** Called when the caller's link ended and no newer one took its place. */
+  left(caller: InboundPeer): void
+}
+
+/** The number of connections is bounded: `PENDING_HANDSHAKES_MAX` that have not said hello, and three for each known directory. */
+export class PeerAcceptor {
+  readonly #deps: AcceptorDeps
+  readonly #listener: AcceptorListener
+  readonly #known: KnownPeers
+  readonly #audit: AuditLog
+  /** Connections that have not said hello, oldest first, with the ticks that they have been here. */
+  readonly #awaitingHello = new Map<Connection, number>()
+  #timer: Timer | null = null
+  #closed = false
+
+  constructor(deps: AcceptorDeps, listener: AcceptorListener) {
+    this.#deps = deps
+    this.#listener = listener
+    this.#known = new KnownPeers(deps)
+    this.#audit = new AuditLog(deps.now, deps.event)
+    this.#arm()
+  }
+
+  readonly accept = (connection: Connection): ConnectionHandlers => {
+    let link: { readonly of: InboundLink; readonly hello: PeerHello } | null = null
+    this.#awaitingHello.set(connection, 0)
+    const [oldest] = this.#awaitingHello.keys()
+    if (this.#awaitingHello.size > PENDING_HANDSHAKES_MAX && oldest !== undefined) this.#drop(oldest)
+    if (this.#closed) this.#drop(connection)
+    return {
+      frame: (bytes) => {
+        if (link === null && !this.#awaitingHello.has(connection)) return
+        const { length } = bytes
+        const frame = tryDecode(bytes)
+        if (frame === null) this.#badFrame(connection, link?.of ?? null, bytes)
+        else if (link !== null) this.#frame(link.of, link.hello, frame, length)
+        else if (frame.type !== 'hello')
+          this.#refuse(connection, 'BAD_FRAME', 'the first frame is not a hello')
+        else {
+          const of = this.#handleHello(connection, frame)
+          this.#awaitingHello.delete(connection)
+          if (of !== null) link = { of, hello: frame }
+        }
+      },
+      closed: () => {
+        this.#awaitingHello.delete(connection)
+        link?.of.closed()
+      },
+    }
+  }
+
+  /** Returns all callers that are connected now. */
+  callers(): InboundPeer[] {
+    return [...this.#known.all()].flatMap(({ caller, link }) =>
+      caller === null || !link?.isEstablished ? [] : [caller],
+    )
+  }
+
+  /** Returns the newest hello of that directory; undefined if it is not connected. */
+  helloOf(dirId: DirId): PeerHello | undefined {
+    return this.#known.get(dirId)?.caller?.hello
+  }
+
+  /** Returns the newest boot of that directory that was met here; 0 if none was. */
+  bootOf(dirId: DirId): number {
+    return this.#known.get(dirId)?.boot ?? 0
+  }
+
+  /**
+   * Returns the level that the directory told in its newest hello; null if it is not connected. `boot`: only if it did so in that boot, as
+   * one that died silently stays connected for some seconds.
+   */
+  levelOf(dirId: DirId, boot?: number): number | null {
+    const hello = this.helloOf(dirId)
+    return hello === undefined || (boot !== undefined && boot !== hello.boot)
+      ? null
+      : levelFromFeatures(hello.features)
+  }
+
+  /** Called when the cluster needs another level: refuses callers that know less. */
+  levelChanged(): void {
+    for (const { link } of this.#known.all())
+      if (link !== null && this.#isTooOld(link.caller.hello)) link.refuse('PROTOCOL_VERSION', TOO_OLD)
+  }
+
+  /** Called when the map changed: remembers its members, and refuses callers that were removed. */
+  mapChanged(): void {
+    this.#known.persist()
+    for (const { link } of this.#known.all())
+      if (link !== null && this.#deps.map.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+    for (const connection of this.#awaitingHello.keys()) connection.close()
+    for (const { link } of this.#known.all()) link?.end()
+  }
+
+  #frame(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
+    const known = this.#known.get(hello.dirId)
+    if (known?.link !== link) return
+    if (link.isEstablished && frame.type === 'heartbeat')
+      known.syncedLog = Math.max(known.syncedLog, frame.syncedLog)
+    this.#deliver(link, hello, frame, length)
+  }
+
+  /** A message that no correct peer sends ends the link, and not this node. The peer has to call again. */
+  #deliver(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
+    try {
+      link.frame(hello.channel, frame, length)
+    } catch (error) {
+      if (!(error instanceof PeerFault)) throw error
+      this.#deps.event({ code: 'peer_fault', peer: hello.dirId, reason: error.message })
+      link.refuse('BAD_FRAME', error.message)
+    }
+  }
+
+  #handleHello(connection: Connection, hello: PeerHello): InboundLink | null {
+    const refusal = this.#refusal(connection, hello)
+    if (refusal !== null) return this.#refuse(connection, ...refusal)
+    const before = this.#known.get(hello.dirId)
+    // This attempt was given up by its sender: a newer one exists, or has existed.
+    const isLate =
+      before?.boot === hello.boot &&
+      (hello.link < before.linkNumber || (hello.link === before.linkNumber && before.link === null))
+    if (isLate) {
+      connection.close()
+      return null
+    }
+    const { known, forgotten } = this.#known.recordHello(hello)
+    if (forgotten !== null) this.#forget(forgotten)
+    const link =
+      known.link !== null && known.boot === hello.boot && known.linkNumber === hello.link
+        ? known.link
+        : this.#begin(known, hello)
+    if (!link.add(hello.channel, connection)) {
+      link.refuse('BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
+      return this.#refuse(connection, 'BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
+    }
+    const own = this.#deps.identity()
+    const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
+    connection.send(encodePeerFrame({ type: 'welcome', ...own, protocol }))
+    if (link.isEstablished) {
+      known.caller = link.caller
+      this.#known.persist()
+      this.#listener.arrived(link.caller)
+    }
+    return link
+  }
+
+  /** Returns why a caller is refused; null if it is welcome. */
+  #refusal({ remote, nodeNames }: Connection, hello: PeerHello): [PeerRefusal, string] | null {
+    const own = this.#deps.identity()
+    const known = this.#known.get(hello.dirId)
+    if (negotiateProtocol(hello.protocolMin, hello.protocolMax) === null)
+      return ['PROTOCOL_VERSION', VERSIONS]
+    const unproved = uncertifiedName(nodeNames, {
+      ...hello,
+      mapped: this.#deps.map.node(hello.dirId)?.name ?? null,
+    })
+    if (unproved !== null) {
+      const { name } = hello
+      this.#audit.logRefusal({
+        code: 'peer_unproved',
+        by: null,
+        from: remote,
+        name,
+        certificateOf: nodeNames,
+      })
+      return ['WRONG_NODE', `your certificate is not valid for ${unproved}`]
+    }
+    if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)
+      return ['WRONG_CLUSTER', `this node belongs to cluster ${own.clusterId}`]
+    if (this.#deps.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
+    if (this.#isTooOld(hello)) return ['PROTOCOL_VERSION', TOO_OLD]
+    if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
+    if (hello.to !== null && hello.to !== own.dirId)
+      return ['WRONG_NODE', `connected to the wrong node: its directory id is ${own.dirId}`]
+    if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', oldCopyMessage(known.boot)]
+    return null
+  }
+
+  #isTooOld({ features }: PeerHello): boolean {
+    return levelFromFeatures(features) < this.#deps.plan.neededLevel
+  }
+
+  /** Begins a newer link of a directory, which ends the one before. */
+  #begin(known: KnownPeer, hello: PeerHello): InboundLink {
+    known.link?.end()
+    if (hello.boot > known.boot) this.#leave(known)
+    const link = new InboundLink(hello, {
+      received: (frame) => this.#listener.received(link.caller, frame),
+      now: this.#deps.now,
+      logSynced: () => this.#deps.journal.whenSynced(),
+      ended: () => {
+        if (known.link === link) known.link = null
+        this.#leave(known)
+      },
+      event: this.#deps.event,
+    })
+    known.boot = hello.boot
+    known.runId = hello.runId
+    known.link = link
+    known.linkNumber = hello.link
+    return link
+  }
+
+  #leave(known: KnownPeer): void {
+    const { caller } = known
+    known.caller = null
+    if (caller !== null) this.#listener.left(caller)
+  }
+
+  #forget(known: KnownPeer): void {
+    known.link?.end()
+    known.link = null
+    this.#leave(known)
+  }
+
+  #badFrame(connection: Connection, link: InboundLink | null, bytes: Uint8Array): void {
+    this.#deps.event({ code: 'peer_bad_frame', remote: connection.remote })
+    if (link === null && isIncompatibleHello(bytes)) this.#refuse(connection, 'PROTOCOL_VERSION', VERSIONS)
+    else if (link === null) this.#refuse(connection, 'BAD_FRAME', 'a frame could not be decoded')
+    else link.refuse('BAD_FRAME', 'a frame could not be decoded')
+  }
+
+  #refuse(connection: Connection, code: PeerRefusal, message: string): null {
+    connection.send(encodePeerFrame({ type: 'unwelcome', code, message }))
+    return this.#drop(connection)
+  }
+
+  #drop(connection: Connection): null {
+    this.#awaitingHello.delete(connection)
+    connection.close()
+    return null
+  }
+
+  /** Checks callers for silence. It counts ticks, not time: if this process stalls, its callers are not silent. */
+  #arm(): void {
+    this.#timer = this.#deps.timers.after(fixed.callerTickMs, () => {
+      for (const [connection, ticks] of this.#awaitingHello)
+        if (ticks >= fixed.callerSilentTicks) this.#drop(connection)
+        else this.#awaitingHello.set(connection, ticks + 1)
+      for (const { link } of this.#known.all()) link?.tick()
+      this.#arm()
+    })
+  }
+}
+
+function tryDecode(bytes: Uint8Array): PeerFrame | null {
+  try {
+    return decodePeerFrame(bytes)
+  } catch {
+    return null
+  }
+}
+
+/**
+ * Returns true if the caller's directory is an old copy of one that was met. That is so if its boot is lower, or if it does not know the
+ * life in which it was met. It is also so if, at its first start after that life, its log ended before the point that was known to be
+ * synced. Later starts prove nothing, as each makes the log of a copy longer.
+ */
+function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
+  if (hello.boot === known.boot) return hello.runId !== known.runId
+  if (hello.boot < known.boot) return true
+  const { earlierRuns } = hello
+  const seenIndex = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
+  // A directory names only its latest lives, and after very many starts the one in which it was met is no longer among them.
+  const isForgotten = earlierRuns.length >= limits.earlierRuns && known.boot < (earlierRuns.at(-1)?.[0] ?? 0)
+  if (seenIndex === -1) return !isForgotten
+  const recoveredLog = hello.earlierRuns[seenIndex - 1]?.[2] ?? hello.recoveredLog
+  return recoveredLog < known.syncedLog
+}
+
+const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`
+const TOO_OLD = "the cluster uses features that this node's version does not support: upgrade it"
+const REMOVED =
+  'this directory was removed from the cluster: to rejoin, start the node with an empty data directory'
+
+const oldCopyMessage = (boot: number): string =>
+  `this data directory is an old copy: it lacks state that a peer saw during boot ${boot} of this node`

@@ -1,0 +1,278 @@
+// The dialling side of a link: opens three connections to one peer and only sends on them. If one breaks, it dials all of them again.
+import {
+  type Channel,
+  channelOf,
+  channels,
+  groupMessageBytesMax,
+  type GroupMessage,
+  limits,
+  MESSAGES_HEADER_BYTES,
+  type PeerFrame,
+  type PeerHello,
+  type PeerRefusal,
+  isAllowedOnChannel,
+} from '@quorate/protocol'
+import type { Network, Random, Timer, Timers } from '@quorate/runtime'
+import { fixed } from '../../base/settings.ts'
+import type { Turn } from '../../base/turn.ts'
+import { AppendQueue } from './append-queue.ts'
+import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
+
+/** Pause between two attempts to reach a peer: doubles from min to max. */
+const REDIAL_MS_MIN = 20
+const REDIAL_MS_MAX = 500
+/** Longest time from the dial to the third welcome. */
+const HANDSHAKE_TIMEOUT_MS = 1_000
+/** 16 MiB: what may wait in the control connection to one peer. Beyond, frames for it are dropped, as all of them are repeated. */
+const CONTROL_BUFFER_BYTES = 16_777_216
+/** 16 MiB: appends to one peer that may wait for its credit. Beyond, some are dropped, as Raft repeats them. */
+export const APPEND_QUEUE_BYTES = 16_777_216
+/** 8 MiB: what may wait in the bulk connection to one peer. Beyond, frames are dropped, as what is missing is asked for or sent again. */
+const BULK_BUFFER_BYTES = 8_388_608
+
+export interface PeerLinkDeps {
+  /** Returns the address to dial this time. */
+  readonly address: () => string
+  readonly network: Network
+  readonly timers: Timers
+  readonly random: Random
+  readonly turn: Turn
+  /** Makes a hello for each dial, since each has a link number of its own, and the map's epoch changes. */
+  readonly hello: () => PeerHello
+  /** Returns why the node that answered is not the peer; null if it is. `certificateNames` are the nodes for which it has proved to speak. */
+  readonly verifyPeer?: (welcome: Welcome, certificateNames: readonly string[] | undefined) => string | null
+  /** Called when all three connections are welcomed. */
+  readonly welcomed: (welcome: Welcome) => void
+  /** Called when the peer refuses this node. It is dialled again later all the same. */
+  readonly refused: (code: PeerRefusal, message: string) => void
+  readonly lost: (reason: string) => void
+  /** Called when a dial failed. */
+  readonly dialFailed?: (reason: string) => void
+}
+
+/** The three connections of one dial. They are a link once all of them are welcomed (`ready`). */
+interface ChannelSet {
+  readonly connections: Readonly<Record<Channel, OutboundChannel>>
+  ready: boolean
+  probes: number
+}
+
+export class PeerLink {
+  readonly #deps: PeerLinkDeps
+  #channelSet: ChannelSet | null = null
+  #backoffMs: number = REDIAL_MS_MIN
+  /** Runs until the next dial. */
+  #timer: Timer | null = null
+  #ticks = 0
+  #address = ''
+  #closed = false
+  readonly #control: PeerFrame[] = []
+  readonly #messages: GroupMessage[] = []
+  readonly #appends = new AppendQueue(APPEND_QUEUE_BYTES)
+  readonly #bulk: PeerFrame[] = []
+
+  constructor(deps: PeerLinkDeps) {
+    this.#deps = deps
+    this.#dial()
+  }
+
+  /** The address dialled last. */
+  get address(): string {
+    return this.#address
+  }
+
+  /** The boot of the peer that answers; null while none does. */
+  get boot(): number | null {
+    return this.#channelSet?.ready === true
+      ? (this.#channelSet.connections.control.welcome?.boot ?? null)
+      : null
+  }
+
+  /** True if the peer is alive: all three connections were welcomed, and each of them answers. */
+  get ready(): boolean {
+    return this.#channelSet?.ready === true
+  }
+
+  /** True while a dial is under way. */
+  get isDialling(): boolean {
+    return this.#channelSet?.ready === false
+  }
+
+  /** Sends a frame at the end of the turn, messages of all groups together. It is lost if the peer cannot be reached. */
+  send(frame: PeerFrame): void {
+    if (!this.ready) return
+    if (frame.type === 'messages')
+      for (const message of frame.messages)
+        if (channelOf(message) === 'append') this.#appends.put(message)
+        else this.#messages.push(message)
+    else if (isAllowedOnChannel(frame, 'bulk')) this.#bulk.push(frame)
+    else this.#control.push(frame)
+    this.#deps.turn.at('peers', this.#flush)
+  }
+
+  /** Called when the peer has answered the heartbeat of that sequence. */
+  answered(sequence: number): void {
+    this.#channelSet?.connections.control.answered(sequence)
+  }
+
+  /** Sends a frame with the next one that has no time. */
+  sendLater(frame: PeerFrame): void {
+    if (this.ready) this.#control.push(frame)
+  }
+
+  /** Called at every tick of the node, `now` in monotonic ms. A timer for each link would wake an idle process more often. */
+  tick(now: number): void {
+    this.#ticks += 1
+    if (this.#channelSet === null || this.#ticks % fixed.probeTicks !== 0) return
+    const silent = this.#checkTimeout(this.#channelSet, now)
+    if (silent !== null) this.#broken(this.#channelSet, silent)
+  }
+
+  /** Called when the peer is at another address, or was restarted: ends the link and dials again at once. */
+  redial(): void {
+    if (this.#closed) return
+    const wasReady = this.ready
+    this.#end()
+    this.#backoffMs = REDIAL_MS_MIN
+    if (wasReady) this.#deps.lost('the peer has restarted')
+    this.#dial()
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#end()
+  }
+
+  readonly #flush = (): void => {
+    if (this.#channelSet?.ready !== true) return
+    const { control, append, bulk } = this.#channelSet.connections
+    this.#flushControl(control)
+    this.#flushAppends(append)
+    for (const frame of this.#bulk.splice(0)) if (bulk.bufferedBytes <= BULK_BUFFER_BYTES) bulk.send(frame)
+  }
+
+  /** Everything here is repeated sooner or later, so that it is not kept for a peer that does not read. */
+  #flushControl(control: OutboundChannel): void {
+    const [frames, messages] = [this.#control.splice(0), this.#messages.splice(0)]
+    if (control.bufferedBytes > CONTROL_BUFFER_BYTES) return
+    for (const frame of frames) control.send(frame)
+    let batch: GroupMessage[] = []
+    let bytes = MESSAGES_HEADER_BYTES
+    for (const message of messages) {
+      const size = groupMessageBytesMax(message)
+      if (batch.length > 0 && bytes + size > limits.frameBytes) {
+        control.send({ type: 'messages', messages: batch })
+        batch = []
+        bytes = MESSAGES_HEADER_BYTES
+      }
+      batch.push(message)
+      bytes += size
+    }
+    if (batch.length > 0) control.send({ type: 'messages', messages: batch })
+  }
+
+  /** Sends as many appends as the receiver's credit allows. The rest waits for more credit. */
+  #flushAppends(append: OutboundChannel): void {
+    const allBytes = MESSAGES_HEADER_BYTES + this.#appends.bytes
+    if (allBytes <= limits.frameBytes && append.unacknowledgedBytes + allBytes <= limits.appendCreditBytes) {
+      const messages = this.#appends.takeAll()
+      if (messages.length > 0) append.send({ type: 'messages', messages })
+      return
+    }
+    let batch: GroupMessage[] = []
+    let bytes = MESSAGES_HEADER_BYTES
+    for (let next = this.#appends.peek(); next !== undefined; next = this.#appends.peek()) {
+      const size = groupMessageBytesMax(next)
+      if (append.unacknowledgedBytes + bytes + size > limits.appendCreditBytes) break
+      if (batch.length > 0 && bytes + size > limits.frameBytes) {
+        append.send({ type: 'messages', messages: batch })
+        batch = []
+        bytes = MESSAGES_HEADER_BYTES
+        continue
+      }
+      this.#appends.take()
+      batch.push(next)
+      bytes += size
+    }
+    if (batch.length > 0) append.send({ type: 'messages', messages: batch })
+  }
+
+  #dial(): void {
+    this.#address = this.#deps.address()
+    const hello = this.#deps.hello()
+    const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => channelSet)
+    const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
+    const channelSet: ChannelSet = { connections, ready: false, probes: 0 }
+    this.#channelSet = channelSet
+  }
+
+  #channel(hello: PeerHello, channelSet: () => ChannelSet): OutboundChannel {
+    const { network, refused } = this.#deps
+    return new OutboundChannel({
+      network,
+      address: this.#address,
+      hello,
+      welcomed: () => this.#welcomed(channelSet()),
+      refused: (code, message) => {
+        this.#backoffMs = REDIAL_MS_MAX
+        refused(code, message)
+      },
+      progressed: () => {
+        if (this.#appends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
+      },
+      broken: (reason) => this.#broken(channelSet(), reason, hello.channel),
+    })
+  }
+
+  #welcomed(channelSet: ChannelSet): void {
+    const { control, append, bulk } = channelSet.connections
+    const [first, second, third] = [control.welcome, append.welcome, bulk.welcome]
+    if (channelSet !== this.#channelSet || first === null || second === null || third === null) return
+    // Another process may have taken over the address between two welcomes.
+    if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
+      return this.#broken(channelSet, 'the connections of one link reached different nodes')
+    for (const { nodeNames } of [control, append, bulk]) {
+      const mismatch = this.#deps.verifyPeer?.(first, nodeNames) ?? null
+      if (mismatch !== null) return this.#broken(channelSet, mismatch)
+    }
+    channelSet.ready = true
+    channelSet.probes = 0
+    this.#backoffMs = REDIAL_MS_MIN
+    this.#deps.welcomed(first)
+  }
+
+  /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
+  #checkTimeout(channelSet: ChannelSet, now: number): string | null {
+    channelSet.probes += 1
+    if (!channelSet.ready)
+      return channelSet.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS ? 'handshake timed out' : null
+    for (const channel of channels)
+      if (!channelSet.connections[channel].probe(now)) return `${channel}: timed out`
+    return null
+  }
+
+  /** Ends the link; `channel` is the connection that broke first. */
+  #broken(channelSet: ChannelSet, reason: string, channel?: Channel): void {
+    if (channelSet !== this.#channelSet) return
+    const wasReady = channelSet.ready
+    this.#end()
+    if (wasReady) this.#deps.lost(channel === undefined ? reason : `${channel}: ${reason}`)
+    else this.#deps.dialFailed?.(reason)
+    // The listener may have closed this link.
+    if (this.#closed) return
+    const delay = this.#backoffMs * (0.5 + this.#deps.random.next() / 2)
+    this.#backoffMs = Math.min(this.#backoffMs * 2, REDIAL_MS_MAX)
+    this.#timer = this.#deps.timers.after(delay, () => this.#dial())
+  }
+
+  #end(): void {
+    const channelSet = this.#channelSet
+    this.#channelSet = null
+    this.#timer?.cancel()
+    for (const connection of Object.values(channelSet?.connections ?? {})) connection.close()
+    this.#control.length = 0
+    this.#messages.length = 0
+    this.#appends.clear()
+    this.#bulk.length = 0
+  }
+}

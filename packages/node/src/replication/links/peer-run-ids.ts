@@ -1,0 +1,56 @@
+// The file of the lives in which the other members were met last. It lets this node recognise an old copy of a directory even if all nodes,
+// with that copy, were restarted at the same time (rule 10).
+import { BadFrameError, type DirId } from '@quorate/protocol'
+import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
+import { Packr } from 'msgpackr'
+import type { NodeContext } from '../../base/context.ts'
+
+/** Name of the file in the data directory. */
+const PEER_RUN_IDS_FILE = 'met'
+const FORMAT = 1
+const packr = new Packr({ useRecords: false })
+
+export type PeerRunId = readonly [dirId: DirId, boot: number, life: number]
+
+export interface PeerRunIdsDeps extends Pick<NodeContext, 'halt'> {
+  readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
+}
+
+export class PeerRunIds {
+  readonly #deps: PeerRunIdsDeps
+  #written: string | null = null
+
+  constructor(deps: PeerRunIdsDeps) {
+    this.#deps = deps
+  }
+
+  /** Reads the file. A damaged one counts as empty, as the members will be met again. Throws a `BadFrameError` if it has another format. */
+  read(): readonly PeerRunId[] {
+    try {
+      const bytes = this.#deps.storage.readFile(PEER_RUN_IDS_FILE)
+      return bytes === null ? [] : decodePeerRunIds(bytes)
+    } catch (error) {
+      if (error instanceof DamageError) return []
+      throw error
+    }
+  }
+
+  /** Writes the lives to be remembered from now on, if they have changed. */
+  persist(runIds: readonly PeerRunId[]): void {
+    const serialized = JSON.stringify(runIds)
+    if (serialized === this.#written) return
+    this.#written = serialized
+    this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
+      if (!isDiskFullError(error)) return this.#deps.halt(error)
+      // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
+      if (this.#written === serialized) this.#written = null
+    })
+  }
+}
+
+function decodePeerRunIds(bytes: Uint8Array): readonly PeerRunId[] {
+  const decoded: unknown = packr.unpack(bytes)
+  if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
+    throw new BadFrameError('the file "met" in the data directory has an unsupported format')
+  return decoded[1] as readonly PeerRunId[]
+}

@@ -1,0 +1,312 @@
+// The connections and heartbeats between this node and each of its peers: links out, callers in, and the heartbeat of each pair.
+import {
+  type DirId,
+  levelFromFeatures,
+  levels,
+  type MapNode,
+  type LeaderEligibility,
+  type HeartbeatAnswer,
+  type PairHeartbeat,
+  type PeerFrame,
+  type PeerRefusal,
+} from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { Tickable } from '../heartbeat/replica-ticks.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
+import type { Quiescence } from '../heartbeat/quiescence.ts'
+import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
+import type { Journal } from '../../base/journal.ts'
+import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
+import { Peer } from './peer.ts'
+import { ReadQuorum } from './read-quorum.ts'
+import { IdleHeartbeatSchedule } from './idle-heartbeats.ts'
+import { AddressGossip } from './address-gossip.ts'
+import { type AcceptorDeps, type InboundPeer, PeerAcceptor } from './peer-acceptor.ts'
+import type { ReadRounds } from '../heartbeat/read-rounds.ts'
+
+/** Calls from the links to the node. */
+export interface PeerTransportListener {
+  arrived(caller: InboundPeer): void
+  /** Called for every frame that is not about heartbeats. */
+  received(caller: InboundPeer, frame: PeerFrame): void
+  /** Called when a link to the peer has opened, to send there what the peer must know. */
+  linked(peer: DirId, mapEpoch: number): void
+  /** Called when a peer refuses this node, for example because its directory is an old copy. */
+  refused(code: PeerRefusal, message: string): void
+}
+
+export interface PeerTransportDeps
+  extends AcceptorDeps, MissingPeersDeps, Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn'> {
+  readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
+  readonly rounds: ReadRounds
+  readonly quiet: Pick<
+    Quiescence<QuiescibleReplica & Tickable>,
+    'receiver' | 'heartbeats' | 'prepareHeartbeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
+  >
+  readonly peerHealth: PeerHealth
+  /** The state of this node's disk, as peers are told. */
+  readonly eligibility: { readonly reported: LeaderEligibility }
+  readonly listener: PeerTransportListener
+}
+
+const replicationFrames: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk'])
+
+export class PeerTransport {
+  readonly acceptor: PeerAcceptor
+  readonly #deps: PeerTransportDeps
+  readonly #peers = new Map<DirId, Peer>()
+  readonly #missing: MissingPeers
+  readonly #gossip = new AddressGossip(this, this.#peers)
+  #stopped = false
+  readonly #idleSchedule: IdleHeartbeatSchedule
+  readonly #readQuorum: ReadQuorum
+  /** True if the newest heartbeats said that nothing happens here. */
+  #wasIdle = false
+
+  constructor(deps: PeerTransportDeps) {
+    this.#deps = deps
+    const { now, listener, quiet } = deps
+    this.#idleSchedule = new IdleHeartbeatSchedule(now)
+    this.#readQuorum = new ReadQuorum(deps, this.#peers, () => this.sendHeartbeats())
+    this.acceptor = new PeerAcceptor(deps, {
+      arrived: (caller) => {
+        this.#peers.get(caller.hello.dirId)?.helloReceived(caller.hello)
+        this.#gossip.peerConnected(caller.hello.dirId)
+        listener.arrived(caller)
+      },
+      left: (caller) => quiet.receiver.lost(caller.hello.dirId),
+      received: (caller, frame) => this.#received(caller, frame),
+    })
+    this.#missing = new MissingPeers(deps, this.#peers)
+  }
+
+  /** Keeps links to exactly these nodes, wherever each of them is. */
+  setNodes(nodes: readonly MapNode[]): void {
+    this.acceptor.mapChanged()
+    const wanted = new Set(nodes.map(({ dirId }) => dirId))
+    this.#deps.peerHealth.setMembers(wanted)
+    for (const [dirId, { link }] of this.#peers) {
+      if (wanted.has(dirId)) continue
+      link.close()
+      this.#missing.forget(dirId)
+      this.#peers.delete(dirId)
+    }
+    const readdressed: DirId[] = []
+    for (const node of nodes) {
+      const known = this.#peers.get(node.dirId)
+      if (known !== undefined && known.node.peerAddress !== node.peerAddress) readdressed.push(node.dirId)
+      if (known === undefined) this.#add(node)
+      else known.update(node)
+    }
+    for (const dirId of readdressed) this.#gossip.broadcastAddressOf(dirId)
+  }
+
+  /**
+   * Sends a frame to the peer. It is lost if the peer cannot be reached, or is null because the map does not name the receiver's node. What
+   * belongs into logs is also lost if the peer has not said that it can read it: an older version would skip it, and count it as applied.
+   */
+  send(peer: DirId | null, frame: PeerFrame): void {
+    const known = peer === null ? undefined : this.#peers.get(peer)
+    if (peer === null || known === undefined) return
+    if (replicationFrames.has(frame.type) && !this.#canRead(peer, known.link.boot)) return
+    known.link.send(frame)
+  }
+
+  #canRead(peer: DirId, boot: number | null): boolean {
+    const peerLevel = boot === null ? null : this.acceptor.levelOf(peer, boot)
+    return peerLevel !== null && peerLevel >= this.#deps.plan.neededLevel
+  }
+
+  /** Called when another member says that it reaches the peer at this address. */
+  addressHintReceived(peer: DirId, address: string): void {
+    this.#peers.get(peer)?.addressHintReceived(address)
+  }
+
+  /** Returns the level that the peer told; null if it is not connected. */
+  readonly levelOf = (peer: DirId): number | null => this.acceptor.levelOf(peer)
+
+  /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
+  linkedBoot(peer: DirId, level: number): number | null {
+    const boot = this.#peers.get(peer)?.link.boot ?? null
+    return boot !== null && (this.acceptor.levelOf(peer, boot) ?? -1) >= level ? boot : null
+  }
+
+  broadcast(frame: PeerFrame): void {
+    for (const peer of this.#peers.values()) peer.link.send(frame)
+  }
+
+  /** Sends a frame that has time to all peers: nodes at rest are not woken for it. */
+  broadcastLater(frame: PeerFrame): void {
+    for (const { link } of this.#peers.values())
+      if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
+      else link.send(frame)
+  }
+
+  /** Called at every tick of the node. */
+  tick(): void {
+    for (const { link } of this.#peers.values()) link.tick(this.#deps.now())
+    this.#missing.tick()
+    if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.sendHeartbeats()
+  }
+
+  /**
+   * Sends heartbeats now, which begins the next read round. `forReads`: they leave before their time, only to as many peers as it takes, and
+   * not to one so far away that its heartbeat would be forgotten before the answer comes.
+   */
+  sendHeartbeats(forReads = false): void {
+    if (this.#stopped) return
+    const { rounds, quiet, clock, journal } = this.#deps
+    const { receiver, heartbeats } = quiet
+    const { confirmedAge, isIdle: isLocalIdle } = quiet.prepareHeartbeat()
+    const round = rounds.begin()
+    // Answers to a calm node came with the next heartbeat. They do not tell who is fast.
+    if (forReads && !this.#wasIdle) this.#readQuorum.begin()
+    else this.#readQuorum.beginFull()
+    this.#wasIdle = isLocalIdle
+    const idle =
+      isLocalIdle && !forReads && [...this.#peers.values()].every(({ link, isIdle }) => isIdle && link.ready)
+    let isIdleAnnounced = idle
+    for (const [dirId, peer] of this.#peers) {
+      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
+        continue
+      const { answers, answersBoot } = receiver.newest(dirId)
+      const { deferredAnswer } = peer
+      peer.deferredAnswer = null
+      const fields = {
+        answers,
+        answersBoot,
+        syncedLog: journal.syncedPosition,
+        wallMs: clock.wallMs(),
+        confirmedAge,
+        allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,
+        // An answer to an earlier life of the peer would be useless to it.
+        confirms:
+          deferredAnswer !== null &&
+          deferredAnswer.boot === answersBoot &&
+          deferredAnswer.sequence === answers,
+        idle,
+      }
+      const heartbeat = heartbeats.make(dirId, round, fields)
+      isIdleAnnounced &&= heartbeat.idle
+      peer.link.send(heartbeat)
+    }
+    this.#idleSchedule.heartbeatsSent(isIdleAnnounced)
+  }
+
+  /** Begins a read round at the end of this turn if reads wait and none is in flight. */
+  readonly sendHeartbeatsIfDue = (): void => {
+    if (this.#deps.rounds.due) this.sendHeartbeats(true)
+  }
+
+  close(): void {
+    this.#stopped = true
+    this.#readQuorum.close()
+    for (const peer of this.#peers.values()) peer.link.close()
+    this.#missing.close()
+    this.acceptor.close()
+  }
+
+  #add(node: MapNode): void {
+    const { quiet, listener } = this.#deps
+    const peer = new Peer(node, this.#deps, this.acceptor, ({ mapEpoch }) => {
+      this.#idleSchedule.end()
+      quiet.heartbeats.reconnected(node.dirId)
+      listener.linked(node.dirId, mapEpoch)
+      this.#gossip.peerConnected(node.dirId)
+    })
+    this.#peers.set(node.dirId, peer)
+    // The member may have called before the map named it, and from another address than the map has.
+    const hello = this.acceptor.helloOf(node.dirId)
+    if (hello !== undefined && hello.peerAddress !== node.peerAddress) peer.helloReceived(hello)
+  }
+
+  #received(caller: InboundPeer, frame: PeerFrame): void {
+    if (frame.type === 'heartbeat') this.#heartbeat(caller, frame)
+    else if (frame.type === 'heartbeatAnswer') this.#answer(caller.hello.dirId, frame)
+    else this.#deps.listener.received(caller, frame)
+  }
+
+  #heartbeat(caller: InboundPeer, heartbeat: PairHeartbeat): void {
+    const { dirId, boot, features } = caller.hello
+    const { quiet, clock, eligibility, peerHealth } = this.#deps
+    peerHealth.recordClock(
+      dirId,
+      heartbeat.wallMs,
+      this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers),
+    )
+    peerHealth.recordIdle(dirId, heartbeat.idle)
+    if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
+    const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
+      wallMs: clock.wallMs(),
+      eligibility: eligibilityFor(features, eligibility.reported),
+    })
+    if (answer === null) return
+    const known = this.#peers.get(dirId)
+    if (known === undefined) return
+    known.hasSentHeartbeat = true
+    known.deferredAnswer = canPiggyback(heartbeat, answer) ? answer : null
+    known.isIdle = heartbeat.allowsDelayedAck
+    if (known.deferredAnswer === null) known.link.send(answer)
+    else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.sendHeartbeats()
+  }
+
+  /** Handles a heartbeat that is also the answer to one of this node's. */
+  #confirmed(peer: DirId, { answersBoot: boot, answers: sequence, wallMs }: PairHeartbeat): void {
+    const setNumber = this.#deps.quiet.heartbeats.setNumberOf(peer, sequence)
+    if (setNumber === null) return
+    this.#answer(peer, {
+      type: 'heartbeatAnswer',
+      boot,
+      setNumber,
+      sequence,
+      wallMs,
+      eligibility: 'fit',
+      exceptions: [],
+    })
+  }
+
+  #answer(peer: DirId, answer: HeartbeatAnswer): void {
+    const { quiet, rounds, turn, peerHealth, boot } = this.#deps
+    peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
+    peerHealth.recordEligibility(peer, answer.eligibility)
+    // An answer to an earlier life of this node confirms nothing now.
+    if (answer.boot !== boot) return
+    this.#peers.get(peer)?.link.answered(answer.sequence)
+    if (!quiet.heartbeats.answered(peer, answer)) return
+    quiet.confirmed()
+    this.#checkRoundComplete()
+    if (rounds.due) turn.at('read', this.sendHeartbeatsIfDue)
+  }
+
+  /** Returns when this node's heartbeat of that boot and sequence left: what answers it was said later. -Infinity if that is not known. */
+  #sentAt(peer: DirId, boot: number, sequence: number): number {
+    if (boot !== this.#deps.boot) return -Infinity
+    return this.#deps.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
+  }
+
+  #checkRoundComplete(): void {
+    const { rounds, quiet } = this.#deps
+    const { awaited } = rounds
+    if (awaited === null) return
+    for (const [dirId, { link }] of this.#peers)
+      if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
+        return
+    rounds.completeRound()
+    // Somebody who was asked does not confirm a group, so the others may have to.
+    if (this.#readQuorum.isPartial) this.sendHeartbeats()
+  }
+}
+
+/**
+ * Returns true if the answer can wait for the next heartbeat: the peer is in no hurry, and the answer brings no news, so that a single bit
+ * can stand for it.
+ */
+const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolean =>
+  heartbeat.allowsDelayedAck &&
+  answer.setNumber === heartbeat.setNumber &&
+  answer.exceptions.length === 0 &&
+  answer.eligibility === 'fit'
+
+/** Returns the fitness as a peer with these features knows it. Older versions know no `stopping`: a node that stops does its part until it has. */
+export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
+  fitness === 'stopping' && levelFromFeatures(features) < levels.stoppingNodes ? 'fit' : fitness

@@ -1,0 +1,132 @@
+// Another member of the cluster: its addresses, and the link to it.
+import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { PeerHandshake } from './handshake.ts'
+import type { Welcome } from './outbound-channel.ts'
+import type { PeerAcceptor } from './peer-acceptor.ts'
+import { PeerLink } from './peer-link.ts'
+import { PeerAddresses } from './peer-addresses.ts'
+import { uncertifiedName } from './certificate-names.ts'
+
+export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
+  readonly handshake: Pick<PeerHandshake, 'hello'>
+  readonly listener: { refused(code: PeerRefusal, message: string): void }
+}
+
+/** Different refusals that are reported before the peer is reached. */
+const REFUSALS_MAX = 16
+
+export class Peer {
+  readonly addressBook: PeerAddresses
+  readonly link: PeerLink
+  /** True once a heartbeat has come since the link is there: only then answers to this node's heartbeats may wait. */
+  hasSentHeartbeat = false
+  /** True if the peer, too, has nothing to do. */
+  isIdle = false
+  /** An answer that waits for the next heartbeat to the peer. */
+  deferredAnswer: HeartbeatAnswer | null = null
+  readonly #deps: PeerDeps
+  readonly #acceptor: PeerAcceptor
+  #node: MapNode
+  readonly #refusals = new Set<string>()
+
+  constructor(node: MapNode, deps: PeerDeps, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
+    const { peerNetwork, timers, random, turn, handshake } = deps
+    this.#node = node
+    this.#deps = deps
+    this.#acceptor = acceptor
+    this.addressBook = new PeerAddresses(node.peerAddress)
+    this.link = new PeerLink({
+      network: peerNetwork,
+      timers,
+      random,
+      turn,
+      hello: () => handshake.hello(node.dirId),
+      address: () => this.addressBook.next(),
+      verifyPeer: (welcome, certificateNames) =>
+        this.#certificateMismatch(certificateNames) ?? this.#identityMismatch(welcome),
+      welcomed: (welcome) => {
+        this.#welcomed()
+        welcomed(welcome)
+      },
+      refused: (code, message) => this.#refused(code, message),
+      dialFailed: (reason) => this.addressBook.failed(this.link.address, reason),
+      lost: (reason) => deps.event({ code: 'peer_lost', peer: node.dirId, reason }),
+    })
+  }
+
+  /** The peer as the shard map has it. */
+  get node(): MapNode {
+    return this.#node
+  }
+
+  /** Called when the map changed. A link on which the peer answers stays, whatever address the map has. */
+  update(node: MapNode): void {
+    this.#node = node
+    if (this.addressBook.add('map', node.peerAddress) && !this.link.ready) this.link.redial()
+  }
+
+  /**
+   * Called when the peer has connected to this node and named its address. Dials it at once if there is no link yet, or one to an earlier
+   * life of the peer.
+   */
+  helloReceived({ boot, peerAddress }: PeerHello): void {
+    const isNewAddress = this.addressBook.add('peer', peerAddress)
+    const { ready, isDialling, boot: linked } = this.link
+    if (ready ? (linked ?? 0) < boot : isNewAddress || !isDialling) this.link.redial()
+  }
+
+  /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
+  addressHintReceived(address: string): void {
+    if (this.addressBook.add('sighting', address) && !this.link.ready) this.link.redial()
+  }
+
+  /** Called when a node answered for the peer at an unknown address. */
+  answeredAt(address: string, welcome: Welcome): void {
+    const mismatch = this.#identityMismatch(welcome)
+    if (mismatch !== null) return this.addressBook.failed(address, mismatch)
+    if (this.link.ready) return
+    const { dirId: peer, name, peerAddress: known } = this.#node
+    this.#deps.event({ code: 'peer_found', peer, name, address, known })
+    this.addressBook.reached(address)
+    this.link.redial()
+  }
+
+  /**
+   * Returns why the node that answered is not the peer: it has another directory, or an older copy than the one that was met. Null if it is
+   * the peer.
+   */
+  #identityMismatch({ dirId, boot }: Welcome): string | null {
+    if (dirId !== this.#node.dirId) return `a different node answered (directory id ${dirId})`
+    return boot < this.#acceptor.bootOf(dirId)
+      ? `an outdated instance of the peer answered (boot ${boot})`
+      : null
+  }
+
+  #certificateMismatch(certificateNames: readonly string[] | undefined): string | null {
+    const { dirId, name } = this.#node
+    const certificateMismatch = uncertifiedName(certificateNames, { name: null, dirId, mapped: name })
+    return certificateMismatch === null
+      ? null
+      : `the peer's certificate is not valid for ${certificateMismatch}`
+  }
+
+  #welcomed(): void {
+    this.hasSentHeartbeat = false
+    this.isIdle = false
+    this.#refusals.clear()
+    this.addressBook.reached(this.link.address)
+  }
+
+  /** Reports each refusal once, as the peer is dialled again and again. */
+  #refused(code: PeerRefusal, message: string): void {
+    const { dirId: peer } = this.#node
+    const { address } = this.link
+    const refusal = `${address} ${code} ${message}`
+    if (!this.#refusals.has(refusal) && this.#refusals.size < REFUSALS_MAX) {
+      this.#refusals.add(refusal)
+      this.#deps.event({ code: 'peer_refused', peer, address, reason: code, message })
+    }
+    this.#deps.listener.refused(code, message)
+  }
+}

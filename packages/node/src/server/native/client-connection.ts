@@ -1,0 +1,469 @@
+// One client's connection: first a hello, then requests to any group. Each is answered exactly once (rule 19).
+import assert from 'node:assert/strict'
+import {
+  negotiateProtocol,
+  type Answer,
+  type ClientFrame,
+  type ClientReply,
+  clientRequestBytes,
+  type ClientRequest,
+  type CopyFrame,
+  decodeClientFrame,
+  FEATURE_OVERLOAD_REASONS,
+  type LockRequest,
+  FEATURE_PACKED_MAPS,
+  FEATURE_PINNED_IN_PAGES,
+  FEATURE_SLOT_MOVES,
+  NODE_FEATURES,
+  isIncompatibleHello,
+  type OverloadReason,
+  transientCopy,
+  PROTOCOL_VERSION_MAX,
+  PROTOCOL_VERSION_MIN,
+  type Right,
+  type ShardMap,
+  type SlotEncoding,
+} from '@quorate/protocol'
+import { type Connection, messageOf } from '@quorate/runtime'
+import { admitWrite } from './admit-write.ts'
+import { CopyRequests } from './copy-requests.ts'
+import { fitCommandAnswers } from './fit-answers.ts'
+import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
+import type { MapFrames } from './map-frames.ts'
+import { ClientMapState } from './map-pushes.ts'
+import { NearRequests, type NearRequestsDeps } from './near-requests.ts'
+import type { AccessControl } from '../access/access.ts'
+import { type Caller, mayRead, mayReadPrefix, haveSameReadAccess } from '../access/caller.ts'
+import type { TokenUses } from '../access/token-uses.ts'
+import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
+import type { ServedShard, Service } from '../service.ts'
+import type { Requester } from '../../base/requests.ts'
+import type { FairQueuing } from '../fairness/fair-queuing.ts'
+import type { Turn } from '../../base/turn.ts'
+import { localOnlyMessage, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
+import { Outbox, type Outgoing } from './outbox.ts'
+import { SessionOwnership } from './session-ownership.ts'
+import { beginRead, cloneRead, type ClientRead, timeOf } from './read-request.ts'
+import { RequestBudget } from './request-budget.ts'
+import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
+import { SlotHints } from './slot-hints.ts'
+import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
+import type { ClientReport, RequestKind } from '../../status.ts'
+import type { RequestCounts } from '../../observability/request-counts.ts'
+import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
+import { Refusals } from './refusals.ts'
+
+/** Unanswered requests of one connection, and 64 MiB of their sections and keys. Beyond, requests are refused as OVERLOADED. */
+const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
+
+type WriteRequest = Extract<ClientRequest, { type: 'write' }>
+
+/** How a request ends; one of these is called, once. */
+interface Responder {
+  readonly reply: (reply: ClientReply) => void
+  readonly refused: (code: Rejection) => void
+  readonly denied: () => void
+}
+
+export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
+  readonly service: Service
+  readonly watches: WatchRequestsDeps['watches']
+  readonly turn: Turn
+  /** The budget of all connections of this node. */
+  readonly budget: RequestBudget
+  readonly counts: RequestCounts
+  readonly overloads: OverloadCounts
+  /** Shared by all connections of this node. */
+  readonly frames: MapFrames
+  readonly access: Pick<AccessControl, 'callerOf'>
+  readonly hot: Pick<HotKeySampler, 'counts'>
+  readonly fairQueuing: Pick<FairQueuing, 'open'>
+}
+
+export class ClientConnection {
+  readonly map: ClientMapState = new ClientMapState()
+  readonly #connection: Connection
+  readonly #deps: ClientConnectionDeps
+  readonly #outbox: Outbox
+  readonly #watches: WatchRequests
+  readonly #operator: OperatorRequests
+  readonly #budget: RequestBudget
+  readonly #throttle: RequestThrottle
+  readonly #refusals: Refusals
+  /** Null for a client that knows no hints. */
+  #hints: SlotHints | null = null
+  #slotForm: SlotEncoding = 'runs'
+  #readsPinned = false
+  readonly #sessions = new SessionOwnership()
+  /** Null for a client that has asked for no copy, as most do. */
+  #copies: CopyRequests | null = null
+  /** Null for a client that has asked for no lock. */
+  #locks: LockRequests | null = null
+  /** Null for a client that has shown no near cache. */
+  #near: NearRequests | null = null
+  /** Null until it has said hello. */
+  #caller: Caller | null = null
+  readonly #connectedAt: number
+  #done = 0
+  #lastReceivedAt: number
+
+  constructor(connection: Connection, deps: ClientConnectionDeps) {
+    this.#connection = connection
+    this.#deps = deps
+    this.#outbox = new Outbox(connection, this, deps.service)
+    this.#refusals = new Refusals(deps.overloads)
+    this.#watches = new WatchRequests(connection, this.#outbox, deps)
+    this.#operator = new OperatorRequests(connection, this.#outbox, deps)
+    this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
+    this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
+      begin: (arrival, ticket) => this.#begin(arrival, ticket),
+      overloaded: (arrival) => this.#shed(arrival),
+    })
+    this.#lastReceivedAt = deps.service.now()
+    this.#connectedAt = this.#lastReceivedAt
+  }
+
+  /** Null before it has said hello. */
+  get report(): ClientReport | null {
+    if (this.#caller === null) return null
+    return {
+      address: this.#connection.remote,
+      token: this.#caller.name,
+      connectedMsAgo: Math.round(this.#deps.service.now() - this.#connectedAt),
+      underWay: this.#budget.requests,
+      done: this.#done,
+      heldMs: Math.round(this.#throttle.flow.heldMs),
+    }
+  }
+
+  /** Notes that its token was in use until something was last heard of it. */
+  recordTokenUse(uses: TokenUses): void {
+    uses.record(this.#caller?.name ?? null, this.#lastReceivedAt)
+  }
+
+  /** Monotonic ms since which nothing has come; null while a request is unanswered or a watch is open. */
+  get idleSince(): number | null {
+    return this.#budget.idle && this.#watches.isIdle ? this.#lastReceivedAt : null
+  }
+
+  receive(bytes: Uint8Array): void {
+    if (this.#outbox.isClosed) return
+    this.#lastReceivedAt = this.#deps.service.now()
+    let frame: ClientFrame
+    try {
+      frame = decodeClientFrame(bytes)
+    } catch (error) {
+      if (this.#caller === null && isIncompatibleHello(bytes))
+        return this.#refuse('PROTOCOL_VERSION', VERSIONS)
+      return this.#refuse('BAD_FRAME', messageOf(error))
+    }
+    if (frame.type === 'hello') return this.#hello(frame)
+    const caller = this.#caller
+    if (caller === null) return this.#refuse('BAD_FRAME', 'the first frame is not a hello')
+    if (frame.type === 'status')
+      return this.#outbox.send({
+        type: 'status',
+        requestId: frame.requestId,
+        json: this.#deps.service.statusJson(caller.rights.has('admin')),
+      })
+    if (frame.type === 'admin') return this.#operator.admin(frame, caller)
+    if (frame.type === 'operate') return this.#operator.operate(frame, caller)
+    if (frame.type === 'locks') return this.#lock(frame.requests, caller)
+    if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
+    if (frame.type === 'copy') return this.#copy(frame, caller)
+    if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
+    if (frame.type !== 'requests')
+      return this.#nearOf(caller).receive(frame)
+        ? undefined
+        : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
+    this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#lastReceivedAt)
+    for (const request of frame.requests) this.#request(request)
+  }
+
+  /**
+   * Sends a sign of life if the client waits for an answer and has heard nothing since `before`: it would take this node for dead, and close a
+   * connection that every other client of a busy node wants to have, too.
+   */
+  sendKeepalive(before: number): void {
+    if (!this.#budget.idle && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
+  }
+
+  pushMap(map: ShardMap): void {
+    this.map.pushed(map, this.#deps.service.now())
+    this.#outbox.sendBytes(this.#deps.frames.push(map, this.#slotForm))
+  }
+
+  /** Called when tokens have changed: ends the connection if its own lets nobody in any more. */
+  checkAccess(): void {
+    if (this.#caller === null || this.#outbox.isClosed) return
+    const before = this.#caller
+    this.#caller = this.#admit()
+    if (this.#caller === null) return
+    if (!haveSameReadAccess(before, this.#caller)) this.#near?.client.endHolders()
+    this.#throttle.flow.useToken(this.#caller.name)
+    this.#locks?.checkAccess(this.#caller)
+    this.#sessions.authenticated(this.#caller)
+    this.#watches.checkAccess(this.#caller)
+    this.#deps.turn.at('clients', this.#flush)
+  }
+
+  /** Called when the client is gone: later answers are dropped. */
+  ended(): void {
+    this.#outbox.close()
+    this.#throttle.close()
+    this.#locks?.closed()
+    this.#copies?.close()
+    this.#watches.close()
+    this.#near?.client.closed()
+  }
+
+  close(): void {
+    this.ended()
+    this.#connection.close()
+  }
+
+  #hello(hello: Extract<ClientFrame, { type: 'hello' }>): void {
+    const { clusterId, name, boot } = this.#deps.service.identity()
+    const map = this.#deps.service.map()
+    const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax)
+    if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
+    // This comes before the token, which a rebuilt cluster does not know. So the message must not reveal the cluster's id.
+    if (hello.clusterId !== null && clusterId !== null && hello.clusterId !== clusterId)
+      return this.#refuse('WRONG_CLUSTER', 'this node belongs to another cluster')
+    const caller = this.#admit()
+    if (caller === null) return
+    if (clusterId === null || map === null || map.epoch === 0)
+      return this.#refuse('NO_LEADER', 'this node has not joined a cluster yet')
+    this.#caller = caller
+    this.#throttle.flow.useToken(caller.name)
+    this.map.welcomed(map)
+    if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
+    if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
+    this.#readsPinned = (hello.features & FEATURE_PINNED_IN_PAGES) !== 0
+    this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
+    const features = NODE_FEATURES
+    const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
+    this.#outbox.sendBytes(this.#deps.frames.welcome(welcome, this.#slotForm))
+  }
+
+  /** Finds out who is there. Returns null, and ends the connection, for somebody who is not let in. */
+  #admit(): Caller | null {
+    const { access, audit } = this.#deps
+    const found = access.callerOf(this.#connection)
+    if ('code' in found) {
+      audit.logRefusal({
+        code: 'access_refused',
+        by: this.#caller?.name ?? null,
+        from: this.#connection.remote,
+        reason: found.message,
+      })
+      this.#refuse(found.code, found.message)
+      return null
+    }
+    return found
+  }
+
+  /** Notes that somebody wanted what his token does not allow. No key is named. */
+  #denied({ name }: Caller, right: Right): void {
+    this.#deps.audit.logRefusal({ code: 'right_refused', by: name, from: this.#connection.remote, right })
+  }
+
+  #lock(requests: readonly LockRequest[], caller: Caller): void {
+    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
+    if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
+  }
+
+  #copy({ requestId, request }: CopyFrame, caller: Caller): void {
+    const { service, audit, overloads } = this.#deps
+    const { remote, listensAt } = this.#connection
+    this.#copies ??= new CopyRequests({
+      service,
+      overloads,
+      denied: (who, right) => this.#denied(who, right),
+      audit: (who, { type, group }) =>
+        audit.operation(JSON.stringify({ do: type === 'begin' ? 'copy' : type, group }), who.name, remote),
+      sendMap: () => {
+        const map = service.map()
+        if (map !== null && map.epoch > this.map.epoch) this.pushMap(map)
+      },
+      localOnlyMessage: () => localOnlyMessage(listensAt),
+    })
+    void this.#copies
+      .answer(request, caller)
+      .then((answer) => this.#outbox.send({ type: 'copied', requestId, answer }))
+  }
+
+  #nearOf({ name }: Caller): NearRequests {
+    const wire = this.#connection
+    this.#near ??= new NearRequests(
+      { address: wire.remote, token: name, wire, notify: this.#queue },
+      this.#deps,
+    )
+    return this.#near
+  }
+
+  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: Responder): void {
+    const isAllowed =
+      request.type === 'read'
+        ? mayRead(caller, request.section.keys)
+        : mayReadPrefix(caller, request.section.prefix)
+    if (!isAllowed) return end.denied()
+    const { counts } = this.#deps.hot
+    if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
+      counts.read(request.section.keys)
+    const own = cloneRead(request)
+    const reserve = (answers: readonly Answer[]): OverloadReason | null => {
+      this.#hints?.answered(request.section.group, own, answers)
+      return this.#outbox.reserve(answers)
+    }
+    const refused = (code: Rejection): void => {
+      if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
+      end.refused(code)
+    }
+    const near = request.type === 'read' ? request.near : undefined
+    const nearCaller = (near === undefined ? this.#near : this.#nearOf(caller))?.caller(
+      near?.wantsTracking === true,
+    )
+    beginRead(shard, own, nearCaller ?? null, {
+      reply: end.reply,
+      refused,
+      reserve,
+      readsPinned: this.#readsPinned,
+    })
+  }
+
+  #request(request: ClientRequest): void {
+    const bytes = clientRequestBytes(request)
+    if (this.#budget.take(bytes)) this.#throttle.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
+    else this.#overloaded(request, this.#budget.reasonFor(bytes))
+  }
+
+  /** Ends a request that has not begun, and never will. */
+  #shed({ request, bytes }: Arrival): void {
+    this.#budget.release(bytes)
+    // The requests of a client that has gone are given up too, which says nothing about the load.
+    if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
+  }
+
+  #overloaded({ type, requestId }: ClientRequest, reason: OverloadReason): void {
+    this.#reply(kindOf(type), { type: 'refused', requestId, ...this.#refusals.report(reason), leader: null })
+  }
+
+  /** Hands a request to its shard, with the rights that the token has now: they may have changed while the request waited. */
+  #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
+    const caller = this.#caller
+    assert(caller !== null, 'a request started on a refused connection')
+    const { requestId, type } = request
+    const group = groupOf(request)
+    const kind = kindOf(type)
+    const reply = (given: ClientReply): void => {
+      this.#budget.release(bytes)
+      if (ticket !== null) this.#throttle.replied(ticket, type, given)
+      if (given.type !== 'refused')
+        this.#deps.counts.recordDuration(type, this.#deps.service.now() - arrivedAt)
+      this.#reply(kind, given)
+      if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
+    }
+    const refused = (code: Rejection): void =>
+      reply({
+        type: 'refused',
+        requestId,
+        ...this.#refusals.report(code),
+        leader: this.#deps.service.leaderHint(group),
+      })
+    const shard = this.#deps.service.shard(group)
+    if (shard === null) {
+      if (this.#deps.service.isMapped(group)) return refused('NOT_LEADER')
+      this.#hints?.refused(group, request)
+      return refused('WRONG_SHARD')
+    }
+    const denied = (): void => {
+      this.#denied(caller, kind)
+      refused('NOT_ALLOWED')
+    }
+    const end: Responder = { reply, refused, denied }
+    if (request.type === 'write') this.#write(request, caller, shard, end)
+    else this.#read(request, caller, shard, end)
+  }
+
+  #write(
+    request: WriteRequest,
+    caller: Caller,
+    shard: ServedShard,
+    { reply, refused, denied }: Responder,
+  ): void {
+    const { requestId, group } = request
+    const section = transientCopy(request.section)
+    const own: WriteRequest = { type: 'write', requestId, group, section }
+    const { leaderTime } = shard
+    const { service } = this.#deps
+    const admission = admitWrite(section, { group, caller, leaderTime, service })
+    if (admission.type === 'refused') return refused(admission.code)
+    if (admission.type === 'denied') return denied()
+    if (admission.type === 'late')
+      return reply({
+        type: 'refused',
+        requestId,
+        code: 'LATE',
+        leader: null,
+        leaderTime: admission.leaderTime,
+      })
+    const { header } = admission
+    // Another node will lead the shard by the time that the client asks there, and looks then.
+    if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
+      return refused('SESSION_EXPIRED')
+    if (leaderTime !== null) this.#deps.hot.counts?.changed(section)
+    const requester: Requester = {
+      answers: (whole) => {
+        this.#hints?.answered(group, own, whole)
+        this.#noteOpened(whole, caller)
+        reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: fitCommandAnswers(whole) })
+      },
+      refused: (code) => {
+        if (code === 'MOVED') this.#hints?.refused(group, own)
+        refused(code)
+      },
+      open: (code) => reply({ type: 'open', requestId, code, leader: this.#deps.service.leaderHint(group) }),
+    }
+    shard.write(section, header, requester, this.#near?.client ?? null)
+  }
+
+  #noteOpened([answer]: readonly Answer[], caller: Caller): void {
+    if (answer?.type === 'applied' && answer.result.type === 'sessionOpened')
+      this.#sessions.opened(answer.result.session, caller)
+  }
+
+  #reply(kind: RequestKind, reply: ClientReply): void {
+    this.#deps.counts.replied(kind, reply)
+    this.#done += 1
+    this.#queue(reply)
+  }
+
+  readonly #queue = (reply: Outgoing): void => {
+    this.#outbox.queue(reply)
+    this.#deps.turn.at('clients', this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    this.#sendReplies()
+    this.#throttle.endReplied()
+  }
+
+  /** Sends the replies that wait, behind the hints and grants that the client needs for them. */
+  #sendReplies(): void {
+    const hints = this.#hints?.take() ?? []
+    if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
+    for (const grants of this.#sessions.takeGrants()) this.#outbox.send({ type: 'grants', grants })
+    this.#outbox.flush()
+    this.#throttle.repliesSent()
+  }
+
+  #refuse(code: PlainErrorCode, message: string): void {
+    this.#outbox.send({ type: 'unwelcome', code, message })
+    this.close()
+  }
+}
+
+const kindOf = (type: ClientRequest['type']): RequestKind => (type === 'write' ? 'write' : 'read')
+
+const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

@@ -1,0 +1,165 @@
+// Answers what one client asks about copies of shards: who may have one, which are his, and when they end.
+import {
+  type CopyAnswer,
+  type ShardCopyRequest,
+  describeOverload,
+  errorCodes,
+  type GroupId,
+  isOverloadReason,
+  type OverloadReason,
+  overloadReasons,
+  type Right,
+} from '@quorate/protocol'
+import { isError, messageOf } from '@quorate/runtime'
+import type { Caller } from '../access/caller.ts'
+import type { ServedShard, Service, ShardCopy } from '../service.ts'
+import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
+
+type Begin = Extract<ShardCopyRequest, { type: 'begin' }>
+type Raise = Extract<ShardCopyRequest, { type: 'raise' }>
+
+export interface CopyRequestsDeps {
+  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'copyShard' | 'raiseVersions'>
+  /** Notes that somebody wanted what his token does not allow. */
+  readonly denied: (caller: Caller, right: Right) => void
+  /** Notes that somebody reads a whole shard, or raises its versions. */
+  readonly audit: (caller: Caller, request: Begin | Raise) => void
+  /** Sends the newest shard map, unless the client has it. */
+  readonly sendMap: () => void
+  readonly overloads: OverloadCounts
+  /** Why changes of the cluster are not taken from somebody without a token. */
+  readonly localOnlyMessage: () => string
+}
+
+type Refused = Extract<CopyAnswer, { type: 'refused' }>
+
+/** The copies of one connection. They end with it. */
+export class CopyRequests {
+  readonly #deps: CopyRequestsDeps
+  readonly #copies = new Map<number, ShardCopy>()
+  #lastCopyId = 0
+  #isClosed = false
+
+  constructor(deps: CopyRequestsDeps) {
+    this.#deps = deps
+  }
+
+  /** Never rejects: what went wrong is in the answer. */
+  async answer(request: ShardCopyRequest, caller: Caller): Promise<CopyAnswer> {
+    try {
+      if (request.type === 'begin') return await this.#begin(request, caller)
+      if (request.type === 'raise') return await this.#raise(request, caller)
+      const copy = this.#copies.get(request.copy)
+      if (copy === undefined)
+        return refusal('ARGUMENT_INVALID', 'no such shard copy is open on this connection')
+      if (request.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
+      this.#end(request.copy, copy)
+      // The rights of a token may change while a copy is read.
+      return request.type === 'next' ? this.#deny(caller) : { type: 'ended' }
+    } catch (error) {
+      const code = codeIn(error)
+      return isOverloadReason(code)
+        ? this.#overloaded(code, messageOf(error))
+        : refusal(code, messageOf(error))
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const [id, copy] of this.#copies) this.#end(id, copy)
+  }
+
+  #end(id: number, copy: ShardCopy): void {
+    this.#copies.delete(id)
+    copy.close()
+  }
+
+  #deny(caller: Caller): CopyAnswer {
+    this.#deps.denied(caller, 'read')
+    return refusal('NOT_ALLOWED', 'copying a shard requires a token that can read all keys')
+  }
+
+  async #begin(request: Begin, caller: Caller): Promise<CopyAnswer> {
+    const { group } = request
+    if (!mayCopy(caller)) return this.#deny(caller)
+    const { service } = this.#deps
+    const shard = service.shard(group)
+    if (shard === null)
+      return this.#refuseWithLeaderHint(group, service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
+    const code = await confirmLeadership(shard)
+    if (code !== null) return this.#refuseWithLeaderHint(group, code)
+    this.#deps.audit(caller, request)
+    const copy = await service.copyShard(group, request.slots)
+    this.#lastCopyId += 1
+    const id = this.#lastCopyId
+    this.#copies.set(id, copy)
+    // The client may have gone while the copy began.
+    if (this.#isClosed) this.#end(id, copy)
+    const { clock, lastVersion, slots, count, bytes } = copy.content
+    return { type: 'begun', copy: id, index: copy.index, clock, lastVersion, slots, count, bytes }
+  }
+
+  async #raise(request: Raise, caller: Caller): Promise<CopyAnswer> {
+    const { rights, prefixes, name } = caller
+    const missing = (['admin', 'write'] as const).find((right) => !rights.has(right))
+    if (missing !== undefined || prefixes !== null) {
+      this.#deps.denied(caller, missing ?? 'write')
+      const message =
+        name === null
+          ? this.#deps.localOnlyMessage()
+          : 'a restore requires a token with the admin and write rights for all keys'
+      return refusal('NOT_ALLOWED', message)
+    }
+    this.#deps.audit(caller, request)
+    const raised = await this.#deps.service.raiseVersions(request.group, request.ahead)
+    if (typeof raised === 'string') return this.#refuseWithLeaderHint(request.group, raised)
+    // Slots that left this shard before its versions rose are at shards that have to follow.
+    this.#deps.sendMap()
+    return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
+  }
+
+  #refuseWithLeaderHint(group: GroupId, code: Rejection): CopyAnswer {
+    const answer = isOverloadReason(code)
+      ? this.#overloaded(code)
+      : refusal(code, messages[code] ?? 'this node cannot serve the request right now')
+    return { ...answer, leader: this.#deps.service.leaderHint(group) }
+  }
+
+  /** The message carries the reason and the advice, so that clients of every version show them. */
+  #overloaded(reason: OverloadReason, cause?: string): Refused {
+    this.#deps.overloads.add(reason)
+    const message = `${describeOverload(reason, cause)}; ${overloadReasons[reason].advice}`
+    return { type: 'refused', code: 'OVERLOADED', leader: null, message }
+  }
+}
+
+const mayCopy = ({ rights, prefixes }: Caller): boolean => rights.has('read') && prefixes === null
+
+const messages: Readonly<Partial<Record<Rejection, string>>> = {
+  NOT_LEADER: 'another node leads the shard',
+  WRONG_SHARD: 'there is no such shard',
+}
+
+/**
+ * Resolves with null once the node has proved that it leads the shard, and has applied everything that was acknowledged before; else with
+ * the code of the refusal. That is a linearizable read of no key.
+ */
+const confirmLeadership = (shard: ServedShard): Promise<Rejection | null> =>
+  new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }, null))
+
+const refusal = (code: PlainErrorCode, message: string): Refused => ({
+  type: 'refused',
+  code,
+  leader: null,
+  message,
+})
+
+/** Errors of Node and of LevelDB have codes, too, which no client knows. */
+function codeIn(error: unknown): Rejection {
+  const given = isError(error) && 'code' in error ? String(error.code) : ''
+  if (isOverloadReason(given)) return given
+  return (
+    errorCodes.find((code): code is PlainErrorCode => code === given && code !== 'OVERLOADED') ??
+    'REPLICA_STOPPED'
+  )
+}

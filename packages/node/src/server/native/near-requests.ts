@@ -1,0 +1,65 @@
+// What the near cache of one client asks of this node beside its reads: renewals, confirmations of recalls, and releases.
+import { levels, type NearFrame } from '@quorate/protocol'
+import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
+import type { Holder } from '../../shard/near/holder.ts'
+import { NearClient, type NearConnection } from '../../shard/near/near-client.ts'
+import type { NearClients } from '../../shard/near/near-clients.ts'
+import type { Service } from '../service.ts'
+import { timeOf } from './read-request.ts'
+
+const lease = { consistency: 'lease' } as const
+
+export interface NearRequestsDeps {
+  readonly service: Pick<Service, 'shard' | 'levelRefusal'>
+  readonly nearClients: NearClients
+}
+
+export class NearRequests {
+  readonly client: NearClient
+  readonly #deps: NearRequestsDeps
+
+  constructor(connection: NearConnection, deps: NearRequestsDeps) {
+    this.client = new NearClient(connection, deps.nearClients)
+    this.#deps = deps
+  }
+
+  /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
+  caller(wantsTracking: boolean): NearCaller {
+    return {
+      client: this.client,
+      wantsTracking: wantsTracking && this.#deps.service.levelRefusal(levels.nearCaches) === null,
+    }
+  }
+
+  /** Returns false for a frame that no correct client sends. */
+  receive(frame: NearFrame): boolean {
+    const { nearClients } = this.#deps
+    switch (frame.type) {
+      case 'renew':
+        nearClients.counts.reads += frame.reads
+        for (const holder of this.client.holders) this.#renew(holder, frame.renewal)
+        return true
+      case 'forgotten':
+        return this.client.confirm(frame.upTo)
+      case 'release':
+        nearClients.release(frame.holders, this.client.connection.token)
+        return true
+    }
+  }
+
+  /**
+   * A renewal is a lease read of no key. It proves that this node still led the holder's shard after the question had come, and every change
+   * that was committed by then is applied and recalled. Each shard answers for itself, so that a stuck one delays no other (rule 20).
+   */
+  #renew(holder: Holder, renewal: number): void {
+    const shard = this.#deps.service.shard(holder.group)
+    if (shard === null || holder.isRenewing) return
+    holder.isRenewing = true
+    const refused = (): void => void (holder.isRenewing = false)
+    const answers = (): void => {
+      holder.isRenewing = false
+      this.client.renew(holder, renewal, timeOf(shard))
+    }
+    shard.relaxedRead({ keys: [], answers, refused }, lease, null)
+  }
+}

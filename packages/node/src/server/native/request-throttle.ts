@@ -1,0 +1,166 @@
+// Lets the requests of one connection begin when its share allows it (docs/internals/node.md, "Shares").
+import {
+  type Answer,
+  answerBytesMax,
+  declaredCommandCount,
+  type ClientReply,
+  type ClientRequest,
+  limits,
+  transientCopy,
+  requestCost,
+} from '@quorate/protocol'
+import type { RequestQueue } from '../fairness/request-queue.ts'
+import type { Flow } from '../fairness/flow.ts'
+import type { Service } from '../service.ts'
+import { cloneRead } from './read-request.ts'
+
+/** The memory of a waiting request beside its bytes. It keeps the number of waiting requests within half of the node's budget. */
+const WAITING_BYTES = 1_024
+/** Each key of a read is an object of its own. */
+const WAITING_KEY_BYTES = 128
+/** Misdirected requests of one turn that are refused at once. Further ones take their share, or one frame of them could block the node. */
+export const IMMEDIATE_REFUSALS_MAX = 1_024
+/** The cost of about 100 small reads. The client's next reads arrive in two batches, and smaller ones are not worth a read round each. */
+const EARLY_REPLY_COST_MIN = 192
+/** Requests differ in size, so the first half of the answers needs only this fraction of the cost of the second. */
+const EARLY_REPLY_RATIO = 0.8
+/** The weight of the newest answer in the expected size of the next ones. */
+const ANSWER_WEIGHT = 1 / 4
+
+/** A request that the connection has taken from its budget. */
+export interface Arrival {
+  readonly request: ClientRequest
+  readonly bytes: number
+  /** Monotonic ms. */
+  readonly arrivedAt: number
+}
+
+/** What a request that has begun takes of the share. */
+export interface Ticket {
+  readonly cost: number
+  readonly period: number
+}
+
+/** For each arrival, exactly one of these is called, once. */
+export interface RequestHandler {
+  /** `ticket` is null for a request that is not counted. */
+  begin(arrival: Arrival, ticket: Ticket | null): void
+  overloaded(arrival: Arrival): void
+}
+
+export class RequestThrottle {
+  readonly flow: Flow
+  readonly #queue: RequestQueue
+  readonly #service: Pick<Service, 'shard'>
+  readonly #handler: RequestHandler
+  /** The requests that were answered in this turn. */
+  readonly #replied: Ticket[] = []
+  /** The bytes that the answer for one key is expected to have. A read of large values is short, and costs much. */
+  #answerBytes = 0
+  /** The misdirected requests that were refused at once in this turn. */
+  #immediateRefusals = 0
+  /** The cost of the reads that have begun and have no reply, and of those that were answered in this turn. */
+  #unansweredCost = 0
+  #answeredCost = 0
+  /**
+   * False for the rest of a turn in which replies were sent or a write was answered. Answers to writes have no bound on their size, so
+   * sending them could close the connection in the middle of a shard's work.
+   */
+  #maySendEarly = true
+
+  constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
+    this.flow = queue.flow
+    this.#queue = queue
+    this.#service = service
+    this.#handler = handler
+  }
+
+  /**
+   * True if about half of many reads are answered. If their replies leave now, the client works on them while this node answers the rest.
+   * Writes do not count, because each half would need log entries and syncs of its own (decision 50).
+   */
+  get shouldSendEarly(): boolean {
+    return (
+      this.#maySendEarly &&
+      this.#unansweredCost >= EARLY_REPLY_COST_MIN &&
+      this.#answeredCost >= EARLY_REPLY_RATIO * this.#unansweredCost
+    )
+  }
+
+  arrive(arrival: Arrival): void {
+    const { request, bytes, arrivedAt } = arrival
+    if (this.#immediateRefusals < IMMEDIATE_REFUSALS_MAX && this.#isMisdirected(request)) {
+      this.#immediateRefusals += 1
+      return this.#handler.begin(arrival, null)
+    }
+    const cost = this.#costOf(arrival)
+    if (this.flow.mayBegin(cost)) return this.#begin(arrival, cost)
+    const keys = request.type === 'read' ? request.section.keys.length : 0
+    const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
+    if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
+    // The bytes of the frame belong to the connection again at the end of this turn.
+    const own =
+      request.type === 'write' ? { ...request, section: transientCopy(request.section) } : cloneRead(request)
+    const kept = { request: own, bytes, arrivedAt }
+    const begin = (): void => this.#begin(kept, cost)
+    const refuse = (): void => this.#handler.overloaded(kept)
+    this.#queue.add({ cost, bytes: memory, since: arrivedAt, begin, refuse })
+  }
+
+  /** Called with the reply to a request that has a ticket. */
+  replied(ticket: Ticket, type: ClientRequest['type'], reply: ClientReply): void {
+    this.#replied.push(ticket)
+    if (type === 'write') this.#maySendEarly = false
+    if (type !== 'read') return
+    this.#unansweredCost -= ticket.cost
+    this.#answeredCost += ticket.cost
+    if (reply.type === 'answers') this.#updateSizeEstimate(reply.answers[0])
+  }
+
+  repliesSent(): void {
+    this.#maySendEarly = false
+  }
+
+  /** Called at the end of a turn with replies. If requests ended at once, a client could fill a turn with any number of lease reads. */
+  endReplied(): void {
+    for (const { cost, period } of this.#replied) this.flow.end(cost, period)
+    this.#replied.length = 0
+    this.#immediateRefusals = 0
+    this.#answeredCost = 0
+    this.#maySendEarly = true
+  }
+
+  /** Refuses the requests that wait. */
+  close(): void {
+    this.#queue.close()
+  }
+
+  #begin(arrival: Arrival, cost: number): void {
+    if (arrival.request.type === 'read') this.#unansweredCost += cost
+    this.#handler.begin(arrival, { cost, period: this.flow.begin(cost) })
+  }
+
+  #updateSizeEstimate(answer: Answer | undefined): void {
+    if (answer !== undefined)
+      this.#answerBytes += ANSWER_WEIGHT * (answerBytesMax(answer) - this.#answerBytes)
+  }
+
+  #costOf({ request, bytes }: Arrival): number {
+    if (request.type === 'write') return requestCost(declaredCommandCount(request.section), bytes)
+    if (request.type === 'scan') return requestCost(request.section.limit, bytes)
+    const { length } = request.section.keys
+    return requestCost(length, bytes + Math.min(limits.frameBytes, length * this.#answerBytes))
+  }
+
+  /** Returns true if the request needs a leader that is not here. Its refusal does not wait, so that the client finds the leader at once. */
+  #isMisdirected(request: ClientRequest): boolean {
+    const shard = this.#service.shard(groupOf(request))
+    return shard === null || (shard.leaderTime === null && !isStaleRead(request))
+  }
+}
+
+const isStaleRead = (request: ClientRequest): boolean =>
+  request.type === 'read' && request.how?.consistency === 'stale'
+
+export const groupOf = (request: ClientRequest): number =>
+  request.type === 'write' ? request.group : request.section.group

@@ -1,0 +1,167 @@
+// The streams of one client: who may have them, how much is sent on each, and when they end (docs/internals/watch.md).
+import {
+  type GroupId,
+  isOverloadReason,
+  levels,
+  limits,
+  watchBatchFrame,
+  type WatchFilter,
+  type WatchOrigin,
+  type WatchProgress,
+  type WatchRequest,
+} from '@quorate/protocol'
+import type { Connection } from '@quorate/runtime'
+import type { AuditLog } from '../access/audit.ts'
+import { type Caller, mayRead, mayReadPrefix } from '../access/caller.ts'
+import type { Batch, WatchEnd, Watcher } from '../../shard/watch/watcher.ts'
+import type { Watches } from '../../shard/watch/watches.ts'
+import type { ServedShard, Service } from '../service.ts'
+import type { Outbox } from './outbox.ts'
+import type { OverloadCounts } from '../../base/overloads.ts'
+
+/** 4 MiB: bytes that a stream gets for one request at most, whatever the client asks for. */
+const STREAM_CREDIT_BYTES = 4_194_304
+/** 8 MiB: with more unread on a connection its streams end, and the client goes on from the window later. */
+const UNREAD_BYTES = 8_388_608
+
+export interface WatchRequestsDeps {
+  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
+  readonly audit: Pick<AuditLog, 'logRefusal'>
+  readonly overloads: OverloadCounts
+  readonly watches: Pick<Watches, 'counts' | 'trackConnection'>
+}
+
+type OpenWatchRequest = Extract<WatchRequest, { type: 'watch' }>
+
+class Stream implements Watcher {
+  readonly id: number
+  readonly group: GroupId
+  readonly filter: WatchFilter
+  readonly origin: WatchOrigin
+  readonly shard: ServedShard
+  readonly #owner: WatchRequests
+  credit: number
+  hasEnded = false
+
+  constructor(
+    { stream, group, filter, origin, credit }: OpenWatchRequest,
+    shard: ServedShard,
+    owner: WatchRequests,
+  ) {
+    this.id = stream
+    this.group = group
+    this.filter = filter
+    this.origin = origin
+    this.shard = shard
+    this.#owner = owner
+    this.credit = Math.min(credit, STREAM_CREDIT_BYTES)
+  }
+
+  begun(head: WatchProgress, served: Uint8Array | null): void {
+    this.#owner.outbox.send({ type: 'begun', stream: this.id, head, served })
+  }
+
+  deliver(batch: Batch): void {
+    if (!this.hasEnded) this.#owner.deliver(this, batch)
+  }
+
+  end(why: WatchEnd): void {
+    if (!this.hasEnded) this.#owner.end(this, why)
+  }
+}
+
+export class WatchRequests {
+  readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
+  readonly #connection: Connection
+  readonly #deps: WatchRequestsDeps
+  readonly #streams = new Map<number, Stream>()
+
+  constructor(connection: Connection, outbox: WatchRequests['outbox'], deps: WatchRequestsDeps) {
+    this.#connection = connection
+    this.outbox = outbox
+    this.#deps = deps
+  }
+
+  get isIdle(): boolean {
+    return this.#streams.size === 0
+  }
+
+  receive(request: WatchRequest, caller: Caller): void {
+    const known = this.#streams.get(request.stream)
+    if (known !== undefined) this.#forget(known)
+    if (request.type === 'unwatch') return
+    const { service, watches } = this.#deps
+    const { group } = request
+    const refuse = (why: WatchEnd): void => this.#ended(request.stream, group, why)
+    if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
+    const shard = service.shard(group)
+    if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
+    const levelRefusal = service.levelRefusal(levels.watches)
+    if (levelRefusal !== null) return refuse(levelRefusal)
+    if (watches.counts.streams >= limits.watchStreams) return refuse('full')
+    const stream = new Stream(request, shard, this)
+    this.#streams.set(stream.id, stream)
+    watches.counts.streams += 1
+    watches.trackConnection(this, true)
+    const answers = (): void => (stream.hasEnded ? undefined : shard.watch.join(stream))
+    shard.read({ keys: [], answers, refused: (code) => stream.end(code) }, null)
+  }
+
+  /** Ends the streams that the caller's token no longer allows. */
+  checkAccess(caller: Caller): void {
+    for (const stream of this.#streams.values())
+      if (!this.#allows(caller, stream.filter)) stream.end('NOT_ALLOWED')
+  }
+
+  close(): void {
+    for (const stream of this.#streams.values()) this.#forget(stream)
+  }
+
+  /** Tells how far each shard has come. Without that, the position of a quiet prefix would fall out of a busy shard's window. */
+  tick(): void {
+    const shards = new Map<GroupId, WatchProgress & { group: GroupId }>()
+    for (const { group, shard } of this.#streams.values()) {
+      const delivered = shards.has(group) ? null : shard.watch.delivered
+      if (delivered !== null) shards.set(group, { group, ...delivered })
+    }
+    this.outbox.send({ type: 'progress', shards: [...shards.values()] })
+  }
+
+  deliver(stream: Stream, { bytes, changes }: Batch): void {
+    if (stream.credit <= 0) return stream.end('more')
+    if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
+    stream.credit -= bytes.length
+    this.#deps.watches.counts.changes += changes
+    this.outbox.sendBytes(watchBatchFrame(stream.id, bytes))
+  }
+
+  end(stream: Stream, why: WatchEnd): void {
+    this.#forget(stream)
+    if (why === 'gap') this.#deps.watches.counts.gaps += 1
+    this.#ended(stream.id, stream.group, why)
+  }
+
+  /** The frame has no reason: a client asks again after `OVERLOADED` without telling anybody, and knows what `full` means. */
+  #ended(stream: number, group: GroupId, end: WatchEnd): void {
+    if (end === 'full') this.#deps.overloads.add('watch_limit')
+    if (isOverloadReason(end)) this.#deps.overloads.add(end)
+    const why = isOverloadReason(end) ? 'OVERLOADED' : end
+    this.outbox.send({ type: 'ended', stream, why, leader: this.#deps.service.leaderHint(group) })
+  }
+
+  #forget(stream: Stream): void {
+    const { watches } = this.#deps
+    stream.hasEnded = true
+    stream.shard.watch.leave(stream)
+    this.#streams.delete(stream.id)
+    watches.counts.streams -= 1
+    if (this.isIdle) watches.trackConnection(this, false)
+  }
+
+  #allows(caller: Caller, { key, isPrefix }: WatchFilter): boolean {
+    if (isPrefix ? mayReadPrefix(caller, key) : mayRead(caller, [key])) return true
+    const from = this.#connection.remote
+    this.#deps.audit.logRefusal({ code: 'right_refused', by: caller.name, from, right: 'read' })
+    return false
+  }
+}

@@ -1,0 +1,40 @@
+// Runs the work of pub/sub in the order of arrival, a slice in each turn. One message may meet thousands of patterns and subscribers, and
+// heartbeats must not wait for that (docs/correctness.md, rule 20).
+import type { NodeContext } from '../../base/context.ts'
+
+const SLICE_MS = 4
+
+/** Work that may be interrupted at each `yield`. */
+export type Job<Result = void> = Generator<void, Result, void>
+
+export class PubSubJobQueue {
+  readonly #deps: Pick<NodeContext, 'turn' | 'now'>
+  /** The jobs, oldest first, with the bytes that each keeps in memory. */
+  readonly #queue = new Map<Job, number>()
+  #bytes = 0
+
+  constructor(deps: Pick<NodeContext, 'turn' | 'now'>) {
+    this.#deps = deps
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  add(job: Job, bytes: number): void {
+    this.#queue.set(job, bytes)
+    this.#bytes += bytes
+    this.#deps.turn.at('clients', this.#run)
+  }
+
+  readonly #run = (): void => {
+    const { now, turn } = this.#deps
+    const endsAt = now() + SLICE_MS
+    for (const [job, bytes] of this.#queue) {
+      do if (now() >= endsAt) return turn.at('clients', this.#run)
+      while (job.next().done !== true)
+      this.#queue.delete(job)
+      this.#bytes -= bytes
+    }
+  }
+}

@@ -1,0 +1,402 @@
+// One lock at its shard's leader: who holds it until when, and who waits (docs/internals/locks.md).
+import {
+  type Answer,
+  type LockAcquisitionInfo,
+  decodeLockValue,
+  type LockSection,
+  type LockRequestBody,
+  type OverloadReason,
+  type Result,
+} from '@quorate/protocol'
+import type { Timer, Timers } from '@quorate/runtime'
+import type { LockChange } from '@quorate/state-machine'
+import type { ReadRequest, Requester } from '../../base/requests.ts'
+import type { LockCounts } from '../../status.ts'
+import { type LockReply, OFFER_TIMEOUT_MS, type Waiter } from './waiter.ts'
+import { LockWaitQueue } from './wait-queue.ts'
+import type { Rejection } from '../../base/overloads.ts'
+
+/** Pause after the shard has refused a read or a proposal of the leader's own, ms. */
+const RETRY_MS = 100
+
+/** The table that a keeper belongs to. */
+export interface ArbiterTable {
+  readonly timers: Timers
+  readonly counts: LockCounts
+  /** Monotonic ms. */
+  now(): number
+  /** Makes a linearizable read that passes the gate. */
+  read(read: ReadRequest): void
+  propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
+  /** Returns the limit that a new lock would exceed, in words; null if there is room. */
+  exceededLimit(
+    key: Uint8Array,
+    claim: LockAcquisitionInfo,
+  ): { readonly reason: OverloadReason; readonly message: string } | null
+  /** Calls `advance` at the end of this turn. */
+  advanceSoon(arbiter: LockArbiter): void
+  /** The keeper has nothing left to do, as the key is no lock. */
+  forget(arbiter: LockArbiter): void
+}
+
+interface CurrentHolder {
+  readonly token: number
+  readonly claim: LockAcquisitionInfo
+  /**
+   * Monotonic ms. Invariant (rule 30): at least `ttl` after this keeper met the entry, and after each renewal. Only an offer may end sooner,
+   * because no program has been told that it holds the lock.
+   */
+  expiresAt: number
+  isRenewed: boolean
+  /** The waiter that this keeper has given the lock, until the waiter asks for it. */
+  offeredTo: Waiter | null
+  /** Set once the keeper has decided to take the lock away. Nothing is renewed from then on. */
+  end: 'released' | 'expired' | null
+}
+
+interface Reader {
+  readonly refused: (code: Rejection) => void
+  readonly seen: (version: number) => void
+}
+
+export class LockArbiter {
+  readonly key: Uint8Array
+  /** The epoch of the key's slot. The keeper ends when the slot leaves. */
+  readonly epoch: number
+  readonly #table: ArbiterTable
+  readonly #queue = new LockWaitQueue()
+  /** The lock as of the applied index. Null if the key is no lock, undefined until a read has told. */
+  #held: CurrentHolder | null | undefined
+  /** Counts the changes of `#held`. A read that began before a change must not undo it. */
+  #changes = 0
+  /** Those who need the next read, and the number of reads under way. */
+  readonly #readers: Reader[] = []
+  #reads = 0
+  /** The proposal under way, with the waiter that it gives the lock. There is at most one. */
+  #proposal: { readonly next: Waiter | null } | null = null
+  /** A grant that is applied, and not offered to its waiter yet. */
+  #granted: { readonly token: number; readonly waiter: Waiter } | null = null
+  /** Waiters whose newest question has had its read, and no answer yet. */
+  readonly #unanswered = new Set<Waiter>()
+  /** By claim: releases that are answered when the claim does not hold the lock. */
+  readonly #releases = new Map<string, LockReply>()
+  /** Until then the waiters of an earlier leader come back, and no waiter gets the lock. Monotonic ms, as is the next. */
+  readonly #graceUntil: number
+  #pausedUntil = 0
+  #alarm: { readonly at: number; readonly timer: Timer } | null = null
+  #endCode: Rejection | null = null
+
+  constructor(table: ArbiterTable, key: Uint8Array, epoch: number, graceUntil: number) {
+    this.#table = table
+    this.key = key
+    this.epoch = epoch
+    this.#graceUntil = graceUntil
+    table.advanceSoon(this)
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== null && this.#held !== undefined
+  }
+
+  get waiters(): number {
+    return this.#queue.size
+  }
+
+  // Questions of clients.
+
+  acquire(
+    { id, ttl, holder, place: position, waits }: Extract<LockRequestBody, { type: 'acquire' }>,
+    reply: LockReply,
+  ): void {
+    const known = this.#queue.get(id)
+    // The question was overtaken, on a connection that the client has given up.
+    if (known !== undefined && known.reply.number > reply.number) return
+    const waiter: Waiter = known ?? {
+      key: this.key,
+      claim: { id, ttl, holder },
+      position,
+      waits,
+      reply,
+      isGone: false,
+      leave: () => this.#remove(waiter),
+    }
+    if (known === undefined) this.#queue.add(waiter)
+    waiter.reply.connection.delete(waiter)
+    waiter.reply = reply
+    this.#unanswered.delete(waiter)
+    if (reply.connection.add(waiter)) this.#confirm(waiter)
+    else this.#fail(waiter, 'lock_limit', 'too many lock requests are waiting on this connection or node')
+  }
+
+  /** Renews the lock if it has this token. Call it only after a read that began after the question had arrived. */
+  renew(token: number): boolean {
+    const held = this.#held
+    if (held?.token !== token || held.end !== null) return false
+    held.expiresAt = this.#table.now() + held.claim.ttl
+    held.isRenewed = true
+    held.offeredTo = null
+    return true
+  }
+
+  /** Answers a renewal after a read of the key: the keeper may not know the lock yet, and the news of a loss has to pass the gate. */
+  renewAfterRead(token: number, reply: LockReply): void {
+    this.#read(reply.refuse, () => {
+      if (this.#held === undefined) reply.refuse('not_ready')
+      else reply.answer(this.renew(token) ? { type: 'held', token } : { type: 'ended' })
+    })
+  }
+
+  release(id: string, reply: LockReply): void {
+    const waiter = this.#queue.get(id)
+    if (waiter !== undefined) this.#remove(waiter)
+    const note = (): void => void this.#releases.set(id, reply)
+    if (this.#held?.claim.id === id) note()
+    else this.#read(reply.refuse, note)
+    this.#table.advanceSoon(this)
+  }
+
+  /** Reads the key, and tells the waiter if it holds the lock. `advance` gives every other answer. */
+  #confirm(waiter: Waiter): void {
+    const { reply, claim } = waiter
+    const refused = (code: Rejection): void => {
+      if (waiter.reply === reply) this.#remove(waiter)
+      reply.refuse(code)
+    }
+    this.#read(refused, (version) => {
+      if (this.#held?.claim.id === claim.id && this.renew(version)) {
+        const current = this.#queue.get(claim.id)
+        if (current !== undefined) this.#remove(current)
+        reply.answer({ type: 'held', token: version })
+        // A client that was told `queued` at a newer question listens to that question only, and a renewed lock is not offered.
+        if (current !== undefined && current.reply !== reply) current.reply.answer({ type: 'turn' })
+      } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
+    })
+  }
+
+  #remove(waiter: Waiter): void {
+    if (waiter.isGone) return
+    this.#queue.delete(waiter)
+    this.#unanswered.delete(waiter)
+    waiter.reply.connection.delete(waiter)
+    if (this.#held?.offeredTo === waiter) this.#held.end ??= 'released'
+    this.#table.advanceSoon(this)
+  }
+
+  #fail(waiter: Waiter, code: Rejection, message: string): void {
+    this.#remove(waiter)
+    waiter.reply.fail(code, message)
+  }
+
+  // The entry.
+
+  /** Called by apply for each change of the lock's entry. */
+  changed(lock: LockChange['lock']): void {
+    this.#changes += 1
+    this.#held = lock && {
+      token: lock.version,
+      claim: lock.claim,
+      expiresAt: this.#table.now() + lock.claim.ttl,
+      isRenewed: false,
+      offeredTo: null,
+      end: null,
+    }
+    this.#table.advanceSoon(this)
+  }
+
+  /** Calls `seen` with the key's version, 0 if it has no entry. The questions of one turn share a read, however many they are. */
+  #read(refused: Reader['refused'], seen: Reader['seen']): void {
+    this.#readers.push({ refused, seen })
+    this.#table.advanceSoon(this)
+  }
+
+  #beginRead(): void {
+    const readers = this.#readers.splice(0)
+    const changes = this.#changes
+    const refuse = (code: Rejection): void => {
+      for (const { refused } of readers) refused(code)
+    }
+    const ended = (answer: Answer | Rejection): void => {
+      this.#reads -= 1
+      if (this.#endCode !== null) return refuse(this.#endCode)
+      this.#table.advanceSoon(this)
+      if (typeof answer === 'string') return refuse(answer)
+      if (answer.type === 'refused') return refuse(answer.code)
+      const entry = answer.result.type === 'entry' ? answer.result : null
+      if (this.#held === undefined && this.#changes === changes) this.#learn(entry)
+      for (const { seen } of readers) seen(entry?.version ?? 0)
+    }
+    this.#reads += 1
+    this.#table.read({
+      keys: [this.key],
+      answers: ([answer]) => ended(answer ?? 'not_ready'),
+      refused: ended,
+    })
+  }
+
+  #learn(entry: Extract<Result, { type: 'entry' }> | null): void {
+    const claim = entry?.value.type === 'bytes' ? decodeLockValue(entry.value.bytes) : null
+    this.changed(entry && claim && { version: entry.version, claim })
+    if (entry === null || claim !== null) return
+    for (const waiter of this.#queue.all())
+      this.#fail(waiter, 'NOT_A_LOCK', 'the key holds an ordinary value, not a lock')
+  }
+
+  // Decisions.
+
+  /** Does what is due. It runs at the end of a turn, so never in the middle of an apply or of another call. */
+  advance(): void {
+    if (this.#readers.length > 0) this.#beginRead()
+    // The read may have shown that the replica leads no more.
+    if (this.#endCode !== null) return
+    const now = this.#table.now()
+    if (now < this.#pausedUntil) return this.#wakeAt(this.#pausedUntil)
+    if (this.#granted !== null) this.#offer(this.#granted.token, this.#granted.waiter, now)
+    if (this.#proposal === null) this.#decide(now)
+    if (this.#held === undefined) return
+    for (const waiter of this.#unanswered) this.#answer(waiter)
+    const isBusy =
+      this.#proposal !== null ||
+      this.#reads + this.#readers.length + this.#queue.size + this.#releases.size > 0
+    if (this.#held === null && !isBusy && now >= this.#graceUntil) this.#table.forget(this)
+  }
+
+  #decide(now: number): void {
+    const held = this.#held
+    if (held === undefined) {
+      if (this.#reads === 0)
+        this.#read(
+          () => this.#pause(),
+          () => {},
+        )
+      return
+    }
+    for (const [id, reply] of this.#releases) {
+      if (held?.claim.id === id) held.end ??= 'released'
+      else if (this.#releases.delete(id)) reply.answer({ type: 'ended' })
+    }
+    if (held?.end === null) {
+      if (now < held.expiresAt) return this.#wakeAt(held.expiresAt)
+      this.#expire(held, now)
+    }
+    const next = this.#nextHolder(now)
+    if (held !== null || next !== null) this.#propose(held, next)
+  }
+
+  #expire(held: CurrentHolder, now: number): void {
+    held.end = 'expired'
+    if (held.offeredTo === null) {
+      this.#table.counts.expiries += 1
+      return
+    }
+    this.#table.counts.missedTurns += 1
+    this.#remove(held.offeredTo)
+    // Other programs may stand still as well. They are all called now, so that they miss their turns together and not one after another.
+    for (const waiter of this.#queue.all())
+      if (!waiter.reply.connection.isNotified) waiter.reply.connection.notifyTurn(waiter, now)
+  }
+
+  #nextHolder(now: number): Waiter | null {
+    for (;;) {
+      const waiter = this.#queue.first
+      if (now < this.#graceUntil && waiter?.waits !== false) {
+        this.#wakeAt(this.#graceUntil)
+        return null
+      }
+      if (waiter === undefined) return null
+      const { connection } = waiter.reply
+      if (connection.isUnresponsive(now)) {
+        // When its program runs again, the waiter asks for the place that it had.
+        this.#remove(waiter)
+        connection.notifyTurn(waiter, now)
+        continue
+      }
+      const limit = this.#held === null ? this.#table.exceededLimit(this.key, waiter.claim) : null
+      if (limit === null) return waiter
+      this.#fail(waiter, limit.reason, limit.message)
+    }
+  }
+
+  #propose(held: CurrentHolder | null, next: Waiter | null): void {
+    const { key, epoch } = this
+    const ended = (answer: Answer | Rejection): void => {
+      this.#proposal = null
+      if (this.#endCode !== null) return
+      this.#table.advanceSoon(this)
+      if (typeof answer === 'string') return this.#notProposed(next, answer)
+      if (answer.type === 'refused') return this.#notProposed(next, answer.code)
+      if (answer.result.type === 'written' && next !== null)
+        this.#granted = { token: answer.result.version, waiter: next }
+      if (answer.result.type !== 'lost') return
+      // A user has written to the key.
+      this.#changes += 1
+      this.#held = undefined
+    }
+    this.#proposal = { next }
+    this.#table.propose(
+      {
+        key,
+        epoch,
+        version: held?.token ?? 0,
+        claim: next?.claim ?? null,
+        hasExpired: held?.end === 'expired',
+      },
+      { answers: ([answer]) => ended(answer ?? 'not_ready'), refused: ended, open: ended },
+    )
+  }
+
+  #notProposed(next: Waiter | null, code: Rejection): void {
+    this.#pause()
+    if (next === null || next.isGone) return
+    this.#remove(next)
+    next.reply.refuse(code)
+  }
+
+  /** Gives the waiter that has just got the lock a short time to ask for it. */
+  #offer(token: number, waiter: Waiter, now: number): void {
+    const held = this.#held
+    this.#granted = null
+    this.#table.counts.grants += 1
+    if (held?.token !== token || held.isRenewed) return
+    held.offeredTo = waiter
+    held.expiresAt = now + OFFER_TIMEOUT_MS
+    if (waiter.isGone) held.end = 'released'
+    else if (!this.#unanswered.has(waiter)) waiter.reply.connection.notifyTurn(waiter, now)
+  }
+
+  #answer(waiter: Waiter): void {
+    const isNext = this.#proposal !== null && (this.#proposal.next ?? this.#queue.first) === waiter
+    if (isNext) return
+    this.#unanswered.delete(waiter)
+    if (this.#held?.claim.id === waiter.claim.id && this.#held.end === null) return this.#confirm(waiter)
+    if (waiter.waits) return waiter.reply.answer({ type: 'queued', place: waiter.position })
+    this.#remove(waiter)
+    waiter.reply.answer({ type: 'ended' })
+  }
+
+  #pause(): void {
+    this.#pausedUntil = this.#table.now() + RETRY_MS
+  }
+
+  /** An alarm that comes too early stays: a renewal then costs no timer. */
+  #wakeAt(at: number): void {
+    if (this.#alarm !== null && this.#alarm.at <= at) return
+    this.#alarm?.timer.cancel()
+    const timer = this.#table.timers.after(Math.ceil(at - this.#table.now()), () => {
+      this.#alarm = null
+      this.#table.advanceSoon(this)
+    })
+    this.#alarm = { at, timer }
+  }
+
+  /** Sends all waiters away: the term has ended, or the slot has left. */
+  end(code: Rejection): void {
+    this.#endCode = code
+    this.#alarm?.timer.cancel()
+    for (const waiter of this.#queue.all()) {
+      this.#remove(waiter)
+      waiter.reply.refuse(code)
+    }
+    for (const reply of this.#releases.values()) reply.refuse(code)
+    for (const { refused } of this.#readers.splice(0)) refused(code)
+  }
+}

@@ -1,0 +1,229 @@
+// The locks of a shard at its leader, for one term (docs/internals/locks.md).
+import {
+  encodeLockValue,
+  encodeSection,
+  type LockAcquisitionInfo,
+  type LockRequest,
+  type LockSection,
+  type RelaxedRead,
+  type SectionHeader,
+  slotOf,
+  validateSection,
+} from '@quorate/protocol'
+import type { Timer, Timers } from '@quorate/runtime'
+import { keyName, type LockChange, keyFromName, type ShardState } from '@quorate/state-machine'
+import type { ReplicaHost } from '../../replication/group/host.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { ReadRequest, Requester } from '../../base/requests.ts'
+import type { LockCounts } from '../../status.ts'
+import { type ArbiterTable, LockArbiter } from './lock-arbiter.ts'
+import type { LockReply } from './waiter.ts'
+import type { Rejection } from '../../base/overloads.ts'
+
+/** Locks that one shard holds at a time. */
+const SHARD_LOCKS_MAX = 100_000
+/** After an election or the arrival of slots, waiters have this long to come back before a lock is handed over, ms. */
+const GRACE_MS = 1_000
+/** A new leader begins to count for so many locks at a time, unless somebody asks for a lock sooner. */
+const ADOPT_BATCH_SIZE = 256
+const ADOPT_MS = 20
+
+const lease: RelaxedRead = { consistency: 'lease' }
+
+/** The shard as its locks use it. */
+export interface LockedShard {
+  readonly replica: Replica<ShardState>
+  write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
+  relaxedRead(read: ReadRequest, how: RelaxedRead): void
+  /** Returns false if a lock with so many bytes of key and value fits neither into the locks' reserve nor beside the other pinned entries. */
+  hasCapacityForLock(bytes: number): boolean
+}
+
+export interface LockTableDeps {
+  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'mayLock'>
+  readonly shard: LockedShard
+  /** Names of the keys that are locks, as far as the replica knows. */
+  readonly names: Set<string>
+  readonly counts: LockCounts
+}
+
+export interface Renewal {
+  readonly request: Extract<LockRequest, { type: 'renew' }>
+  readonly reply: LockReply
+}
+
+export class LockTable implements ArbiterTable {
+  readonly term: number
+  readonly timers: Timers
+  readonly counts: LockCounts
+  readonly #deps: LockTableDeps
+  /** By the name of the key. Invariant: the slot of each is served, in the keeper's epoch. */
+  readonly #arbiters = new Map<string, LockArbiter>()
+  readonly #due = new Set<LockArbiter>()
+  /** Names of locks that may have no keeper yet. */
+  #orphans: string[] = []
+  #adopting: Timer | null = null
+  /** Monotonic ms. */
+  #graceUntil: number
+  #lastPosition = 0
+  #hasEnded = false
+
+  /** `ledSince` is when the replica began to serve its present slots as the leader, monotonic ms. */
+  constructor(deps: LockTableDeps, ledSince: number) {
+    this.#deps = deps
+    this.term = deps.shard.replica.raft.currentTerm
+    this.timers = deps.host.timers
+    this.counts = deps.counts
+    this.#graceUntil = ledSince + GRACE_MS
+    this.adopt(deps.names)
+  }
+
+  get stats(): { readonly held: number; readonly waiters: number } {
+    const stats = { held: 0, waiters: 0 }
+    for (const { isHeld, waiters } of this.#arbiters.values()) {
+      stats.held += Number(isHeld)
+      stats.waiters += waiters
+    }
+    return stats
+  }
+
+  // Questions of clients.
+
+  handle(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
+    const arbiter = this.#arbiterOf(request.key, request.type === 'acquire' && request.place > 0)
+    if (arbiter === null) reply.refuse('MOVED')
+    else if (request.type === 'release') arbiter.release(request.id, reply)
+    else arbiter.acquire({ ...request, place: request.place || this.#nextPosition() }, reply)
+  }
+
+  /**
+   * Renews locks after one read of no key. The read proves that this node still led after the questions had been sent, so every later leader
+   * begins to count later than the holders do (rule 30).
+   */
+  renew(renewals: readonly Renewal[], ended: () => void): void {
+    const refused = (code: Rejection): void => {
+      ended()
+      for (const { reply } of renewals) reply.refuse(code)
+    }
+    const answers = (): void => {
+      if (this.#hasEnded) return refused('NOT_LEADER')
+      ended()
+      this.counts.renewals += renewals.length
+      for (const { request, reply } of renewals) {
+        const { key, token } = request
+        const arbiter = this.#arbiterOf(key, false)
+        if (arbiter === null) reply.refuse('MOVED')
+        else if (arbiter.renew(token)) reply.answer({ type: 'held', token })
+        else arbiter.renewAfterRead(token, reply)
+      }
+    }
+    this.read({ keys: [], answers, refused })
+  }
+
+  /** Returns a place behind all earlier ones. Places come from the leader's time, so those of different leaders and shards are in order, too. */
+  #nextPosition(): number {
+    const micros = Math.floor(this.#deps.shard.replica.leaderTime()) * 1_000
+    this.#lastPosition = Math.min(Math.max(this.#lastPosition + 1, micros), Number.MAX_SAFE_INTEGER)
+    return this.#lastPosition
+  }
+
+  /** Returns null if the key's slot is not served here. `hasWaited`: the asker had a place at an earlier leader. */
+  #arbiterOf(key: Uint8Array, hasWaited: boolean): LockArbiter | null {
+    const name = keyName(key)
+    const known = this.#arbiters.get(name)
+    if (known !== undefined) return known
+    const epoch = this.#epochOf(key)
+    if (epoch === null) return null
+    const isInherited = hasWaited || this.#deps.names.has(name)
+    const arbiter = new LockArbiter(this, key, epoch, isInherited ? this.#graceUntil : 0)
+    this.#arbiters.set(name, arbiter)
+    return arbiter
+  }
+
+  #epochOf(key: Uint8Array): number | null {
+    const { state, epoch } = this.#deps.shard.replica.state.slotOwner(slotOf(key))
+    return state === 'owned' || state === 'leaving' ? epoch : null
+  }
+
+  // News from apply.
+
+  changed({ key, lock }: LockChange): void {
+    const arbiter = lock === null ? this.#arbiters.get(keyName(key)) : this.#arbiterOf(key, false)
+    arbiter?.changed(lock)
+  }
+
+  /** Called when slots have left or arrived. A lock that comes back gets a new keeper, which counts from the beginning. */
+  slotsChanged(): void {
+    for (const arbiter of this.#arbiters.values()) {
+      if (this.#epochOf(arbiter.key) === arbiter.epoch) continue
+      this.#arbiters.delete(keyName(arbiter.key))
+      arbiter.end('MOVED')
+    }
+    this.#graceUntil = this.now() + GRACE_MS
+    this.#orphans = []
+    this.adopt(this.#deps.names)
+  }
+
+  /** Gives these locks keepers, so that they expire even if nobody asks for them. */
+  adopt(names: Iterable<string>): void {
+    for (const name of names) if (!this.#arbiters.has(name)) this.#orphans.push(name)
+    if (this.#orphans.length === 0) return
+    this.#adopting ??= this.timers.after(ADOPT_MS, () => {
+      this.#adopting = null
+      for (const name of this.#orphans.splice(-ADOPT_BATCH_SIZE)) this.#arbiterOf(keyFromName(name), false)
+      this.adopt([])
+    })
+  }
+
+  end(code: Rejection): void {
+    this.#hasEnded = true
+    this.#adopting?.cancel()
+    for (const arbiter of this.#arbiters.values()) arbiter.end(code)
+    this.#arbiters.clear()
+  }
+
+  // For the keepers (`ArbiterTable`).
+
+  now(): number {
+    return this.#deps.host.now()
+  }
+
+  read(read: ReadRequest): void {
+    this.#deps.shard.relaxedRead(read, lease)
+  }
+
+  propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
+    const { host, shard } = this.#deps
+    // An older replica could not read the section. A lock from a backup stays until a client's first lock raises the level.
+    if (!host.mayLock()) return requester.refused('not_ready')
+    const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
+    shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
+  }
+
+  exceededLimit(key: Uint8Array, claim: LockAcquisitionInfo): ReturnType<ArbiterTable['exceededLimit']> {
+    const { names, shard } = this.#deps
+    if (names.size >= SHARD_LOCKS_MAX)
+      return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
+    if (shard.hasCapacityForLock(key.length + encodeLockValue(claim).length)) return null
+    const message = `locks and entries with evict: false have reached their limit (10% of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
+    return { reason: 'protected_entries', message }
+  }
+
+  advanceSoon(arbiter: LockArbiter): void {
+    this.#due.add(arbiter)
+    this.#deps.host.turn.at('propose', this.#advance)
+  }
+
+  forget(arbiter: LockArbiter): void {
+    const name = keyName(arbiter.key)
+    this.#arbiters.delete(name)
+    this.#deps.names.delete(name)
+    arbiter.end('NOT_LEADER')
+  }
+
+  readonly #advance = (): void => {
+    const due = [...this.#due]
+    this.#due.clear()
+    for (const arbiter of due) arbiter.advance()
+  }
+}

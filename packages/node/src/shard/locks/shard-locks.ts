@@ -1,0 +1,140 @@
+// What a replica of a shard does for locks in all its roles: it notes which keys are locks, and has a table of them while it leads.
+import { decodeLockValue, type StagedEntry } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import { keyName, type ShardState } from '@quorate/state-machine'
+import type { LockFigures } from '../../status.ts'
+import { LockTable, type LockTableDeps } from './lock-table.ts'
+
+/** The search for locks reads so many rows, and then pauses. */
+const SEARCH_ROWS = 256
+const SEARCH_PAUSE_MS = 100
+
+interface Rows {
+  readonly slots: readonly number[]
+  readonly after: Uint8Array
+}
+
+/** Reads the shard's rows page by page. Resolves with null if the replica has ended, or has another state now. */
+export interface RowSource {
+  entries(range: Rows & { readonly limit: number }): Promise<{
+    readonly entries: readonly StagedEntry[]
+    readonly next: { readonly slot: number; readonly after: Uint8Array } | null
+  } | null>
+}
+
+export class ShardLocks {
+  readonly #deps: LockTableDeps
+  readonly #rows: RowSource
+  #table: LockTable | null = null
+  /** The state whose changes `names` has followed, and its count of steps of slots. */
+  #state: ShardState | null = null
+  #slotSteps = 0
+  /** The state came from a checkpoint or a snapshot, so it may hold locks that this process has not seen being applied. */
+  #needsSearch = false
+  #searchPause: Timer | null = null
+  /** The term that this replica leads with all earlier entries applied, and since when it serves its present slots, monotonic ms. */
+  #leadership: { readonly term: number; since: number } | null = null
+  #isStopped = false
+
+  constructor(host: LockTableDeps['host'], shard: LockTableDeps['shard'], rows: RowSource) {
+    this.#deps = {
+      host,
+      shard,
+      names: new Set(),
+      counts: { grants: 0, renewals: 0, expiries: 0, missedTurns: 0 },
+    }
+    this.#rows = rows
+  }
+
+  /** Null unless the replica leads, and has applied all that earlier leaders committed. */
+  get table(): LockTable | null {
+    this.roleChanged()
+    if (this.#leadership !== null) this.#table ??= new LockTable(this.#deps, this.#leadership.since)
+    return this.#table
+  }
+
+  /** The number of locks that this replica knows of. */
+  get count(): number {
+    return this.#deps.names.size
+  }
+
+  get stats(): LockFigures {
+    return { held: 0, waiters: 0, ...this.#table?.stats, ...this.#deps.counts }
+  }
+
+  roleChanged(): void {
+    const { isLeader, raft } = this.#deps.shard.replica
+    if (this.#leadership !== null && (!isLeader || raft.currentTerm !== this.#leadership.term))
+      this.#endLeadership()
+  }
+
+  /** Called after each log entry. */
+  applied(index: number): void {
+    const { host, shard, names } = this.#deps
+    const { state, isLeader, raft } = shard.replica
+    if (state !== this.#state) {
+      this.#state = state
+      this.#needsSearch = index > 1
+      names.clear()
+    }
+    this.roleChanged()
+    for (const change of state.lockChanges) {
+      // The table comes first: a lock that is not among the names yet is new, and has no waiters of an earlier leader.
+      this.#table?.changed(change)
+      if (change.lock === null) names.delete(keyName(change.key))
+      else names.add(keyName(change.key))
+    }
+    if (state.slotSteps !== this.#slotSteps) {
+      this.#slotSteps = state.slotSteps
+      if (this.#leadership !== null) this.#leadership.since = host.now()
+      this.#table?.slotsChanged()
+    }
+    if (isLeader && state.appliedTerm === raft.currentTerm && !this.#isStopped)
+      this.#leadership ??= { term: raft.currentTerm, since: host.now() }
+    this.startExpiry()
+  }
+
+  /** Begins to count the time of all locks, if this replica leads. Also called when the plan has changed. */
+  startExpiry(): void {
+    const { host, shard, names } = this.#deps
+    if (this.#leadership === null || (!this.#needsSearch && (this.#table !== null || names.size === 0)))
+      return
+    if (!host.mayLock()) return
+    if (names.size > 0) this.#table ??= new LockTable(this.#deps, this.#leadership.since)
+    if (!this.#needsSearch) return
+    this.#needsSearch = false
+    this.#searchPause?.cancel()
+    void this.#search({ slots: shard.replica.state.pinnedSlots(), after: new Uint8Array(0) })
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#searchPause?.cancel()
+    this.#endLeadership()
+  }
+
+  #endLeadership(): void {
+    const table = this.#table
+    this.#leadership = null
+    this.#table = null
+    table?.end('NOT_LEADER')
+  }
+
+  /** Finds the locks in these rows. Without it, a lock whose holder has died and for which nobody asks would stay for ever. */
+  async #search({ slots, after }: Rows): Promise<void> {
+    const { host, names } = this.#deps
+    const page = slots.length === 0 ? null : await this.#rows.entries({ slots, after, limit: SEARCH_ROWS })
+    if (page === null || this.#isStopped) return
+    const found = page.entries
+      .filter(
+        ({ pinned, value }) => pinned && value.type === 'bytes' && decodeLockValue(value.bytes) !== null,
+      )
+      .map(({ key }) => keyName(key))
+    for (const name of found) names.add(name)
+    if (found.length > 0) this.table?.adopt(found)
+    const { next } = page
+    if (next === null) return
+    const rest = { slots: slots.filter((slot) => slot >= next.slot), after: next.after }
+    this.#searchPause = host.timers.after(SEARCH_PAUSE_MS, () => void this.#search(rest))
+  }
+}

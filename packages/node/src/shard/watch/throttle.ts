@@ -1,0 +1,89 @@
+// Limits the share of a node's time that its watchers get. A frame to each of a thousand connections takes many milliseconds, however
+// few changes it has. After such a wave the feeds pause, and the changes of the meantime leave together.
+import type { CpuLoad, Timer, Timers } from '@quorate/runtime'
+import type { NodeContext } from '../../base/context.ts'
+
+/** A node counts as busy if it worked for this share of the last sample. A sample is the time between waves, and is at least so long. */
+const BUSY_FRACTION = 1 / 3
+const SAMPLE_MS = 50
+/** A pause is so many times as long as the wave before it. */
+const PAUSE_FACTOR_BUSY = 32
+const PAUSE_FACTOR_IDLE = 1
+const PAUSE_MS_MAX = 1_000
+/** Shorter pauses only add up, so that a few watchers never wait for a timer. */
+const PAUSE_MS_MIN = 2
+
+export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {
+  readonly timers: Pick<Timers, 'after'>
+  readonly effort: Pick<CpuLoad, 'busyMs'> | undefined
+  readonly turn: Pick<NodeContext['turn'], 'at'>
+}
+
+export class WatchThrottle {
+  readonly #deps: WatchThrottleDeps
+  /** Invariant: the timer runs exactly while this set is not empty. */
+  readonly #waiting = new Set<() => void>()
+  #timer: Timer | null = null
+  /** When the last wave ended, and the time of the waves that no pause had made up for by then; monotonic ms, and ms. */
+  #debt = { since: -Infinity, fanOutMs: 0 }
+  /** When the present sample began, how long the thread had been busy by then, and the time of the waves since, all in ms. */
+  #sample = { at: -Infinity, busyMs: 0, fanOutMs: 0 }
+  #factor = PAUSE_FACTOR_IDLE
+
+  constructor(deps: WatchThrottleDeps) {
+    this.#deps = deps
+  }
+
+  /** Runs `work` at the end of this turn, or of the turn in which the pause ends. */
+  soon(work: () => void): void {
+    this.#waiting.add(work)
+    if (this.#timer === null) this.#poll()
+  }
+
+  /** Runs a wave now, and lengthens the pause for the time that it takes. */
+  wave(send: () => void): void {
+    const { now } = this.#deps
+    const beganAt = now()
+    const owedMs = this.#pauseLeft(beganAt) / this.#factor
+    send()
+    const endedAt = now()
+    this.#sample.fanOutMs += endedAt - beganAt
+    this.#debt = { since: endedAt, fanOutMs: owedMs + endedAt - beganAt }
+  }
+
+  /** Drops the work that waits. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    this.#waiting.clear()
+  }
+
+  /** Looks again after each sample, so that a short burst of work does not cause a long pause. */
+  readonly #poll = (): void => {
+    const { now, timers, turn } = this.#deps
+    const leftMs = this.#pauseLeft(now())
+    if (leftMs >= PAUSE_MS_MIN) {
+      this.#timer = timers.after(Math.ceil(Math.min(leftMs, SAMPLE_MS)), this.#poll)
+      return
+    }
+    // All feeds get their wave, so that a busy shard cannot keep the watchers of another waiting.
+    for (const work of this.#waiting) turn.at('clients', work)
+    this.stop()
+  }
+
+  #pauseLeft(now: number): number {
+    this.#takeSample(now)
+    const { since, fanOutMs } = this.#debt
+    return Math.max(0, since + Math.min(PAUSE_MS_MAX, fanOutMs * this.#factor) - now)
+  }
+
+  #takeSample(now: number): void {
+    const { at, busyMs: before, fanOutMs } = this.#sample
+    const betweenFanOutsMs = now - at - fanOutMs
+    if (betweenFanOutsMs < SAMPLE_MS) return
+    const busyMs = this.#deps.effort?.busyMs() ?? 0
+    const isBusy = busyMs - before - fanOutMs > BUSY_FRACTION * betweenFanOutsMs
+    this.#factor = isBusy ? PAUSE_FACTOR_BUSY : PAUSE_FACTOR_IDLE
+    this.#sample = { at: now, busyMs, fanOutMs: 0 }
+  }
+}

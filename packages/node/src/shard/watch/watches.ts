@@ -1,0 +1,97 @@
+// What the watches of all shards and connections of a node share: memory, time, counts, and the shards of recent moves.
+import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { WatchMeasures } from '../../status.ts'
+import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
+
+/** Five minutes: a window keeps a change for so long, and outlives the last watcher by as much, so that a program can restart. */
+export const WINDOW_MS = 300_000
+/** 64 MiB for all windows of a node. */
+export const WINDOWS_BYTES = 67_108_864
+/** Moves whose shards are remembered. */
+const MOVES_MAX = 4_096
+
+export interface WatchesDeps extends WatchThrottleDeps {
+  readonly plan: { readonly record: { readonly plan: { readonly level: number } } }
+}
+
+interface Tickable {
+  tick(now: number): void
+}
+
+export class Watches {
+  readonly counts: { -readonly [Name in keyof WatchMeasures]: number } = {
+    streams: 0,
+    changes: 0,
+    gaps: 0,
+    windowBytes: 0,
+  }
+  readonly throttle: WatchThrottle
+  readonly #deps: WatchesDeps
+  /** The replicas that have a window, and the connections that have streams. */
+  readonly #replicas = new Set<Tickable>()
+  readonly #connections = new Set<Tickable>()
+  /** By number, the oldest first. */
+  readonly #moves = new Map<number, { readonly from: GroupId; readonly to: GroupId }>()
+  /** Null while both sets are empty. */
+  #timer: Timer | null = null
+
+  constructor(deps: WatchesDeps) {
+    this.#deps = deps
+    this.throttle = new WatchThrottle(deps)
+  }
+
+  /** False in a cluster in which nobody can have watched yet. */
+  get mayBeUsed(): boolean {
+    return this.#deps.plan.record.plan.level >= levels.watches
+  }
+
+  /** Returns the bytes that a window may have which has `ownBytes` now: all that the others leave, and at least its even share. */
+  quotaFor(ownBytes: number): number {
+    return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)
+  }
+
+  /** Notes the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
+  recordMoves(moves: readonly SlotMove[]): void {
+    for (const { id, from, to } of moves) this.#moves.set(id, { from, to })
+    for (const id of this.#moves.keys()) {
+      if (this.#moves.size <= MOVES_MAX) return
+      this.#moves.delete(id)
+    }
+  }
+
+  moveOf(id: number): { readonly from: GroupId; readonly to: GroupId } | undefined {
+    return this.#moves.get(id)
+  }
+
+  trackReplica(replica: Tickable, hasWindow: boolean): void {
+    this.#note(this.#replicas, replica, hasWindow)
+  }
+
+  trackConnection(connection: Tickable, hasStreams: boolean): void {
+    this.#note(this.#connections, connection, hasStreams)
+  }
+
+  #note(set: Set<Tickable>, tickable: Tickable, isMember: boolean): void {
+    if (isMember) set.add(tickable)
+    else set.delete(tickable)
+    this.#arm()
+  }
+
+  #arm(): void {
+    if (this.#replicas.size + this.#connections.size > 0) {
+      this.#timer ??= this.#deps.timers.after(limits.watchProgressMs, this.#tick)
+      return
+    }
+    this.throttle.stop()
+    this.#timer?.cancel()
+    this.#timer = null
+  }
+
+  readonly #tick = (): void => {
+    this.#timer = null
+    const now = this.#deps.now()
+    for (const tickable of [...this.#replicas, ...this.#connections]) tickable.tick(now)
+    this.#arm()
+  }
+}

@@ -1,15 +1,15 @@
 // The things that a command needs besides its arguments.
 import type { CommandBody } from '@quorate/protocol'
-import type { ClusterClient } from './cluster-client.ts'
-import type { Topology } from './topology.ts'
-import type { ServerInfo, KnownClient } from './server-info.ts'
-import type { PendingPublishes } from './pending-publishes.ts'
+import type { ClusterClient } from './cluster/cluster-client.ts'
+import type { Topology } from './cluster/topology.ts'
+import type { ServerInfo, KnownClient } from './server/server-info.ts'
+import type { PendingPublishes } from './multi/pending-publishes.ts'
 import type { Reply, RespVersion } from './protocol/reply.ts'
-import type { Store, Watched } from './store.ts'
-import type { Subscriber } from './subscriber.ts'
-import { TimeSlice } from './time-slice.ts'
-import type { HeldBytes } from './transaction-memory.ts'
-import type { KeyMutex } from './key-mutex.ts'
+import type { Store, Watched } from './keyspace/store.ts'
+import type { Subscriber } from './pubsub/subscriber.ts'
+import { TimeSlice } from './dispatch/time-slice.ts'
+import type { HeldBytes } from './multi/transaction-memory.ts'
+import type { KeyMutex } from './keyspace/key-mutex.ts'
 
 /** One client: it changes with some of its commands. */
 export interface ClientState extends KnownClient {

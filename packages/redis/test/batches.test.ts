@@ -1,6 +1,6 @@
 // Very many keys are asked for in parts, and each once.
 import { expect, it } from 'vitest'
-import { inBatches } from '../src/batches.ts'
+import { inBatches } from '../src/keyspace/batches.ts'
 
 it('begins a part when the one before it has ended, and leaves nothing out', async () => {
   const all = Array.from({ length: 70_000 }, (_, at) => at)

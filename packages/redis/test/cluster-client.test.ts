@@ -1,7 +1,7 @@
 // Which clients of the port for cluster mode get a MOVED, and which slots they are told of. harness/test has the real libraries.
 import { expect, it } from 'vitest'
-import { ClusterClient } from '../src/cluster-client.ts'
-import { type Topology, assignSlots, slotsIn } from '../src/topology.ts'
+import { ClusterClient } from '../src/cluster/cluster-client.ts'
+import { type Topology, assignSlots, slotsIn } from '../src/cluster/topology.ts'
 
 function layoutOf(...present: readonly boolean[]): Topology {
   const endpoints = assignSlots(present).map((ranges, at) => ({

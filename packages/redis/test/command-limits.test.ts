@@ -1,7 +1,7 @@
 // Short commands that ask for much memory or time are refused, and leave the connection usable.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ScriptCache } from '../src/script-cache.ts'
+import { ScriptCache } from '../src/lua/script-cache.ts'
 import { modelClient } from './model-client.ts'
 import { ModelStore } from './model-store.ts'
 

@@ -1,6 +1,6 @@
 // Scans that wait for their clients.
 import { expect, it } from 'vitest'
-import { OpenScans } from '../src/cursors.ts'
+import { OpenScans } from '../src/keyspace/cursors.ts'
 
 it('goes on only for who began it, in the database in which it began', () => {
   const scans = new OpenScans()

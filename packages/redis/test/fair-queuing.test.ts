@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { openRedisServer } from '../src/server.ts'
+import { openRedisServer } from '../src/server/server.ts'
 
 test('a command waits for the share, which knows the token and ends with the connection', async () => {
   const flow = {

@@ -1,7 +1,7 @@
 // Looks that count as one moment were one.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { isConsistentSnapshot, type KeyRead } from '../src/key-read.ts'
+import { isConsistentSnapshot, type KeyRead } from '../src/keyspace/key-read.ts'
 
 const KEYS = ['a', 'b', 'c']
 

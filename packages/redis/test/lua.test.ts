@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { runScript } from '../src/lua/interpreter.ts'
 import { parseScript } from '../src/lua/parser.ts'
 import type { Reply } from '../src/protocol/reply.ts'
-import { TimeSlice } from '../src/time-slice.ts'
+import { TimeSlice } from '../src/dispatch/time-slice.ts'
 
 /** Runs a script on two keys, with the arguments `me` and 900. Returns its answer, and the commands that wrote something. */
 async function run(

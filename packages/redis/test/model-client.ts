@@ -1,8 +1,8 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
-import { executeCommand, requestOf } from '../src/execute-command.ts'
+import { executeCommand, requestOf } from '../src/dispatch/execute-command.ts'
 import { type Context, newClient } from '../src/context.ts'
 import { ErrorReply, NULL_ARRAY, type Reply, StatusReply } from '../src/protocol/reply.ts'
-import { KeyMutex } from '../src/key-mutex.ts'
+import { KeyMutex } from '../src/keyspace/key-mutex.ts'
 import type { ModelStore } from './model-store.ts'
 
 /** An error is a string that begins with a minus sign and its code. */

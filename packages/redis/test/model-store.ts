@@ -7,7 +7,7 @@ import {
   QuorateError,
 } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import type { StoreOptions } from '../src/store.ts'
+import type { StoreOptions } from '../src/keyspace/store.ts'
 
 export type State = ReadonlyMap<string, unknown>
 /** How an operation fails: before it takes effect, or with an unknown outcome before or after. */

@@ -1,7 +1,7 @@
 // Programs in cluster mode ask each node, and add up what they hear.
 import { expect, it } from 'vitest'
-import { ClusterClient } from '../src/cluster-client.ts'
-import { type Topology, assignSlots } from '../src/topology.ts'
+import { ClusterClient } from '../src/cluster/cluster-client.ts'
+import { type Topology, assignSlots } from '../src/cluster/topology.ts'
 import { modelClient } from './model-client.ts'
 import { ModelStore } from './model-store.ts'
 

@@ -2,8 +2,8 @@
 import { QuorateError } from '@quorate/client'
 import { ABORT_IF_REFUSED } from '@quorate/protocol'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { writePinned } from '../src/pinned-writes.ts'
-import type { Store } from '../src/store.ts'
+import { writePinned } from '../src/keyspace/pinned-writes.ts'
+import type { Store } from '../src/keyspace/store.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

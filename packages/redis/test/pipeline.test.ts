@@ -1,8 +1,8 @@
 // Commands that a client sends without waiting happen in its order for each key, and are answered in its order.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { requestOf } from '../src/execute-command.ts'
-import { Job, Pipeline } from '../src/pipeline.ts'
+import { requestOf } from '../src/dispatch/execute-command.ts'
+import { Job, Pipeline } from '../src/dispatch/pipeline.ts'
 import type { Reply } from '../src/protocol/reply.ts'
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))

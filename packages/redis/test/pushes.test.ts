@@ -4,7 +4,7 @@ import { Writable } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { ChannelMessage } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { PushQueue, PushWriter } from '../src/pushes.ts'
+import { PushQueue, PushWriter } from '../src/pubsub/pushes.ts'
 
 const messageOf = (bytes: number): ChannelMessage => ({
   kind: 'channel',

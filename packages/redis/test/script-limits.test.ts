@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Cache } from '@quorate/client'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { openRedisServer } from '../src/server.ts'
+import { openRedisServer } from '../src/server/server.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */

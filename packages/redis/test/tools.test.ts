@@ -1,10 +1,10 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
 import type { PubSubClient, ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { executeCommand, requestOf } from '../src/execute-command.ts'
+import { executeCommand, requestOf } from '../src/dispatch/execute-command.ts'
 import { type Context, newClient } from '../src/context.ts'
-import { TopologyCache } from '../src/topology.ts'
-import { emptyStats } from '../src/server-info.ts'
+import { TopologyCache } from '../src/cluster/topology.ts'
+import { emptyStats } from '../src/server/server-info.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const names = ['n1', 'n2']

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../src/commands/cluster.ts'
 import type { Context } from '../src/context.ts'
-import { type Topology, TopologyCache, type SlotRange, assignSlots } from '../src/topology.ts'
+import { type Topology, TopologyCache, type SlotRange, assignSlots } from '../src/cluster/topology.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const SLOTS = 16_384

@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
-import { Connection, type ConnectionDeps } from '../src/connection.ts'
-import { PushWriter } from '../src/pushes.ts'
+import { Connection, type ConnectionDeps } from '../src/server/connection.ts'
+import { PushWriter } from '../src/pubsub/pushes.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Makes a socket on which a client has sent `bytes`. */

@@ -1,10 +1,10 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { redisCodec } from '../src/codec.ts'
-import { matcherOf } from '../src/glob.ts'
+import { redisCodec } from '../src/keyspace/codec.ts'
+import { matcherOf } from '../src/keyspace/glob.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
-import { replyOfStored, storedValueOf, toRedisString, valueOf } from '../src/values.ts'
+import { replyOfStored, storedValueOf, toRedisString, valueOf } from '../src/keyspace/values.ts'
 
 it('any text comes back with the same bytes', () => {
   const text = fc.oneof(

@@ -1,6 +1,6 @@
 // Reads arguments as Redis does, and refuses them in its words.
 import { ErrorReply, UnsupportedReply } from '../protocol/reply.ts'
-import { parseInteger } from '../values.ts'
+import { parseInteger } from '../keyspace/values.ts'
 
 /** Ends a command before anything was done. */
 export class CommandError extends Error {

@@ -1,9 +1,9 @@
 // Commands that count, find and combine the bits of whole texts.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { checkSlots } from '../slots.ts'
-import { atomically } from '../atomically.ts'
-import { toRedisString, valueOf } from '../values.ts'
+import { checkSlots } from '../cluster/slots.ts'
+import { atomically } from '../multi/atomically.ts'
+import { toRedisString, valueOf } from '../keyspace/values.ts'
 import { bitAt } from './bits.ts'
 import { integerOf, CommandError, syntaxError, keywordOf } from './arguments.ts'
 

@@ -1,8 +1,8 @@
 // BITFIELD: numbers of some bits each, packed into one text.
-import { readModifyWrite } from '../read-modify-write.ts'
+import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import type { Commands, Context } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { parseInteger } from '../values.ts'
+import { parseInteger } from '../keyspace/values.ts'
 import { BITS_MAX } from './bits.ts'
 import { notInteger, CommandError, syntaxError, keywordOf } from './arguments.ts'
 

@@ -1,8 +1,8 @@
 // Commands about the bits of a text. Bit 0 is the highest of the first byte.
-import { readModifyWrite } from '../read-modify-write.ts'
+import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type Commands, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { parseInteger, toRedisString } from '../values.ts'
+import { parseInteger, toRedisString } from '../keyspace/values.ts'
 import { CommandError } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)

@@ -1,7 +1,7 @@
 // Tells clients in cluster mode which node to ask for which slots.
 import { limits, slotOf } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
-import { type Topology, slotsIn } from '../topology.ts'
+import { type Topology, slotsIn } from '../cluster/topology.ts'
 import { OK, MapReply, type Reply } from '../protocol/reply.ts'
 import { unsupported, CommandError, keywordOf } from './arguments.ts'
 

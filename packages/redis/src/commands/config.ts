@@ -1,7 +1,7 @@
 // CONFIG. Clients can read and change one setting, `notify-keyspace-events`; all others are flags of the node.
 import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
-import { matcherOf } from '../glob.ts'
+import { matcherOf } from '../keyspace/glob.ts'
 import { OK, MapReply, type Reply } from '../protocol/reply.ts'
 import { CommandError, keywordOf } from './arguments.ts'
 

@@ -1,7 +1,7 @@
 // Commands about the connection and the server. Clients send some of them before anything else, and some only look whether they fail.
 import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
-import type { ListedClient } from '../server-info.ts'
+import type { ListedClient } from '../server/server-info.ts'
 import { OK, MapReply, type Reply, StatusReply } from '../protocol/reply.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
 import {

@@ -1,9 +1,9 @@
 // Commands that count. What Quorate keeps as a number is counted in one step.
 import { QuorateError } from '@quorate/client'
-import { readModifyWrite } from '../read-modify-write.ts'
+import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { ErrorReply, type Reply } from '../protocol/reply.ts'
-import { parseInteger } from '../values.ts'
+import { parseInteger } from '../keyspace/values.ts'
 import { parseDecimal, formatDecimal } from './decimal.ts'
 import { integerOf, notInteger, CommandError } from './arguments.ts'
 

@@ -2,8 +2,8 @@
 // number.
 import process from 'node:process'
 import type { Context } from '../context.ts'
-import type { ServerInfo } from '../server-info.ts'
-import { ownSlotFraction } from '../own-slots.ts'
+import type { ServerInfo } from '../server/server-info.ts'
+import { ownSlotFraction } from '../cluster/own-slots.ts'
 import { CommandError } from './arguments.ts'
 
 /** The version of Redis whose commands these are: clients look at it to know what they may ask for. */

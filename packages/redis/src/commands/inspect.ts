@@ -1,7 +1,7 @@
 // Commands that tell how a key is kept, and how well. Tools and libraries ask, and mostly only look whether there is an answer.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { parseInteger, toRedisString } from '../values.ts'
+import { parseInteger, toRedisString } from '../keyspace/values.ts'
 import { integerOf, unsupported, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)

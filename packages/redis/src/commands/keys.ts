@@ -1,9 +1,9 @@
 // Commands about keys and their times to live.
 import { QuorateError } from '@quorate/client'
-import { readModifyWrite } from '../read-modify-write.ts'
+import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { ALWAYS, type Command, type Commands, type Context, keyOf } from '../context.ts'
-import { failureOf, failureOfSome } from '../failure-of.ts'
-import { deleteMany, readMany } from '../many-keys.ts'
+import { failureOf, failureOfSome } from '../dispatch/failure-of.ts'
+import { deleteMany, readMany } from '../keyspace/many-keys.ts'
 import { type Reply, StatusReply } from '../protocol/reply.ts'
 import { ttlOf, type Unit } from './ttl.ts'
 import { parseOptions, CommandError } from './arguments.ts'

@@ -1,13 +1,13 @@
 // Commands that change several keys.
 import { QuorateError } from '@quorate/client'
-import { inBatches } from '../batches.ts'
+import { inBatches } from '../keyspace/batches.ts'
 import { type Commands, type Context, keyOf, prefixOf } from '../context.ts'
-import { PendingTransaction } from '../pending-transaction.ts'
-import { failureOf, failureOfSome } from '../failure-of.ts'
+import { PendingTransaction } from '../multi/pending-transaction.ts'
+import { failureOf, failureOfSome } from '../dispatch/failure-of.ts'
 import { ErrorReply, OK, type Reply } from '../protocol/reply.ts'
-import { checkSlots, groupBySlot } from '../slots.ts'
-import { atomically } from '../atomically.ts'
-import { valueOf } from '../values.ts'
+import { checkSlots, groupBySlot } from '../cluster/slots.ts'
+import { atomically } from '../multi/atomically.ts'
+import { valueOf } from '../keyspace/values.ts'
 import { parseDatabase, parseOptions, CommandError } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)

@@ -1,8 +1,8 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import type { Command, Commands, Context } from '../context.ts'
-import { failureOf } from '../failure-of.ts'
-import { hasSlot } from '../topology.ts'
+import { failureOf } from '../dispatch/failure-of.ts'
+import { hasSlot } from '../cluster/topology.ts'
 import {
   bufferOf,
   Confirmations,

@@ -1,16 +1,16 @@
 // EVAL, SCRIPT and FUNCTION. Short scripts about keys are carried out as one transaction. The rest of Lua is missing. Some packages send
 // scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
-import { readModifyWrite } from '../read-modify-write.ts'
+import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { AllowanceExceeded, fail } from '../lua/budget.ts'
 import { runScript } from '../lua/interpreter.ts'
-import { PendingTransaction } from '../pending-transaction.ts'
+import { PendingTransaction } from '../multi/pending-transaction.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
-import { pinIfSmall } from '../pinned-writes.ts'
-import { ScriptCache } from '../script-cache.ts'
-import { crossSlot } from '../slots.ts'
-import { parseInteger } from '../values.ts'
-import { atomically } from '../atomically.ts'
+import { pinIfSmall } from '../keyspace/pinned-writes.ts'
+import { ScriptCache } from '../lua/script-cache.ts'
+import { crossSlot } from '../cluster/slots.ts'
+import { parseInteger } from '../keyspace/values.ts'
+import { atomically } from '../multi/atomically.ts'
 import { futureTtlOf } from './ttl.ts'
 import { integerOf, unsupported, notInteger, CommandError, keywordOf } from './arguments.ts'
 

@@ -1,7 +1,7 @@
 // Answers clients that ask Redis Sentinel where the server is. Each node names itself, as it answers for all keys; a client that has lost
 // its node asks the next one. Only names that the operator gave are known, as some libraries take any answer for a sentinel.
 import type { Commands, Context } from '../context.ts'
-import type { NodeEndpoint } from '../topology.ts'
+import type { NodeEndpoint } from '../cluster/topology.ts'
 import { MapReply, type Reply } from '../protocol/reply.ts'
 import { unsupported, CommandError } from './arguments.ts'
 

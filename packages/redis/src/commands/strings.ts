@@ -1,11 +1,16 @@
 // Commands that read and write texts.
-import { readModifyWrite, type Decision, type CurrentValue, type NextValue } from '../read-modify-write.ts'
+import {
+  readModifyWrite,
+  type Decision,
+  type CurrentValue,
+  type NextValue,
+} from '../keyspace/read-modify-write.ts'
 import { ALWAYS, type Command, type Commands, type Context, type Direct, keyOf } from '../context.ts'
-import { valuesTooLarge } from '../key-read.ts'
-import { readMany } from '../many-keys.ts'
+import { valuesTooLarge } from '../keyspace/key-read.ts'
+import { readMany } from '../keyspace/many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
-import { pinIfSmall, writePinned } from '../pinned-writes.ts'
-import { storedValueOf, toRedisString, STRING_BYTES_MAX, valueOf } from '../values.ts'
+import { pinIfSmall, writePinned } from '../keyspace/pinned-writes.ts'
+import { storedValueOf, toRedisString, STRING_BYTES_MAX, valueOf } from '../keyspace/values.ts'
 import { futureTtlOf, units } from './ttl.ts'
 import { integerOf, oneOf, parseOptions, CommandError, syntaxError, keywordOf } from './arguments.ts'
 

@@ -1,11 +1,11 @@
 // MULTI, EXEC and WATCH: commands are kept, and then carried out together.
 import { VACANT } from '@quorate/protocol'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
-import { readKey, nameOf } from '../key-read.ts'
+import { readKey, nameOf } from '../keyspace/key-read.ts'
 import { executeMulti } from '../multi/execute.ts'
-import { PendingPublishes } from '../pending-publishes.ts'
+import { PendingPublishes } from '../multi/pending-publishes.ts'
 import { ErrorReply, OK, type Reply } from '../protocol/reply.ts'
-import type { Store, Watched, WatchedKey } from '../store.ts'
+import type { Store, Watched, WatchedKey } from '../keyspace/store.ts'
 import { CommandError } from './arguments.ts'
 
 const noWatchedKeys: Watched = new Map()

@@ -1,6 +1,6 @@
 // Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
 import { ErrorReply, NULL_ARRAY, type Reply, REPLY_BYTES_MAX, StatusReply } from '../protocol/reply.ts'
-import type { TimeSlice } from '../time-slice.ts'
+import type { TimeSlice } from '../dispatch/time-slice.ts'
 import { ScriptBudget, fail } from './budget.ts'
 import type { Block, Callable, Expression, Script, Statement } from './parser.ts'
 

@@ -1,11 +1,11 @@
 // Runs the commands of a MULTI by their plan, and puts the replies together. Each slot commits at most once (docs/correctness.md, rule 32).
 import { QuorateError } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import { inBatches } from '../batches.ts'
+import { inBatches } from '../keyspace/batches.ts'
 import { CommandError } from '../commands/arguments.ts'
 import type { CommandExecutor, Command, Context } from '../context.ts'
-import { failureOf, failureOfSome } from '../failure-of.ts'
-import { nameOf } from '../key-read.ts'
+import { failureOf, failureOfSome } from '../dispatch/failure-of.ts'
+import { nameOf } from '../keyspace/key-read.ts'
 import {
   bytesOf,
   ErrorReply,
@@ -16,9 +16,9 @@ import {
   REPLY_BYTES_MAX,
   StatusReply,
 } from '../protocol/reply.ts'
-import { tryAgain } from '../retry.ts'
-import { checkSlots } from '../slots.ts'
-import { atomically } from '../atomically.ts'
+import { tryAgain } from '../keyspace/retry.ts'
+import { checkSlots } from '../cluster/slots.ts'
+import { atomically } from './atomically.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
 
 /** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */

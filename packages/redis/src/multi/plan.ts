@@ -2,7 +2,7 @@
 import { slotOf } from '@quorate/protocol'
 import { parseDatabase, CommandError } from '../commands/arguments.ts'
 import { type CommandExecutor, type Command, prefixOf } from '../context.ts'
-import { groupBySlot } from '../slots.ts'
+import { groupBySlot } from '../cluster/slots.ts'
 
 /** A command, or the part of a command that concerns one slot. */
 export interface Part {

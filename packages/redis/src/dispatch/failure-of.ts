@@ -1,6 +1,6 @@
 // Tells Redis clients of operations that failed.
 import type { QuorateError } from '@quorate/client'
-import { ErrorReply, type Reply } from './protocol/reply.ts'
+import { ErrorReply, type Reply } from '../protocol/reply.ts'
 
 const suffixes = {
   'not-done': 'nothing was done',

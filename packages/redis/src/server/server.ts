@@ -3,13 +3,13 @@ import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
-import { OpenScans } from './cursors.ts'
+import { OpenScans } from '../keyspace/cursors.ts'
 import { createListener, type ListenerTls } from './listener.ts'
-import { type TopologyDeps, TopologyCache } from './topology.ts'
+import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type KeyspaceStats, emptyStats } from './server-info.ts'
-import { PushWriter } from './pushes.ts'
-import type { SubscriberDeps } from './subscriber.ts'
-import { KeyMutex } from './key-mutex.ts'
+import { PushWriter } from '../pubsub/pushes.ts'
+import type { SubscriberDeps } from '../pubsub/subscriber.ts'
+import { KeyMutex } from '../keyspace/key-mutex.ts'
 
 export interface RedisServer {
   /** The address as bound: with the real port after port 0. */

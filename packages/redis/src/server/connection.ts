@@ -1,24 +1,24 @@
 // One connection: reads commands, and sends the answers in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
 import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
-import { requestOf } from './execute-command.ts'
-import { mayTakeSteps } from './commands/pubsub.ts'
-import { type ClientState, newClient } from './context.ts'
-import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from './dispatcher.ts'
+import { requestOf } from '../dispatch/execute-command.ts'
+import { mayTakeSteps } from '../commands/pubsub.ts'
+import { type ClientState, newClient } from '../context.ts'
+import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from '../dispatch/dispatcher.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
 import type { ListedClient } from './server-info.ts'
-import { Job, Pipeline, type PipelineOwner } from './pipeline.ts'
+import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
 import {
   CommandReader,
   defaultLimits,
   RedisProtocolError,
   unauthenticatedLimits,
   WebRequestError,
-} from './protocol/command-reader.ts'
-import { encodeReply, ErrorReply, OK, type Reply } from './protocol/reply.ts'
-import { HTTP_RESPONSE } from './protocol/http-request.ts'
+} from '../protocol/command-reader.ts'
+import { encodeReply, ErrorReply, OK, type Reply } from '../protocol/reply.ts'
+import { HTTP_RESPONSE } from '../protocol/http-request.ts'
 import { ReplyWriter } from './reply-writer.ts'
-import { Subscriber, type SubscriberDeps } from './subscriber.ts'
+import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenFlow

@@ -1,7 +1,7 @@
 // The scripts that clients may call by their SHA1. As in Valkey, scripts from EVAL make room only for each other: a client that has sent
 // SCRIPT LOAD uses EVALSHA also inside MULTI, where it cannot repeat the command after NOSCRIPT.
 import { createHash } from 'node:crypto'
-import { type Script, parseScript } from './lua/parser.ts'
+import { type Script, parseScript } from './parser.ts'
 
 const EVALUATED_MAX = 1_000
 /** 32 MiB for the scripts from SCRIPT LOAD, where each counts 256 bytes extra. Beyond that the least recently used ones are forgotten. */

@@ -1,10 +1,10 @@
 // Commands that read a value and write another one: the write holds only if nobody else has written meanwhile.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Change, Entry, OperationOptions, Transacted } from '@quorate/client'
-import { type Context, keyOf } from './context.ts'
-import { PendingTransaction } from './pending-transaction.ts'
+import { type Context, keyOf } from '../context.ts'
+import { PendingTransaction } from '../multi/pending-transaction.ts'
 import { readKey } from './key-read.ts'
-import { ErrorReply } from './protocol/reply.ts'
+import { ErrorReply } from '../protocol/reply.ts'
 import { writePinned } from './pinned-writes.ts'
 import { toRedisString, valueOf } from './values.ts'
 

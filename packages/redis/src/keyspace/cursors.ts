@@ -1,5 +1,5 @@
 // Keeps scans between two calls of SCAN. Clients may leave one at any time, so the oldest are forgotten.
-import type { Cursors } from './context.ts'
+import type { Cursors } from '../context.ts'
 
 /** Scans that may wait for their clients. */
 const CURSORS_MAX = 1_000

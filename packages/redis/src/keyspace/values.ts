@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { limits, type Value } from '@quorate/protocol'
 import { redisCodec } from './codec.ts'
-import { encodeBulk, EncodedReply, type Reply } from './protocol/reply.ts'
+import { encodeBulk, EncodedReply, type Reply } from '../protocol/reply.ts'
 
 /** Bytes of the longest text: the cluster keeps it in a frame of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5

@@ -2,8 +2,8 @@
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { CommandError } from './commands/arguments.ts'
-import { ErrorReply, REPLY_BYTES_MAX } from './protocol/reply.ts'
+import { CommandError } from '../commands/arguments.ts'
+import { ErrorReply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import type { Store } from './store.ts'
 
 export interface KeyRead {

@@ -1,7 +1,7 @@
 // Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
 import type { Socket } from 'node:net'
 import type { ChannelMessage } from '@quorate/protocol'
-import { bufferOf, encodeReply, PushReply, type RespVersion } from './protocol/reply.ts'
+import { bufferOf, encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 
 /** A subscriber may leave 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. Beyond that, its connection is closed. */
 const UNREAD_BYTES_MAX = 33_554_432

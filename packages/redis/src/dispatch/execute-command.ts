@@ -1,28 +1,28 @@
 // Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
 import { QuorateError } from '@quorate/client'
 import { limits, slotOf } from '@quorate/protocol'
-import type { CommandExecutor, Command, Commands, Context, Request } from './context.ts'
-import { bitCountCommands } from './commands/bit-counts.ts'
-import { bitFieldCommands } from './commands/bit-fields.ts'
-import { bitCommands } from './commands/bits.ts'
-import { clusterCommands } from './commands/cluster.ts'
-import { configCommands } from './commands/config.ts'
-import { connectionCommands } from './commands/connection.ts'
-import { counterCommands } from './commands/counters.ts'
-import { introspectionCommands } from './commands/describe.ts'
-import { inspectingCommands } from './commands/inspect.ts'
-import { keyCommands } from './commands/keys.ts'
-import { pubsubCommands } from './commands/pubsub.ts'
-import { CommandError } from './commands/arguments.ts'
-import { scanCommands } from './commands/scans.ts'
-import { scriptCommands } from './commands/scripts.ts'
-import { sentinelCommands } from './commands/sentinel.ts'
-import { multiKeyCommands } from './commands/multi-key.ts'
-import { stringCommands } from './commands/strings.ts'
-import { transactionCommands } from './commands/transactions.ts'
-import { PendingTransaction } from './pending-transaction.ts'
+import type { CommandExecutor, Command, Commands, Context, Request } from '../context.ts'
+import { bitCountCommands } from '../commands/bit-counts.ts'
+import { bitFieldCommands } from '../commands/bit-fields.ts'
+import { bitCommands } from '../commands/bits.ts'
+import { clusterCommands } from '../commands/cluster.ts'
+import { configCommands } from '../commands/config.ts'
+import { connectionCommands } from '../commands/connection.ts'
+import { counterCommands } from '../commands/counters.ts'
+import { introspectionCommands } from '../commands/describe.ts'
+import { inspectingCommands } from '../commands/inspect.ts'
+import { keyCommands } from '../commands/keys.ts'
+import { pubsubCommands } from '../commands/pubsub.ts'
+import { CommandError } from '../commands/arguments.ts'
+import { scanCommands } from '../commands/scans.ts'
+import { scriptCommands } from '../commands/scripts.ts'
+import { sentinelCommands } from '../commands/sentinel.ts'
+import { multiKeyCommands } from '../commands/multi-key.ts'
+import { stringCommands } from '../commands/strings.ts'
+import { transactionCommands } from '../commands/transactions.ts'
+import { PendingTransaction } from '../multi/pending-transaction.ts'
 import { failureOf, isIndeterminate } from './failure-of.ts'
-import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
+import { COMMAND_BYTES_MAX } from '../protocol/command-reader.ts'
 import {
   Confirmations,
   ErrorReply,
@@ -30,8 +30,8 @@ import {
   NO_REPLY,
   type Reply,
   StatusReply,
-} from './protocol/reply.ts'
-import { STRING_BYTES_MAX } from './values.ts'
+} from '../protocol/reply.ts'
+import { STRING_BYTES_MAX } from '../keyspace/values.ts'
 
 const executor: CommandExecutor = {
   run: async (command, context) => {

@@ -4,7 +4,7 @@
 // that a node is back, and would leave its keys out of KEYS and SCAN for ever.
 import { limits } from '@quorate/protocol'
 import { hasSlot, type Topology, type SlotRange, slotsIn } from './topology.ts'
-import { ErrorReply } from './protocol/reply.ts'
+import { ErrorReply } from '../protocol/reply.ts'
 
 /**
  * A client routes by slot if it sends keys of so many different slots in a row, all of this node. Other clients rarely do that by chance at

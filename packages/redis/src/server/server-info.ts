@@ -1,6 +1,6 @@
 // Facts of a port for Redis clients and of its node, for the commands with which tools ask for them.
 import type { TopicKind } from '@quorate/protocol'
-import type { RespVersion } from './protocol/reply.ts'
+import type { RespVersion } from '../protocol/reply.ts'
 
 /** Numbers of the whole cluster, as far as this node knows it. */
 export interface KeyspaceStats {

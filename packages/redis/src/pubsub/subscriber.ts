@@ -8,8 +8,8 @@ import {
   type TopicKind,
   topicKinds,
 } from '@quorate/protocol'
-import { hasSlot, type SlotRange } from './topology.ts'
-import type { RespVersion } from './protocol/reply.ts'
+import { hasSlot, type SlotRange } from '../cluster/topology.ts'
+import type { RespVersion } from '../protocol/reply.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 
 export interface SubscriberDeps {

@@ -1,6 +1,6 @@
 // Repeats an attempt that other clients have disturbed by writing its keys.
-import { CommandError } from './commands/arguments.ts'
-import { ErrorReply } from './protocol/reply.ts'
+import { CommandError } from '../commands/arguments.ts'
+import { ErrorReply } from '../protocol/reply.ts'
 
 const TIMEOUT_MS = 5_000
 

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
 import { validateRequest, redirection } from './execute-command.ts'
-import { overflow } from './commands/counters.ts'
-import { CommandError } from './commands/arguments.ts'
-import { type Context, type Direct, keyOf } from './context.ts'
+import { overflow } from '../commands/counters.ts'
+import { CommandError } from '../commands/arguments.ts'
+import { type Context, type Direct, keyOf } from '../context.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
-import { OK, type Reply } from './protocol/reply.ts'
-import { replyOfStored } from './values.ts'
+import { OK, type Reply } from '../protocol/reply.ts'
+import { replyOfStored } from '../keyspace/values.ts'
 
 /** A series has to fit one section, and takes its place in a session's window of 1,024 commands at once. */
 const SERIES_COMMANDS_MAX = 128

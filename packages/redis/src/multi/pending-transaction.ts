@@ -10,7 +10,7 @@ import {
   type Transacted,
 } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/arguments.ts'
+import { CommandError } from '../commands/arguments.ts'
 import {
   isConsistentSnapshot,
   type KeyRead,
@@ -18,9 +18,9 @@ import {
   readSnapshot,
   type KeyReads,
   nameOf,
-} from './key-read.ts'
-import { crossSlot } from './slots.ts'
-import type { Store, StoreOptions, Watched } from './store.ts'
+} from '../keyspace/key-read.ts'
+import { crossSlot } from '../cluster/slots.ts'
+import type { Store, StoreOptions, Watched } from '../keyspace/store.ts'
 import type { TransactionMemory } from './transaction-memory.ts'
 
 /** Ms to live from a moment on; `ttl` undefined for ever. */

@@ -1,7 +1,7 @@
 // Sorts keys by their slots. Only the keys of one slot can be read or changed at one moment.
 import { slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/arguments.ts'
-import { ErrorReply } from './protocol/reply.ts'
+import { CommandError } from '../commands/arguments.ts'
+import { ErrorReply } from '../protocol/reply.ts'
 
 export const crossSlot: ErrorReply = new ErrorReply("CROSSSLOT Keys in request don't hash to the same slot")
 

@@ -1,6 +1,6 @@
 // Bounds the values that the open transactions of one connection hold. A SETRANGE of 40 bytes makes a value of 1 MiB, and a MULTI or a
 // script may have thousands of them, long before the cluster refuses the transaction for its size.
-import { CommandError } from './commands/arguments.ts'
+import { CommandError } from '../commands/arguments.ts'
 
 /** 256 MiB, as for the operations of a client. */
 const HELD_BYTES_MAX = 268_435_456

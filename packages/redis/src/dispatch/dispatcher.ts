@@ -1,17 +1,17 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
 import type { RawClient } from '@quorate/protocol'
-import type { ClientPool } from './client-pool.ts'
+import type { ClientPool } from '../server/client-pool.ts'
 import { executeCommand } from './execute-command.ts'
-import { ClusterClient } from './cluster-client.ts'
-import type { ClientState, Context, Request } from './context.ts'
+import { ClusterClient } from '../cluster/cluster-client.ts'
+import type { ClientState, Context, Request } from '../context.ts'
 import { type DirectOwner, startDirect } from './direct.ts'
 import { failureOf } from './failure-of.ts'
-import type { Topology, SlotRange } from './topology.ts'
-import type { ServerInfo } from './server-info.ts'
+import type { Topology, SlotRange } from '../cluster/topology.ts'
+import type { ServerInfo } from '../server/server-info.ts'
 import type { Job } from './pipeline.ts'
-import { ErrorReply, UnsupportedReply, type Reply } from './protocol/reply.ts'
-import type { Subscriber } from './subscriber.ts'
+import { ErrorReply, UnsupportedReply, type Reply } from '../protocol/reply.ts'
+import type { Subscriber } from '../pubsub/subscriber.ts'
 
 export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now'> {
   readonly clientPool: ClientPool

@@ -1,14 +1,14 @@
 // Runs commands as one transaction of the cluster, and runs them again if others have written their keys meanwhile (decision 32).
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
 import { setTimeout as pause } from 'node:timers/promises'
-import { CommandError } from './commands/arguments.ts'
-import type { Context } from './context.ts'
+import { CommandError } from '../commands/arguments.ts'
+import type { Context } from '../context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
-import { readSnapshot, type KeyReads } from './key-read.ts'
+import { readSnapshot, type KeyReads } from '../keyspace/key-read.ts'
 import { PendingPublishes } from './pending-publishes.ts'
-import { CONFLICT, retryOnConflict } from './retry.ts'
-import { writePinned } from './pinned-writes.ts'
-import type { Store, Watched } from './store.ts'
+import { CONFLICT, retryOnConflict } from '../keyspace/retry.ts'
+import { writePinned } from '../keyspace/pinned-writes.ts'
+import type { Store, Watched } from '../keyspace/store.ts'
 import { TransactionMemory } from './transaction-memory.ts'
 
 const PAUSE_MS_MAX = 32

@@ -1,7 +1,7 @@
 // Locks are never evicted, and so may fill only a part of a cluster. The cluster would try a write beyond this part until its deadline, and
 // then only say that it is busy.
 import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
-import { CommandError } from './commands/arguments.ts'
+import { CommandError } from '../commands/arguments.ts'
 import type { Store } from './store.ts'
 
 /** Longer texts belong to caches: Django's `cache.add` is a SET with NX, too. */

@@ -1,6 +1,6 @@
 // The messages of a transaction or a script. They leave after it has committed: it may run several times, and a subscriber may read its keys.
 import type { PreparedMessage } from '@quorate/protocol'
-import { CommandError } from './commands/arguments.ts'
+import { CommandError } from '../commands/arguments.ts'
 
 /** 16 MiB for the messages of one transaction, where each message counts 128 bytes extra. */
 const BYTES_MAX = 16_777_216

@@ -1,6 +1,6 @@
 // The patterns of KEYS and SCAN.
 import { Glob } from '@quorate/protocol'
-import { CommandError } from './commands/arguments.ts'
+import { CommandError } from '../commands/arguments.ts'
 
 /** No key is longer than 1 KiB, and each of its bytes may have a set in brackets. */
 const PATTERN_BYTES_MAX = 16_384

@@ -2,8 +2,8 @@
 // out in their order, and commands about different keys at the same time, as if the client had used a connection for each. A command about
 // more than one key waits for all in front of it. Commands of pub/sub do so too, except that a series of one kind, for example of PUBLISH,
 // runs in a lane without waiting.
-import type { Request } from './context.ts'
-import type { Reply } from './protocol/reply.ts'
+import type { Request } from '../context.ts'
+import type { Reply } from '../protocol/reply.ts'
 
 /** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
 const IN_FLIGHT_INITIAL = 16

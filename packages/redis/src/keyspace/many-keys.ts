@@ -2,7 +2,7 @@
 import { type Change, QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { forEachGroup } from './batches.ts'
-import type { Context } from './context.ts'
+import type { Context } from '../context.ts'
 import {
   isConsistentSnapshot,
   type KeyRead,
@@ -11,9 +11,9 @@ import {
   type KeyReads,
   nameOf,
 } from './key-read.ts'
-import { PendingTransaction } from './pending-transaction.ts'
+import { PendingTransaction } from '../multi/pending-transaction.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
-import { groupBySlot } from './slots.ts'
+import { groupBySlot } from '../cluster/slots.ts'
 import type { Store } from './store.ts'
 
 /** Keys that are read or deleted at a time, unless one slot has more. */

@@ -63,7 +63,7 @@ class Near {
 }
 
 const invalidation = (number: number, key: string | Uint8Array | null, holder = 1): NearNotice => ({
-  type: 'recall',
+  type: 'invalidation',
   number,
   holder,
   key: typeof key === 'string' ? Buffer.from(key) : key,
@@ -126,7 +126,7 @@ test('a recall takes one key or all, and is confirmed once', () => {
   expect(near.read('kept')).toBeNull()
   near.link.ackInvalidations()
   near.link.ackInvalidations()
-  expect(near.sent).toEqual([{ type: 'forgotten', upTo: 3 }])
+  expect(near.sent).toEqual([{ type: 'invalidationAck', upTo: 3 }])
   expect(() => near.link.notice(invalidation(5, 'kept'))).toThrow(
     'invalidation 5 arrived out of sequence, after 3',
   )

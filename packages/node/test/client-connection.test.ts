@@ -351,7 +351,7 @@ it('takes a renewal and a release of nothing, and ends a connection that confirm
   connection.receive(encodeClientFrame({ type: 'renew', renewal: 1, reads: 0 }))
   connection.receive(encodeClientFrame({ type: 'release', holders: [1, 2] }))
   expect([heard(), nearCallers[0]?.client.isTrusted]).toEqual([atFirst, true])
-  connection.receive(encodeClientFrame({ type: 'forgotten', upTo: 1 }))
+  connection.receive(encodeClientFrame({ type: 'invalidationAck', upTo: 1 }))
   // The reason, and the end of the connection.
   expect([heard(), nearCallers[0]?.client.isTrusted]).toEqual([atFirst + 2, false])
 })

@@ -262,7 +262,7 @@ describe('a peer that is known', () => {
     const { cluster, leader, absent } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
     const dirId = nodes.find(({ name }) => name === absent)?.dirId ?? ''
-    const addressHint = encodePeerFrame({ type: 'sighting', dirId, peerAddress: 'sighted:1' })
+    const addressHint = encodePeerFrame({ type: 'addressHint', dirId, peerAddress: 'sighted:1' })
     let dials = 0
     await cluster.hub.networkFor('sighted').listen('sighted:1', () => {
       dials += 1

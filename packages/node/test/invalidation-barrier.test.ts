@@ -133,7 +133,7 @@ describe('answers', () => {
     world.depose()
     waiting.push(fetching())
     near.renew()
-    expect(near.notices.at(-1)).toMatchObject({ type: 'recall', key: null })
+    expect(near.notices.at(-1)).toMatchObject({ type: 'invalidation', key: null })
     near.confirm()
     await world.pass(2 * WAIT_MS)
     expect(waiting.map(({ is }) => is)).toEqual(['open', ...Array(3).fill('refused NOT_LEADER')])
@@ -174,7 +174,7 @@ describe('holders', () => {
     await world.pass(WAIT_MS + 1)
     expect(world.write(['k']).is).toBe('answered')
     near.renew()
-    expect(near.notices.map(({ type }) => type)).toEqual(['recall', 'renewed'])
+    expect(near.notices.map(({ type }) => type)).toEqual(['invalidation', 'renewed'])
   })
 
   test('a client that never confirms gets no grant and no renewal until it does', async () => {

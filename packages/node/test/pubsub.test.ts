@@ -106,10 +106,10 @@ test.each([
     count: 1,
   }))
   const known = (): number => [...broker.topics.all('channel')].length
-  broker.bus.received('peer', 1, { type: 'posts', stream: 1, sequence: 1, busMessages })
+  broker.bus.received('peer', 1, { type: 'bus', stream: 1, sequence: 1, busMessages })
   while (turn());
   expect(known()).toBe(300)
-  broker.bus.received('peer', boot, { type: 'posts', stream: 2, sequence: 1, busMessages: [] })
+  broker.bus.received('peer', boot, { type: 'bus', stream: 2, sequence: 1, busMessages: [] })
   turn()
   expect(known()).toBeGreaterThan(250)
   while (turn());
@@ -131,7 +131,7 @@ test('a message of 3 MiB fits a frame beside smaller messages, and a larger one 
   void client.publish(messageOf(3_145_728))
   while (turn());
   const frames = (sent as PeerFrame[]).map((frame) => decodePeerFrame(encodePeerFrame(frame)))
-  const busMessages = frames.flatMap((frame) => (frame.type === 'posts' ? frame.busMessages : []))
+  const busMessages = frames.flatMap((frame) => (frame.type === 'bus' ? frame.busMessages : []))
   expect(
     busMessages.flatMap((message) => (message.type === 'message' ? message.message.payload.length : [])),
   ).toEqual([130_000, 3_145_728])

@@ -22,7 +22,7 @@ export const clientFrameTypes = {
   /** `renewal pos, reads nat`: see [Near caches](packages/protocol/README.md#near-caches) */
   renew: 0x08,
   /** `upTo pos`: the number of the last recall that the client has carried out */
-  forgotten: 0x09,
+  invalidationAck: 0x09,
   /** `count u16` (at most 4,096), each `holder pos` */
   release: 0x0a,
   /**
@@ -132,11 +132,11 @@ export const peerFrameTypes = {
   /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members of level 4 */
   silences: 0x58,
   /** `stream pos, sequence pos, count u32`, [posts](packages/protocol/README.md#posts); to peers of level 6 */
-  posts: 0x59,
+  bus: 0x59,
   /** `stream pos, sequence nat`: the receiver's `posts` are carried out up to this frame */
-  posted: 0x5a,
+  busAck: 0x5a,
   /** MessagePack `[least]`: sent only by nodes of 66dfe779, to peers of level 7; later nodes ignore it */
   demand: 0x5b,
   /** MessagePack `[dirId, peerAddress]`: the sender reaches that member at another address than the map has; to peers of level 8 */
-  sighting: 0x5c,
+  addressHint: 0x5c,
 } as const

@@ -26,7 +26,7 @@ export type NearFrame =
    */
   | { readonly type: 'renew'; readonly renewal: number; readonly reads: number }
   /** The client has carried out all recalls of this connection up to this number. */
-  | { readonly type: 'forgotten'; readonly upTo: number }
+  | { readonly type: 'invalidationAck'; readonly upTo: number }
   /** The client will never again answer from what these holders got. They may be holders of an earlier connection. */
   | { readonly type: 'release'; readonly holders: readonly number[] }
 
@@ -37,7 +37,7 @@ export type NearFrame =
 export type NearNotice =
   /** The holder must forget the key; with null all keys, and the holder ends. Recalls of a connection have the numbers 1, 2, 3 and so on. */
   | {
-      readonly type: 'recall'
+      readonly type: 'invalidation'
       readonly number: number
       readonly holder: number
       readonly key: Uint8Array | null

@@ -82,7 +82,7 @@ export type PeerFrame =
   /** Only nodes of 66dfe779 send this, about their lightest client. Later nodes ignore it. */
   | { readonly type: 'demand'; readonly least: number }
   /** The sender reaches a member at this address, which is not the one in the sender's map. */
-  | { readonly type: 'sighting'; readonly dirId: DirId; readonly peerAddress: string }
+  | { readonly type: 'addressHint'; readonly dirId: DirId; readonly peerAddress: string }
   /** The plan, from the leader of the meta group; `epoch` is the index in the meta log that changed it last. This and all below only for
    * peers that told `FEATURE_CLUSTER_PLAN`. */
   | { readonly type: 'plan'; readonly epoch: number; readonly text: string }

@@ -24,10 +24,10 @@ const busMessage: fc.Arbitrary<BusMessage> = fc.oneof(
 
 export const busFrame: fc.Arbitrary<BusFrame> = fc.oneof(
   fc.record({
-    type: fc.constant('posts' as const),
+    type: fc.constant('bus' as const),
     stream: positive,
     sequence: positive,
     busMessages: fc.array(busMessage, { maxLength: 4 }),
   }),
-  fc.record({ type: fc.constant('posted' as const), stream: positive, sequence: natural }),
+  fc.record({ type: fc.constant('busAck' as const), stream: positive, sequence: natural }),
 )

@@ -32,14 +32,14 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   operated: ['control'],
   findings: ['control'],
   demand: ['control'],
-  sighting: ['control'],
+  addressHint: ['control'],
   silences: ['control'],
   slotMoves: ['control'],
   slotRequest: ['control'],
   slotAnswer: ['control', 'bulk'],
   snapshotChunk: ['bulk'],
-  posts: ['bulk'],
-  posted: ['bulk'],
+  bus: ['bulk'],
+  busAck: ['bulk'],
 }
 
 test('a frame travels on one of the three connections, a probe on each, a greeting or its answer on none', () => {

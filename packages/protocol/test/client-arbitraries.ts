@@ -115,7 +115,7 @@ const nearRead: fc.Arbitrary<ClientRequest> = fc
 
 const notice: fc.Arbitrary<NearNotice> = fc.oneof(
   fc.record({
-    type: fc.constant('recall' as const),
+    type: fc.constant('invalidation' as const),
     number: positive,
     holder: positive,
     key: fc.option(key),
@@ -132,7 +132,7 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
   watchRequest,
   fc.oneof(
     fc.record({ type: fc.constant('renew' as const), renewal: positive, reads: natural }),
-    fc.record({ type: fc.constant('forgotten' as const), upTo: positive }),
+    fc.record({ type: fc.constant('invalidationAck' as const), upTo: positive }),
     fc.record({ type: fc.constant('release' as const), holders: fc.array(positive, { maxLength: 5 }) }),
   ),
   fc.record({ type: fc.constant('copy' as const), requestId: natural, request: copyRequest }),

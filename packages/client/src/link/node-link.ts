@@ -325,7 +325,7 @@ export class NodeLink implements Destination {
         return
       case 'replies':
         for (const reply of frame.replies)
-          if (reply.type === 'recall' || reply.type === 'renewed') this.#near?.notice(reply)
+          if (reply.type === 'invalidation' || reply.type === 'renewed') this.#near?.notice(reply)
           else this.#reply(reply)
         this.#near?.ackInvalidations()
         this.#links.mapEpoch(frame.mapEpoch)

@@ -104,7 +104,7 @@ export class NearLink {
   ackInvalidations(): void {
     if (this.#ackedInvalidation === this.#lastInvalidation) return
     this.#ackedInvalidation = this.#lastInvalidation
-    this.#send({ type: 'forgotten', upTo: this.#lastInvalidation })
+    this.#send({ type: 'invalidationAck', upTo: this.#lastInvalidation })
   }
 
   /** Ends all holdings, as recalls can no longer arrive. Returns the numbers of their holders. */

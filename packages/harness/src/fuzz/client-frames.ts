@@ -51,7 +51,7 @@ export class FrameGenerator {
         request: { type: random.pick(['next', 'end']), copy: this.#positive() },
       }),
       () => ({ type: 'renew', renewal: this.#positive(), reads: this.#positive() }),
-      () => ({ type: 'forgotten', upTo: this.#positive() }),
+      () => ({ type: 'invalidationAck', upTo: this.#positive() }),
       () => ({ type: 'release', holders: this.#some(limits.releasedHolders, 8, () => this.#positive()) }),
       () => this.#watch(),
       () => ({ type: 'unwatch', stream: 1 + random.below(3) }),

@@ -89,7 +89,7 @@ export class PeerDispatcher implements PeerTransportListener {
       case 'demand':
         // Nodes of 66dfe779 send this for their own scheduler.
         return
-      case 'sighting':
+      case 'addressHint':
         if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
         return
       case 'operate':
@@ -100,8 +100,8 @@ export class PeerDispatcher implements PeerTransportListener {
       case 'slotAnswer':
         if (this.#isMember(peer)) deps.slotMover.received(peer, frame)
         return
-      case 'posts':
-      case 'posted':
+      case 'bus':
+      case 'busAck':
         if (this.#isMember(peer)) deps.broker.bus.received(peer, caller.hello.boot, frame)
         return
       case 'hello':

@@ -67,7 +67,7 @@ export class TestNear {
   /** The keys of all recalls so far; null stands for all keys. */
   get invalidated(): (string | null)[] {
     return this.notices.flatMap((notice) =>
-      notice.type === 'recall' ? [notice.key === null ? null : textOf(notice.key)] : [],
+      notice.type === 'invalidation' ? [notice.key === null ? null : textOf(notice.key)] : [],
     )
   }
 

@@ -63,7 +63,7 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
         decodeClientFrame,
       )
     case 'renew':
-    case 'forgotten':
+    case 'invalidationAck':
     case 'release':
       return encodeNearFrame(frame)
     case 'watch':
@@ -103,8 +103,8 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
       return decodeCopy(bytes)
     case clientFrameTypes.renew:
       return decodeNearFrame('renew', bytes)
-    case clientFrameTypes.forgotten:
-      return decodeNearFrame('forgotten', bytes)
+    case clientFrameTypes.invalidationAck:
+      return decodeNearFrame('invalidationAck', bytes)
     case clientFrameTypes.release:
       return decodeNearFrame('release', bytes)
     case clientFrameTypes.watch:

@@ -20,7 +20,7 @@ export function encodeNearFrame(frame: NearFrame): Uint8Array {
       writer.positive(frame.renewal, 'renewal')
       writer.natural(frame.reads, 'reads')
       break
-    case 'forgotten':
+    case 'invalidationAck':
       writer.positive(frame.upTo, 'upTo')
       break
     case 'release':
@@ -43,14 +43,14 @@ export function decodeNearFrame(type: NearFrame['type'], bytes: Uint8Array): Nea
 
 function readNearFrame(type: NearFrame['type'], reader: ByteReader): NearFrame {
   if (type === 'renew') return { type, renewal: reader.positive(), reads: reader.natural() }
-  if (type === 'forgotten') return { type, upTo: reader.positive() }
+  if (type === 'invalidationAck') return { type, upTo: reader.positive() }
   const length = reader.u16()
   if (length > limits.releasedHolders) reader.fail('number of holders out of range')
   return { type, holders: Array.from({ length }, () => reader.positive()) }
 }
 
 export const noticeBytesMax = (notice: NearNotice): number =>
-  NOTICE_BYTES + (notice.type === 'recall' ? (notice.key?.length ?? 0) : 0)
+  NOTICE_BYTES + (notice.type === 'invalidation' ? (notice.key?.length ?? 0) : 0)
 
 export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
   if (notice.type === 'renewed') {
@@ -77,5 +77,5 @@ export function readNotice(reader: ByteReader, type: typeof INVALIDATION | typeo
   if (type === RENEWED) return { type: 'renewed', renewal: number, holder, leaderTime: reader.natural() }
   const length = reader.u16()
   if (length > limits.keyBytes) reader.fail('key length out of range')
-  return { type: 'recall', number, holder, key: length === 0 ? null : reader.copy(length) }
+  return { type: 'invalidation', number, holder, key: length === 0 ? null : reader.copy(length) }
 }

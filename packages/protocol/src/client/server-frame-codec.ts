@@ -128,7 +128,7 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
 
 /** Returns an upper bound of the length that a reply adds to a `replies` frame. */
 export function clientReplyBytesMax(reply: ClientReply | NearNotice): number {
-  if (reply.type === 'recall' || reply.type === 'renewed') return noticeBytesMax(reply)
+  if (reply.type === 'invalidation' || reply.type === 'renewed') return noticeBytesMax(reply)
   if (reply.type !== 'answers') return 1 + 8 + 2 + CODE_BYTES + 1 + 2 + limits.addressBytes + 1 + 8
   return reply.answers.reduce(
     (length, answer) => length + answerBytesMax(answer),
@@ -158,7 +158,7 @@ function encodeReplies(mapEpoch: number, replies: readonly (ClientReply | NearNo
 
 function writeReply(writer: ByteWriter, reply: ClientReply | NearNotice): void {
   if (reply.type === 'answers') return writeAnswersReply(writer, reply)
-  if (reply.type === 'recall' || reply.type === 'renewed') return writeNotice(writer, reply)
+  if (reply.type === 'invalidation' || reply.type === 'renewed') return writeNotice(writer, reply)
   writer.u8(reply.type === 'refused' ? REFUSED : OPEN, 'reply type')
   writer.natural(reply.requestId, 'requestId')
   writeCode(writer, reply)

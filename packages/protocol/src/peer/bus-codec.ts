@@ -23,7 +23,7 @@ export function encodeBusFrame(frame: BusFrame): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES)
   writer.u8(peerFrameTypes[frame.type], 'frame type')
   writer.positive(frame.stream, 'stream')
-  if (frame.type === 'posted') writer.natural(frame.sequence, 'sequence')
+  if (frame.type === 'busAck') writer.natural(frame.sequence, 'sequence')
   else {
     writer.positive(frame.sequence, 'sequence')
     writer.u32(frame.busMessages.length, 'messages')
@@ -38,14 +38,14 @@ export function decodeBusMessages(bytes: Uint8Array): BusFrame {
   const busMessages: BusMessage[] = []
   for (let left = reader.u32(); left > 0; left -= 1) busMessages.push(readBusMessage(reader))
   reader.end()
-  return { type: 'posts', stream, sequence, busMessages }
+  return { type: 'bus', stream, sequence, busMessages }
 }
 
 export function decodeBusAck(bytes: Uint8Array): BusFrame {
   const reader = new ByteReader(bytes, 1)
   const [stream, sequence] = [reader.positive(), reader.natural()]
   reader.end()
-  return { type: 'posted', stream, sequence }
+  return { type: 'busAck', stream, sequence }
 }
 
 function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {

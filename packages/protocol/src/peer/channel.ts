@@ -20,8 +20,8 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'messages':
       return channel !== 'bulk' && frame.messages.every((message) => channelOf(message) === channel)
     case 'snapshotChunk':
-    case 'posts':
-    case 'posted':
+    case 'bus':
+    case 'busAck':
       return channel === 'bulk'
     case 'heartbeat':
     case 'heartbeatAnswer':
@@ -33,7 +33,7 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'metaReport':
     case 'load':
     case 'demand':
-    case 'sighting':
+    case 'addressHint':
     case 'plan':
     case 'operate':
     case 'operated':

@@ -116,11 +116,11 @@ export function decodeJoin(bytes: Uint8Array): Frame<'join'> {
   }
 }
 
-export function encodeAddressHint({ dirId, peerAddress }: Frame<'sighting'>): Uint8Array {
-  return packFrame(peerFrameTypes.sighting, [dirId, peerAddress])
+export function encodeAddressHint({ dirId, peerAddress }: Frame<'addressHint'>): Uint8Array {
+  return packFrame(peerFrameTypes.addressHint, [dirId, peerAddress])
 }
 
-export function decodeAddressHint(bytes: Uint8Array): Frame<'sighting'> {
+export function decodeAddressHint(bytes: Uint8Array): Frame<'addressHint'> {
   const fields = new FieldReader(unpackFrame(bytes), 2)
-  return { type: 'sighting', dirId: fields.identity(), peerAddress: fields.text(1, limits.addressBytes) }
+  return { type: 'addressHint', dirId: fields.identity(), peerAddress: fields.text(1, limits.addressBytes) }
 }

@@ -101,7 +101,7 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeLoad(frame), decodeLoad)
     case 'demand':
       return decodableFrame(encodeDemand(frame), decodeDemand)
-    case 'sighting':
+    case 'addressHint':
       return decodableFrame(encodeAddressHint(frame), decodeAddressHint)
     case 'plan':
     case 'operate':
@@ -114,8 +114,8 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeSlotRequest(frame), decodeSlotRequest)
     case 'slotAnswer':
       return encodeSlotAnswer(frame)
-    case 'posts':
-    case 'posted':
+    case 'bus':
+    case 'busAck':
       return encodeBusFrame(frame)
     default:
       return unreachable(frame)
@@ -163,7 +163,7 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeLoad(bytes)
     case peerFrameTypes.demand:
       return decodeDemand(bytes)
-    case peerFrameTypes.sighting:
+    case peerFrameTypes.addressHint:
       return decodeAddressHint(bytes)
     case peerFrameTypes.plan:
     case peerFrameTypes.operate:
@@ -176,9 +176,9 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeSlotRequest(bytes)
     case peerFrameTypes.slotAnswer:
       return decodeSlotAnswer(bytes)
-    case peerFrameTypes.posts:
+    case peerFrameTypes.bus:
       return decodeBusMessages(bytes)
-    case peerFrameTypes.posted:
+    case peerFrameTypes.busAck:
       return decodeBusAck(bytes)
     default:
       throw new BadFrameError('unknown peer frame type')

@@ -27,10 +27,10 @@ export type BusMessage =
 export type BusFrame =
   /** The frames of a stream count from 1. A higher `stream` ends the streams before it. */
   | {
-      readonly type: 'posts'
+      readonly type: 'bus'
       readonly stream: number
       readonly sequence: number
       readonly busMessages: readonly BusMessage[]
     }
   /** The sender has carried out the receiver's frames up to `sequence`. */
-  | { readonly type: 'posted'; readonly stream: number; readonly sequence: number }
+  | { readonly type: 'busAck'; readonly stream: number; readonly sequence: number }

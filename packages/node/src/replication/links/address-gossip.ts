@@ -36,6 +36,6 @@ export class AddressGossip {
     const { node, link } = subject
     if (receiver === subject || !link.ready || link.address === node.peerAddress) return
     if (this.#deps.linkedBoot(receiver.node.dirId, levels.addressHints) !== null)
-      receiver.link.send({ type: 'sighting', dirId: node.dirId, peerAddress: link.address })
+      receiver.link.send({ type: 'addressHint', dirId: node.dirId, peerAddress: link.address })
   }
 }

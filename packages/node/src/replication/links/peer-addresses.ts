@@ -2,7 +2,7 @@
 // "Finding a peer").
 
 /** Source of an address: the shard map, the peer's own hello, another member's sighting, or a dial that reached the peer. */
-type Source = 'map' | 'peer' | 'sighting' | 'dial'
+type Source = 'map' | 'peer' | 'addressHint' | 'dial'
 
 /** Failed addresses that are remembered, with the reason. */
 const TRIED_MAX = 64

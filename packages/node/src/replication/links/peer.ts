@@ -78,7 +78,7 @@ export class Peer {
 
   /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
   addressHintReceived(address: string): void {
-    if (this.addressBook.add('sighting', address) && !this.link.ready) this.link.redial()
+    if (this.addressBook.add('addressHint', address) && !this.link.ready) this.link.redial()
   }
 
   /** Called when a node answered for the peer at an unknown address. */

@@ -39,7 +39,7 @@ export class NearRequests {
         nearClients.counts.reads += frame.reads
         for (const holder of this.client.holders) this.#renew(holder, frame.renewal)
         return true
-      case 'forgotten':
+      case 'invalidationAck':
         return this.client.confirm(frame.upTo)
       case 'release':
         nearClients.release(frame.holders, this.client.connection.token)

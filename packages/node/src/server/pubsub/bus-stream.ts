@@ -84,7 +84,7 @@ export class BusStream {
       if (inFlightBytes >= WINDOW_BYTES) break
       inFlightBytes += bytes
       if (sequence <= this.#sent) continue
-      frames.push({ type: 'posts', stream: this.number, sequence, busMessages: messages })
+      frames.push({ type: 'bus', stream: this.number, sequence, busMessages: messages })
       this.#sent = sequence
     }
     this.#sealed = Math.max(this.#sealed, this.#sent)

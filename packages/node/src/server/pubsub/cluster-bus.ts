@@ -141,7 +141,7 @@ export class ClusterBus {
   received(dirId: DirId, boot: number, frame: BusFrame): void {
     this.open()
     const peer = this.#peerOf(dirId, boot)
-    if (frame.type === 'posted') {
+    if (frame.type === 'busAck') {
       if (frame.stream === peer.out?.number) peer.out.confirmed(frame.sequence)
     } else if (peer.accepts(frame)) {
       const bytes = frame.busMessages.reduce((sum, message) => sum + busMessageBytes(message), 0)
@@ -152,7 +152,7 @@ export class ClusterBus {
 
   *#execute(
     peer: BusPeer,
-    { stream, sequence, busMessages: messages }: Extract<BusFrame, { type: 'posts' }>,
+    { stream, sequence, busMessages: messages }: Extract<BusFrame, { type: 'bus' }>,
   ): Job {
     if (sequence === 1) {
       yield* peer.forgetTopics()
@@ -216,7 +216,7 @@ export class ClusterBus {
       if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
       // The confirmation follows the posts, so that the peer has this node's topics when its first frame is confirmed.
-      if (needsAck) pairs.send(dirId, { type: 'posted', stream: peer.in.stream, sequence: peer.in.done })
+      if (needsAck) pairs.send(dirId, { type: 'busAck', stream: peer.in.stream, sequence: peer.in.done })
       peer.needsAck = false
     }
   }

@@ -108,7 +108,7 @@ export class NearClient implements HolderClient {
     this.#lastInvalidation += 1
     this.#all.counts.recalls += 1
     if (invalidation.isOpen) this.#unconfirmed.set(this.#lastInvalidation, { invalidation, holder })
-    this.connection.notify({ type: 'recall', number: this.#lastInvalidation, holder: holder.id, key })
+    this.connection.notify({ type: 'invalidation', number: this.#lastInvalidation, holder: holder.id, key })
   }
 
   ended(holder: Holder): void {

@@ -171,7 +171,7 @@ test('contradictory flags are a mistake of usage, and write nothing', async () =
     [['--peer-listen', 'x:1', '--shards', '1025'], /integer from 1 to 1024/],
     [
       ['--peer-listen', '127.0.0.1:1', '--shards', '8', '--max-bytes', '64MiB'],
-      /at least 96 MiB.*room for 5/,
+      /at least 96 MiB.*shards to 5/,
     ],
     [
       ['--peer-listen', '127.0.0.1:1', '--checkpoint-ms-min', '9', '--checkpoint-ms-max', '8'],

@@ -1,5 +1,5 @@
 // Controls for the fuzzer: parsers that fail at input 2 of seed 1, each in another way.
-import { Chooser } from '../dist/fuzz/fuzz-random.js'
+import { FuzzRandom } from '../dist/fuzz/fuzz-random.js'
 
 const kept = []
 
@@ -22,10 +22,10 @@ const faults = {
 export const targets = Object.entries(faults).map(([name, fault]) => ({
   name,
   isInNode: true,
-  open: async () => (chooser) => {
-    const bytes = Buffer.from(chooser.bytes(4))
+  open: async () => (random) => {
+    const bytes = Buffer.from(random.bytes(4))
     const feed = async () => {
-      if (bytes.equals(new Chooser(1, `${name}/2`, 0).bytes(4))) await fault()
+      if (bytes.equals(new FuzzRandom(1, `${name}/2`, 0).bytes(4))) await fault()
       return 'accepted'
     }
     return { bytes, feed }

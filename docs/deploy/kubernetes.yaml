@@ -32,7 +32,7 @@ spec:
   serviceName: quorate
   replicas: 3
   # The first nodes have to start together: none is ready before all have met, so that with OrderedReady the second would never come. A rollout
-  # still goes one by one, and waits until the new pod is ready. But it does not look whether another pod is down: see that all are ready first
+  # still goes one by one, and waits until the new pod is ready. But it does not check whether another pod is down: see that all are ready first
   # (`quorate health`).
   podManagementPolicy: Parallel
   selector:
@@ -43,7 +43,7 @@ spec:
     spec:
       # Otherwise the service's name sets variables such as QUORATE_PORT.
       enableServiceLinks: false
-      # QUORATE_STOP_TIMEOUT, two minutes, and a little more: a rollout does not look whether another pod is just getting its copies again, so
+      # QUORATE_STOP_TIMEOUT, two minutes, and a little more: a rollout does not check whether another pod is still receiving its copies, so
       # the pod that it stops waits for them.
       terminationGracePeriodSeconds: 150
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }

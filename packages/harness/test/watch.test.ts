@@ -97,7 +97,7 @@ describe('a cursor', () => {
     const { watch } = await listen(near, program.cache.watch({ prefix: 'd:' }))
     const { cursor } = watch
     expect(() => program.cache.watch({ prefix: 'd:' }, { cursor: cursor.replace('-', '-1') })).toThrow(
-      'damaged',
+      'not a valid watch cursor',
     )
     expect(() => program.cache.watch({ key: 'd:' }, { cursor })).toThrow('another key or prefix')
   })

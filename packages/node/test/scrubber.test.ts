@@ -77,7 +77,7 @@ describe('the scrubber', () => {
     expect(world.replica(1).condition).toBe('live')
     world.rewrite(old.key, old.sealed)
     await world.pass()
-    expect(world.replica(1).reasons).toEqual([expect.stringMatching(/^scrubber: slot \d+: 1 entries/)])
+    expect(world.replica(1).reasons).toEqual([expect.stringMatching(/^scrubber: slot \d+: found 1 entries/)])
   })
 
   it('G2: a row that fails its checksum condemns its replica', async () => {

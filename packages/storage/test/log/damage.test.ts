@@ -82,7 +82,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
     const voting = lines.filter((_, index) => storage.replicas[index]?.log.state === 'live')
     expect(expected).toEqual(expect.arrayContaining(voting))
     expect(storage.damage === null ? lines.length : 2).toBe(2)
-    outcomes[storage.replicas.some(({ log }) => log.state === 'condemned') ? 'condemned' : 'harmless'] += 1
+    outcomes[storage.replicas.some(({ log }) => log.state === 'condemned') ? 'quarantined' : 'harmless'] += 1
   }
   // Flips are harmless in hard states, of which there are two copies, in the padding, and in the marker, which nothing follows.
   expect(outcomes.quarantined).toBeGreaterThan(200)

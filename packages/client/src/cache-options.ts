@@ -1,4 +1,4 @@
-// The parts and settings of a `QuorateCache`. A keyspace with settings of its own shares the parts.
+// The dependencies and settings of a `QuorateCache`. A keyspace may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
 import type { Consistency } from './api/options.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
@@ -30,9 +30,9 @@ export interface QuorateCacheOptions {
   readonly admin: Admin
   readonly codec: Codec
   readonly bytes: BytesAs
-  /** A read has this consistency unless its own options name another. */
+  /** The consistency of reads that do not specify their own. */
   readonly consistency: Consistency
-  /** Reads use the client's near cache, if there is one. */
+  /** Whether reads use the client's near cache, if it has one. */
   readonly isNear: boolean
   readonly isFrozen: boolean
   readonly timeoutMs: number

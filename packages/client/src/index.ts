@@ -1,4 +1,4 @@
-// The entry of the package: `connect` resolves with a `Cache`.
+// The package's entry point. `connect` resolves with a `Cache`.
 export type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from './api/admin.ts'
 export type { Cache } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'

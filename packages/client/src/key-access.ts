@@ -1,4 +1,4 @@
-// The single operations of which `update` and `getOrSet` consist.
+// The primitive operations from which `update` and `getOrSet` are built.
 import type { Cache } from './api/cache.ts'
 import { conditionOf } from './api/condition.ts'
 import type { OperationOptions, SetOptions } from './api/options.ts'
@@ -25,12 +25,13 @@ export class KeyAccess {
     this.#decoder = decoder
   }
 
-  /** Returns the operations on one key. The user's `observer` hears of each. */
+  /** Returns the operations on one key. Each operation is reported to the user's `observer`. */
   of<V>(key: Uint8Array, { observer }: OperationOptions, read: ReadBody = linearizable): KeyHandle<V> {
     const observerOption = observer === undefined ? {} : { observer }
     const cache = this.#cache
     return {
-      // `runCleanup`: after `close` the span lets no new work begin, but releasing a lease may still have to read.
+      // Use `runCleanup`, because releasing a lease may need a read even after `close`. The deadline scope already prevents new work at
+      // that point.
       read: (options) =>
         this.#operations.runCleanup(
           key,
@@ -70,7 +71,7 @@ export class KeyAccess {
   }
 }
 
-/** Returns the condition that the key has not changed since it had this version; 0 if there was no entry. */
+/** Returns the write condition that the key still has this version. Version 0 means that the key must be absent. */
 function ifUnchanged(version: number): Pick<SetOptions, 'ifVersion' | 'ifAbsent'> {
   return version === 0 ? { ifAbsent: true } : { ifVersion: version }
 }

@@ -1,4 +1,4 @@
-// The cache over its calls: keys and values in, results out.
+// Implements the public `Cache` interface: turns keys and values into calls, and answers into results.
 import {
   type Change as WireChange,
   type CommandBody,
@@ -79,7 +79,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   readonly #codec: Codec
   readonly #decoder: AnswerDecoder
   readonly #access: KeyAccess
-  /** A read without options, made once: a read from memory is so cheap that one more object counts. */
+  /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
   #closing: Promise<void> | null = null
 
@@ -95,7 +95,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   }
 
   get<V = unknown>(key: Key, options: ReadOptions = none): Promise<V | undefined> {
-    // Here and in `set` without `promiseTry`: its closure would cost as much as all the checks.
+    // `get` and `set` avoid `promiseTry`, because its closure would cost as much as all the argument checks.
     try {
       return this.#read(key, options, this.#decoder.value as AnswerMapper<V | undefined>)
     } catch (error) {
@@ -195,7 +195,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     options: GetManyOptions = {},
   ): Promise<Map<K, V>> {
     const wanted = [...new Set(keys)]
-    // Options and every key are checked before the first one is asked for.
+    // Validate the options and all keys before starting any read.
     this.#readBody(options)
     const onUnreadable = checkedOnUnreadable(options)
     for (const key of wanted) keyBytes(key)
@@ -219,7 +219,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     entries: Iterable<readonly [K, unknown]>,
     options: SetManyOptions = {},
   ): Promise<Map<K, Written | QuorateError>> {
-    // An invalid ttl is a mistake of the call, not of one of its keys: it rejects the whole.
+    // An invalid ttl is not specific to one key, so it rejects the whole call.
     ttlOf(options)
     const wanted = [...new Map(entries)]
     const results = await runMany<[K, unknown], [K, Written | QuorateError]>(this.#operations, wanted, {
@@ -232,7 +232,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   shardMap(): ShardMap {
     const { map } = this.#options.topology
-    // Only a client that did not wait for a node has none.
+    // Only a client that connected with `lazy` can be without a map.
     if (map === null) throw new QuorateError('CANNOT_CONNECT', 'not-done', 'no node has answered yet')
     return map
   }
@@ -300,7 +300,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     options: UpdateOptions = {},
   ): Promise<Updated<V>> {
     const { ttl, attempts, evict } = options
-    // All options are checked before the function runs.
+    // Validate all options before `change` runs.
     const checked = { ttl: ttl === undefined ? undefined : checkedTtl(ttl), attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
@@ -361,7 +361,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       options,
       this.#decoder.seen as AnswerMapper<KeyState<V>>,
     )
-    // The key is copied before anything is awaited: the caller may change its array.
+    // Copy the key before the first `await`, because the caller may modify its array.
     const copied = typeof key === 'string' ? key : keyBytes(key)
     const hit = cached === null ? null : await cached
     if (hit?.value !== undefined && !isStale(hit, times)) return hit.value
@@ -378,7 +378,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     )
   }
 
-  /** Returns how a `getOrSet` reads. It never reads stale: it would load what is there, or return what was deleted. */
+  /** Returns the read that `getOrSet` uses. It is never a stale read, which could reload an existing value or return a deleted one. */
   #fillRead({ consistency }: GetOrSetOptions): ReadBody {
     if (checkedConsistency(consistency, 'lease') === 'stale')
       throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')

@@ -1,4 +1,4 @@
-// The cache as its user sees it.
+// The public interface of the cache.
 import type { QuorateError, ShardMap } from '@quorate/protocol'
 import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
@@ -24,7 +24,7 @@ import type { ConditionalResult, Entry, Scanned, Updated, Written } from './resu
 import type { Change, Transacted } from './transaction.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
-// The types that `await using` needs, as `@types/node` declares them: programs without that package compile too.
+// Declares the types for `await using` exactly as `@types/node` does, so that programs without that package also compile.
 declare global {
   interface SymbolConstructor {
     readonly asyncDispose: unique symbol
@@ -35,7 +35,7 @@ declare global {
 }
 
 /**
- * A client of one cluster. Every operation ends by its deadline, and is linearizable unless you ask for a stale read. A failed operation
+ * A client of one cluster. Every operation ends by its deadline, and is linearizable unless you request a stale read. A failed operation
  * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
  * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
@@ -114,14 +114,14 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
     options?: ScanOptions,
   ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
   /**
-   * Tells each change of a key, or of all keys with a prefix: `for await (const change of cache.watch({ prefix: 'user:' }))`. The changes
-   * of a key come in order, each once, also when leaders change and slots move. If changes were left out, a `gap` says so
-   * (docs/guide/watch.md). The watch begins at once, has no timeout, and ends without an error at `signal` or `close`.
-   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED`
-   * at a node's limit of watches, `WRONG_CLUSTER`, and without `onUnreadable` the error of a change that cannot be decoded.
+   * Emits each change of a key, or of all keys with a prefix: `for await (const change of cache.watch({ prefix: 'user:' }))`. A key's
+   * changes arrive in order, each once, even when leaders change and slots move. A `gap` event signals missed changes
+   * (docs/guide/watch.md). The watch starts at once, has no timeout, and ends without an error on `signal` or `close`.
+   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED` at
+   * a node's watch limit, `WRONG_CLUSTER`, and decoding errors unless you pass `onUnreadable`.
    */
   watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>
-  /** Watches a key or prefix of bytes. Keys are told as bytes. */
+  /** Watches a binary key or prefix. Keys are emitted as bytes. */
   watch<Value = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
   /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. */
   delMany<K extends Key = string>(
@@ -159,13 +159,13 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
    * @throws QuorateError `KEY_INVALID` for a prefix that no key can begin with, `ARGUMENT_INVALID`.
    */
   keyspace<Value>(prefix: string, options?: KeyspaceOptions): Keyspace<Value>
-  /** Asks every node, and resolves with the state of each node and shard. A node that is down does not reject the promise. */
+  /** Queries every node, and resolves with the state of each node and shard. Does not reject if a node is down. */
   health(options?: OperationOptions): Promise<Health>
   /** Returns the nodes and shards as this client knows them, without a request. */
   topology(): TopologyView
   /** Calls `listener` at each event of this type, until the returned function is called. Listening to `error` is optional. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void
-  /** Asks every node of the shard map for its status document. */
+  /** Fetches the status document of every node in the shard map. */
   status(options?: OperationOptions): Promise<readonly NodeReport[]>
   /**
    * Ends the running operations, each with its outcome, and closes sessions and connections. With a `timeout`, it first waits for the

@@ -1,4 +1,4 @@
-// The types with which a client reports on its cluster: events, health, status, topology.
+// The types that describe the cluster to a client's user: events, health, status and topology.
 import type { ErrorCode, GroupId, QuorateError } from '@quorate/protocol'
 
 /** The events of {@link Cache.on}, each with the object that its listeners receive. */
@@ -16,7 +16,7 @@ export interface ClientEvents {
    * code is `WRONG_CLUSTER`. To use the new cluster, restart the program or connect again.
    */
   replaced: { readonly error: QuorateError }
-  /** Something failed that no operation's promise reports, such as a listener that threw. */
+  /** An error occurred outside any operation's promise, for example in a listener. */
   error: { readonly error: unknown }
   /** The client was closed. */
   close: { readonly type: 'close' }
@@ -29,7 +29,7 @@ export type Listener<Type extends keyof ClientEvents> = (event: ClientEvents[Typ
 export interface NodeReport {
   /** The name that the operator gave the node, or its address if it has none. */
   readonly name: string
-  /** The `host:port` at which the client asked the node. */
+  /** The `host:port` at which the client queried the node. */
   readonly clientAddress: string
   /** The node's status document, parsed: the one that `quorate status -o json` prints. Null if the node did not answer. */
   readonly status: Readonly<Record<string, unknown>> | null
@@ -77,7 +77,7 @@ export interface TopologyView {
   /** Every shard, with its leader and replicas. */
   readonly shards: readonly {
     readonly shard: GroupId
-    /** Client address of the last leader that this client heard of; null if it has heard of none. */
+    /** Client address of the last known leader; null if this client knows of none. */
     readonly leader: string | null
     /** Client addresses of the nodes with a replica. */
     readonly replicas: readonly string[]

@@ -2,14 +2,14 @@
 import type { Answer, CommandBody } from '@quorate/protocol'
 
 /**
- * A command with others on the same key in front of it, such as the `set` that creates the count of an `incr` with a `ttl`. They travel in
- * one section in every attempt. The shard applies them in their order in one step at one time, so nothing expires, is evicted or is written
- * by others between them; and all are executed, repeated and refused as one.
+ * A command that is preceded by other commands on the same key, such as the `set` that creates the counter for an `incr` with a `ttl`.
+ * Every attempt sends them all in one request section. The shard applies them in order, atomically and at the same timestamp, so no expiry,
+ * eviction or other write can come between them. They are executed, retried and refused as a unit.
  */
 export type CommandSequence = CommandBody & { readonly before: PrecedingCommands }
 
 export interface PrecedingCommands {
   readonly commands: readonly CommandBody[]
-  /** Set just before the call gets the answer to its last command. */
+  /** The answers to `commands`. Set just before the call receives the answer to its final command. */
   answers: readonly Answer[]
 }

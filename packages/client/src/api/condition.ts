@@ -1,14 +1,15 @@
-// The condition of a write, as its user gives it and as it travels.
+// Converts the condition options of a write to their wire format.
 import type { Condition, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { SetOptions } from './options.ts'
 
 const always: Condition = { type: 'always' }
 
-/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, for two conditions at once and for an `ifVersion` that is no version. */
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if more than one condition is given or `ifVersion` is not a valid version. */
 export function conditionOf(options: Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPresent'>): Condition {
   const { ifVersion, ifAbsent, ifPresent } = options
-  // An explicit undefined is the version of an entry that was not there. Without a condition the write would replace what came since.
+  // An explicit undefined typically comes from `entry?.version` after a miss. Treating it as "no condition" would overwrite any value
+  // written since that miss.
   if (ifVersion === undefined && 'ifVersion' in options) throw invalidVersion(ifVersion)
   const count = Number(ifVersion !== undefined) + Number(ifAbsent === true) + Number(ifPresent === true)
   if (count === 0) return always

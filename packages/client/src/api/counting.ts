@@ -1,4 +1,4 @@
-// The operations on counters. They use no codec and no type of values, so a cache and its keyspaces share one implementation.
+// Counter operations. They depend on neither the codec nor the value type, so a cache and its keyspaces share one implementation.
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
@@ -17,7 +17,7 @@ export interface Counting {
 }
 
 export interface CommandRunner {
-  /** Sends a command, and resolves with what `map` makes of its answer. */
+  /** Sends a command, and resolves with the result of calling `map` on the answer. */
   run<T>(
     key: Key,
     body: CommandBody | CommandSequence,
@@ -41,13 +41,13 @@ export abstract class CountingCache implements Counting {
   }
 }
 
-/** The command that begins a count with a ttl, if there is none yet. */
+/** The command that creates a missing counter, so that the counter can be given a ttl. */
 const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
 
 function increment(runner: CommandRunner, key: Key, by: number, options: IncrOptions): Promise<number> {
   if (!Number.isSafeInteger(by))
     throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
-  // `+ 0` turns -0 into 0: integers on the wire have no -0.
+  // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
   const count = { op: 'incr', by: by + 0 } as const
   const ttl = ttlOf(options)
   const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }

@@ -1,4 +1,4 @@
-// The options of `getOrSet`, and their checks.
+// The options of `getOrSet`, and their validation.
 import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_FRACTION, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
@@ -27,7 +27,7 @@ export interface GetOrSetOptions extends OperationOptions, TtlOption {
    * - `fail`: reject like any other operation. Use this for a loader that must not run in two processes at once.
    */
   readonly whenAway?: WhenAway | undefined
-  /** How the key is read. With `lease` a hit can come from the near cache. Default: `lease` if the keyspace or the client has it. */
+  /** The read consistency. With `lease`, the near cache can serve a hit. Default: `lease` if the keyspace or client uses it. */
   readonly consistency?: 'linearizable' | 'lease' | undefined
 }
 
@@ -46,19 +46,19 @@ export interface LoaderContext {
 /** Loads a value from its source. Return undefined if there is no value; nothing is stored then. */
 export type Loader<V> = (context: LoaderContext) => V | PromiseLike<V>
 
-/** The checked times of one `getOrSet`. */
+/** The validated timing settings of one `getOrSet` call. */
 export interface FillTimes {
   readonly timeoutMs: number
   readonly leaseMs: number
-  /** Whether the loader runs though the cluster does not answer. */
+  /** Whether the loader runs even if the cluster does not respond. */
   readonly loadsIfUnavailable: boolean
-  /** How long each operation of the cluster may take, ms. */
+  /** The timeout of each request to the cluster, in ms. */
   readonly requestTimeoutMs: number
-  /** The lease is renewed while the load goes on. */
+  /** Whether the lease is renewed while the loader runs. */
   readonly isRenewed: boolean
-  /** Time to live that the entry is written with, the stale part included; undefined if none. */
+  /** The ttl to write the entry with, including `staleMs`; undefined if the entry never expires. */
   readonly ttl: number | undefined
-  /** Length of the stale part; 0 if there is none. */
+  /** The length of the stale-while-revalidate window, or 0 if there is none. */
   readonly staleMs: number
 }
 

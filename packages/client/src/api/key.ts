@@ -1,16 +1,16 @@
-// Keys and prefixes: from what users give to bytes, and back.
+// Converts the user's keys and prefixes to bytes and back.
 import { QuorateError, assertKey, borrowKey, encodeKey, limits } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Key } from './options.ts'
 
-/** Returns the key's bytes, in memory of their own. @throws QuorateError `KEY_INVALID`, `not-done`. */
+/** Returns a copy of the key's bytes. @throws QuorateError `KEY_INVALID`, `not-done`. */
 export function keyBytes(key: Key): Uint8Array {
   return isBytes(key) ? new Uint8Array(borrowKeyBytes(key)) : encodeKey(key)
 }
 
 /**
- * Returns the key's bytes without a copy: the caller's own array, or memory that the next key overwrites. They have to be copied before
- * any other code runs.
+ * Returns the key's bytes without copying: either the caller's own array, or a scratch buffer that the next call overwrites. Copy the bytes
+ * before any other code runs.
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
 export function borrowKeyBytes(key: Key): Uint8Array {
@@ -19,13 +19,13 @@ export function borrowKeyBytes(key: Key): Uint8Array {
   return key
 }
 
-/** Returns a name for the key, for use in a `Map` or `Set`: one character for each byte. */
+/** Returns the key as a string with one character per byte, for use in a `Map` or `Set`. */
 export function keyName(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }
 
 /**
- * Returns the bytes that the keys of a scan begin with; none for a scan of all keys.
+ * Returns a scan's prefix as bytes. An empty prefix matches all keys.
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
 export function prefixBytes(prefix: Key): Uint8Array {

@@ -1,4 +1,4 @@
-// Keys that share a prefix, as a cache of values of one type.
+// A keyspace: a typed view of the keys that share a prefix.
 import type { QuorateError } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
@@ -35,7 +35,7 @@ export interface KeyspaceOptions {
    * that it counts. Default: entries do not expire.
    */
   readonly ttl?: number | undefined
-  /** The consistency of the keyspace's reads that name none. Default: as the client has it. */
+  /** The default consistency of the keyspace's reads. Default: the client's setting. */
   readonly consistency?: Consistency | undefined
   /** `false` keeps the keyspace out of the client's near cache, for example if its keys are written about as often as read. Default `true`. */
   readonly near?: boolean | undefined
@@ -54,7 +54,7 @@ export interface Keyspace<Value> extends Counting, Locking {
   get(key: Key, options?: ReadOptions): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
   getEntry(key: Key, options?: ReadOptions): Promise<Entry<Value> | undefined>
-  /** Writes the value and resolves with its version. The entry lives for the `ttl` of the call, or else of the keyspace. */
+  /** Writes the value and resolves with its version. Uses the keyspace's `ttl` unless the call specifies its own. */
   set(key: Key, value: Value, options?: UnconditionalSetOptions): Promise<Written>
   /** Writes the value if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   set(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
@@ -62,7 +62,7 @@ export interface Keyspace<Value> extends Counting, Locking {
   del(key: Key, options?: UnconditionalOptions): Promise<boolean>
   /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   del(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
-  /** Lets the entry expire `ttl` ms from now; its value stays. Resolves with true if there was an entry. */
+  /** Makes the entry expire `ttl` ms from now, keeping its value. Resolves with true if the entry existed. */
   touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
   /** Sets a new time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   touch(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
@@ -96,8 +96,8 @@ export interface Keyspace<Value> extends Counting, Locking {
   scan(prefix?: string, options?: ScanOptions): AsyncGenerator<Scanned<Value>, void, undefined>
   /** Iterates over the keyspace's entries whose keys begin with these bytes. Keys are returned as bytes. */
   scan(prefix: Uint8Array, options?: ScanOptions): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
-  /** Tells each change of one of the keyspace's keys, or of those with a prefix; `{ prefix: '' }` means all. See {@link Cache.watch}. */
+  /** Emits each change of a key, or of all keys with a prefix; `{ prefix: '' }` watches the whole keyspace. See {@link Cache.watch}. */
   watch(target: WatchTarget, options?: WatchOptions): Watch<Value>
-  /** Watches a key or prefix of bytes. Keys are told as bytes. */
+  /** Watches a binary key or prefix. Keys are emitted as bytes. */
   watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
 }

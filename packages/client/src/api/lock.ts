@@ -1,4 +1,4 @@
-// Locks and election as their user sees them.
+// The public types for locks and leader election.
 import { isLockTtl, limits } from '@quorate/protocol'
 import { LOCK_TIMEOUT_MS_MAX, LOCK_TTL_MS } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
@@ -7,8 +7,8 @@ import type { Key } from './options.ts'
 /** Options of `lead`. */
 export interface LeadOptions {
   /**
-   * How long the cluster keeps the lock of a holder that has stopped renewing it, ms: 1,000 to a day. The client renews by itself, and gives up
-   * after a quarter of this time without an answer. Default 15,000.
+   * How long the cluster keeps a lock after its last renewal, from 1,000 ms to a day. The client renews automatically, and gives up the
+   * lock after a quarter of this time without a response. Default 15,000.
    */
   readonly ttl?: number | undefined
   /** Ends the wait. If a function runs under the lock, this also aborts the function's signal; the lock is kept until the function returns. */
@@ -19,24 +19,24 @@ export interface LeadOptions {
 
 /** Options of `lock`. */
 export interface LockOptions extends LeadOptions {
-  /** How long to wait for the lock, ms. With 0 the call takes the lock only if it is free. Default: no limit. */
+  /** How long to wait for the lock, in ms. With 0, the lock is acquired only if it is free. Default: no limit. */
   readonly timeout?: number | undefined
 }
 
-/** What the holder of a lock works with. */
+/** The context passed to a lock's holder. */
 export interface LockContext {
   /** The fencing token: the version of the lock's entry. It is higher than the token of every earlier holder. */
   readonly token: number
   /**
-   * Aborted when the lock is lost or released. `aborted` and `throwIfAborted()` look at the clock, so they are right after a pause of the
-   * program, too.
+   * Aborted when the lock is lost or released. `aborted` and `throwIfAborted()` check the clock, so they are accurate even after a process
+   * pause.
    */
   readonly signal: AbortSignal
 }
 
 /** A lock that this program has taken. */
 export interface Lock extends LockContext, AsyncDisposable {
-  /** Gives the lock back. Never rejects: if the cluster cannot be reached, the lock expires. You can call it again. */
+  /** Releases the lock. Never rejects: if the cluster is unreachable, the lock expires. Safe to call more than once. */
   release(): Promise<void>
 }
 
@@ -46,16 +46,16 @@ export type LockedWork<Result> = (context: LockContext) => Result | PromiseLike<
 /** The operations on locks. The lock is the entry at the key `name` (docs/guide/locks.md). */
 export interface Locking {
   /**
-   * Waits for the lock, behind all who asked before, and resolves with it. Call `release` when you are done. Rejects with `LOCK_HELD` if others
-   * hold the lock until the `timeout`, and with `NOT_A_LOCK` if the key has an ordinary value. Locks are not reentrant.
+   * Waits for the lock in FIFO order, and resolves with it. Call `release` when you are done. Rejects with `LOCK_HELD` if the lock is still
+   * held at the `timeout`, and with `NOT_A_LOCK` if the key has an ordinary value. Locks are not reentrant.
    */
   lock(name: Key, options?: LockOptions): Promise<Lock>
   /**
-   * Waits for the lock, runs `work`, gives the lock back, and settles as `work` did. If the lock was lost before `work` ended, the call rejects
-   * with `LOCK_LOST` instead.
+   * Waits for the lock, runs `work`, releases the lock, and settles as `work` did. If the lock was lost before `work` ended, the call
+   * rejects with `LOCK_LOST` instead.
    */
   lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
-  /** The same, with options. */
+  /** Runs `work` under the lock, with options. */
   lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
   /**
    * Runs `work` each time that this program becomes the leader, which means that it holds the lock `name`. `work` should run until its signal
@@ -88,6 +88,6 @@ export function lockSettings(options: LockOptions, defaultHolder: string): LockS
     )
   if (typeof holder !== 'string' || Buffer.byteLength(holder) > limits.lockHolderBytes)
     throw argumentInvalid(`holder must be a string of at most ${limits.lockHolderBytes} bytes`)
-  // The round trip replaces half a surrogate pair, which no frame can carry.
+  // The round trip through UTF-8 replaces lone surrogates, which cannot be encoded in a frame.
   return { ttl, timeout, holder: Buffer.from(holder).toString(), signal }
 }

@@ -1,4 +1,4 @@
-// The options that users give, and the checks of their numbers.
+// The public option types, and validation of their numeric values.
 import {
   type CommandBody,
   type Position,
@@ -19,7 +19,7 @@ import { argumentInvalid } from './argument-invalid.ts'
 /** A string or a byte array of 1 to 1,024 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
 
-/** What a read may see, and whom it asks: see {@link ReadOptions.consistency}. */
+/** The consistency level of a read: see {@link ReadOptions.consistency}. */
 export type Consistency = 'linearizable' | 'lease' | 'stale'
 
 /** Options of {@link connect}. */
@@ -28,7 +28,7 @@ export interface ConnectOptions {
   readonly runtime?: ClientRuntime
   /**
    * Connects over TLS, as `quorates://` does. `ca` names the authority to trust, for example `{ ca: 'ca.pem' }`. Set `cert` and `key` only
-   * if a proxy asks clients for a certificate. Each is PEM text, or the path of a file that is read again when it is replaced. `false`
+   * if a proxy requires a client certificate. Each is PEM text, or the path of a file that is read again when it is replaced. `false`
    * allows sending a token to another machine without TLS; use that only on a network that you trust.
    */
   readonly tls?: TlsOptions | false
@@ -41,17 +41,17 @@ export interface ConnectOptions {
   readonly lazy?: boolean
   /** Deadline in ms for connecting, and for each operation including its retries. Default 5,000; at most 60,000. */
   readonly timeout?: number
-  /** How values become bytes. Default `msgpack`. Safe integers travel as integers with every codec. */
+  /** How values are serialized. Default `msgpack`. Safe integers are sent as integers with any codec. */
   readonly codec?: CodecName | Codec
   /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
   readonly bytes?: BytesAs | undefined
   /**
-   * The size of the near cache, which keeps answers in this process. A `lease` read of a key that is there needs no network, and still sees
-   * every write that was acknowledged before it. A `stale` read is answered from there if its `maxAge` allows. Other reads ask a node, which
-   * leaves out a value that has not changed. Default 0: there is no near cache.
+   * The size of the near cache, which keeps read results in this process. A `lease` read of a cached key needs no network, and still sees
+   * every write that was acknowledged before it. A `stale` read uses the near cache if its `maxAge` allows. Other reads query a node, which
+   * omits the value if it is unchanged. Default 0: there is no near cache.
    */
   readonly nearCacheBytes?: number
-  /** The consistency of reads that name none. Default `linearizable`. `update` always reads linearizably, and `getOrSet` never stale. */
+  /** The consistency of reads, `linearizable` by default. `update` always reads linearizably, and `getOrSet` never uses stale reads. */
   readonly consistency?: Consistency | undefined
   /** Called at the end of every operation, before its promise settles. It must not throw. */
   readonly observer?: (event: OperationEvent) => void
@@ -79,11 +79,11 @@ export interface OperationOptions {
 /** Options of `get` and `getEntry`. */
 export interface ReadOptions extends OperationOptions {
   /**
-   * How current the answer must be. Default: as the keyspace or the client says.
+   * How current the answer must be. Default: the keyspace's or client's setting.
    *
    * - `linearizable`: the read sees every write that was acknowledged before it.
-   * - `lease`: the same, but a leader with a lease answers without asking another node. This relies on clock rates that differ by less than
-   * a factor of four.
+   * - `lease`: the same, but a leader with a lease answers without contacting other nodes. This relies on clock rates that differ by less
+   *   than a factor of four.
    * - `stale`: any replica answers. The answer may be older than what this client has already written or read.
    */
   readonly consistency?: Consistency | undefined
@@ -97,9 +97,9 @@ export interface ReadOptions extends OperationOptions {
 /** What `getMany`, `scan` and `watch` do with an entry that they cannot decode. */
 export interface UnreadableOption {
   /**
-   * Called for each value that the codec cannot read (`VALUE_INVALID`), and for each key that is not UTF-8 (`KEY_INVALID`; the key comes as
-   * bytes). The call leaves the entry or change out, and goes on. Default: the call fails with that error. Only for the `current` entries
-   * of a prefix, a watch emits it as the client's `error` event and goes on.
+   * Called for each value that the codec cannot read (`VALUE_INVALID`), and for each key that is not UTF-8 (`KEY_INVALID`; the key is
+   * passed as bytes). The entry or change is then skipped. Default: the call fails with that error, except that a prefix watch skips an
+   * unreadable `current` entry and emits the client's `error` event.
    */
   readonly onUnreadable?: ((error: QuorateError, key: Key) => void) | undefined
 }
@@ -107,7 +107,7 @@ export interface UnreadableOption {
 /** Options of `getMany`. */
 export interface GetManyOptions extends ReadOptions, UnreadableOption {}
 
-/** The end of one operation, with its place in the key's history (docs/internals/sessions.md, "Version"). */
+/** A completed operation and its position in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
   /** The kind of operation. A scan has one event per page. */
   readonly op: 'get' | 'scan' | CommandBody['op']
@@ -163,7 +163,7 @@ export interface SetManyOptions extends OperationOptions, TtlOption, EvictOption
 
 /** Options of `scan`. `timeout` applies to each page. */
 export interface ScanOptions extends OperationOptions, UnreadableOption {
-  /** The most entries to return. Default: all. */
+  /** The maximum number of entries. Default: all. */
   readonly limit?: number | undefined
   /** The first and last slot to scan, from 0 to 16,383, so that several programs can share a scan. Default: all slots. */
   readonly slots?: readonly [first: number, last: number] | undefined

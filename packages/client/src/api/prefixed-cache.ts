@@ -1,4 +1,4 @@
-// A keyspace over a cache: puts the prefix before each key on the way in, and takes it off on the way out.
+// Implements a keyspace on top of a cache: adds the prefix to the keys in requests, and strips it from the keys in results.
 import { type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
@@ -49,7 +49,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     this.#ttl = ttl
   }
 
-  // Not `async`, which would double the cost of a read from memory. Neither the prefix nor `get` throws.
+  // Not `async`, because that would double the cost of a near cache hit. This is safe because neither `#key` nor the cache's `get` throws.
   get(key: Key, options?: ReadOptions): Promise<Value | undefined> {
     return this.#cache.get<Value>(this.#key(key), options)
   }
@@ -135,7 +135,8 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   scan(prefix: Uint8Array, options?: ScanOptions): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
   scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
     const limit = checkedLimit(options.limit)
-    // Asks for one entry more: the prefix alone may be a key too, which does not belong to the keyspace and is left out.
+    // Request one extra entry, because the scan may return a key equal to the keyspace's prefix. That key is outside the keyspace and is
+    // skipped.
     const more = this.#withUnprefixedKeys(
       limit < Number.MAX_SAFE_INTEGER ? { ...options, limit: limit + 1 } : options,
     )
@@ -176,7 +177,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     return this.#ttl === undefined || options.ttl !== undefined ? options : { ...options, ttl: this.#ttl }
   }
 
-  /** Lets `onUnreadable` see keys without the prefix. */
+  /** Wraps `onUnreadable` so that it receives keys without the prefix. */
   #withUnprefixedKeys<Options extends UnreadableOption>(options: Options): Options {
     const { onUnreadable } = options
     if (typeof onUnreadable !== 'function') return options
@@ -187,7 +188,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     return { ...options, onUnreadable: report }
   }
 
-  /** Puts the prefix before the key. An invalid key stays as it is, so that the cache refuses it: with the prefix it might look valid. */
+  /** Prepends the prefix. An invalid key is returned unchanged so that the cache rejects it, since the prefix could make it valid. */
   #key(key: Key): Key {
     if (!isBytes(key)) return typeof key === 'string' && key !== '' ? this.prefix + key : key
     return key.byteLength === 0 ? key : this.#prependPrefix(key)
@@ -200,12 +201,12 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     return bytes
   }
 
-  /** Maps each key with its prefix to the key as the caller gave it. */
+  /** Maps each prefixed key to the caller's original key. */
   #named<K extends Key>(keys: Iterable<K>): Map<Key, K> {
     return new Map([...new Set(keys)].map((key) => [this.#key(key), key]))
   }
 
-  /** Returns the results under the keys that the caller gave. */
+  /** Re-keys the results by the caller's original keys. */
   #byCallerKey<K extends Key, T>(named: ReadonlyMap<Key, K>, results: ReadonlyMap<Key, T>): Map<K, T> {
     const byCallerKey = new Map<K, T>()
     for (const [full, result] of results) {
@@ -216,7 +217,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 }
 
-/** Takes the first `length` units off each key, and ends after `limit` entries. */
+/** Strips the first `length` characters or bytes from each key, and stops after `limit` entries. */
 async function* unprefixed<Value, K extends Key>(
   entries: AsyncIterable<Scanned<Value, K>>,
   length: number,

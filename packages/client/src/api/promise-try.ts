@@ -1,6 +1,6 @@
-// How the errors of an operation reach its caller.
+// Delivers an operation's synchronous errors through its promise.
 
-/** Starts an operation. An error before it starts rejects its promise, as later ones do. */
+/** Calls `start`, and turns a synchronous exception into a rejected promise. */
 export function promiseTry<T>(start: () => Promise<T>): Promise<T> {
   try {
     return start()

@@ -1,4 +1,4 @@
-// How consistent a read has to be, as its user says it and as it travels.
+// Validates the consistency options of a read and converts them to their wire format.
 import type { RelaxedRead } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Consistency, ReadOptions } from './options.ts'
@@ -16,7 +16,8 @@ export function checkedConsistency(
 }
 
 /**
- * Returns how the read may be relaxed; null for a linearizable read. `defaultConsistency` is the consistency of the client or the keyspace.
+ * Returns the wire options of a lease or stale read, or null for a linearizable read. `defaultConsistency` is the client's or keyspace's
+ * setting.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function relaxedReadOf(
@@ -31,7 +32,7 @@ export function relaxedReadOf(
 }
 
 function checkedAge(maxAge: number): number {
-  // `+ 0` turns -0 into 0: the wire carries no -0.
+  // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
   if (typeof maxAge === 'number' && maxAge >= 0 && maxAge <= Number.MAX_SAFE_INTEGER) return maxAge + 0
   throw argumentInvalid(`maxAge must be 0 to ${Number.MAX_SAFE_INTEGER} ms, got ${String(maxAge)}`)
 }

@@ -19,7 +19,7 @@ export type ConditionalResult<Value = unknown> =
       readonly version: number
       /** If the condition did not hold: the current value, if the key exists. */
       readonly value: Value | undefined
-      /** True if a retried write was answered from memory, which keeps no large values. Read the key to see its value. */
+      /** True if a retried write got its saved result, which omits large values. Read the key to see its value. */
       readonly valueOmitted?: true
     }
 
@@ -31,7 +31,7 @@ export interface Entry<Value = unknown> {
   readonly version: number
   /** When the entry expires, in ms of its shard's log clock; undefined if it never does. */
   readonly expiresAt: number | undefined
-  /** How long the entry had left to live when it was read, ms. Missing if it never expires. */
+  /** The remaining time to live at the read, in ms. Missing if the entry never expires. */
   readonly ttl?: number
   /** For stale reads only: the entry was current at most this many ms before the call. Missing if the age is unknown. */
   readonly age?: number

@@ -1,4 +1,4 @@
-// Changes of several keys at once: as their user gives them, and as they travel.
+// Transactions (atomic changes to several keys): the public types and their conversion to the wire format.
 import { type Change as WireChange, limits, QuorateError, slotOf } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
@@ -35,17 +35,19 @@ export interface Transacted {
   readonly version: number
 }
 
-/** All keys and values of a transaction have so many at most. With what is around them they fit one section. */
+/**
+ * The maximum total size of a transaction's keys and values, chosen so that they fit in one request section with their encoding overhead.
+ */
 const BYTES_MAX = 3_000_000
 
 const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mail'
 
 /**
- * Returns the changes in the order in which they travel.
- * @throws QuorateError `ARGUMENT_INVALID`, and what a single write throws; `not-done`.
+ * Validates and encodes the changes, and returns them in wire order (sorted by key).
+ * @throws QuorateError `ARGUMENT_INVALID`, or any validation error of a single write; `not-done`.
  */
 export function wireChanges(changes: Iterable<Change>, codec: Codec): WireChange[] {
-  // A codec may use the same memory for each value.
+  // Copy each encoded value, because a codec may reuse its output buffer.
   const wanted = [...changes].map((change) => copied(wireChange(change, codec)))
   if (wanted.length === 0 || wanted.length > limits.sectionCommands)
     throw argumentInvalid(

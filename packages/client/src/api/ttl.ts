@@ -1,4 +1,4 @@
-// The time to live of an entry, checked.
+// Validates the time to live of an entry.
 import { limits } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 

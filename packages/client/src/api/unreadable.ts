@@ -1,4 +1,4 @@
-// Lets a read of many keys go on after an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
+// Lets a multi-key read continue past an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
 import { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Key, UnreadableOption } from './options.ts'
@@ -11,13 +11,13 @@ export function checkedOnUnreadable({ onUnreadable }: UnreadableOption): OnUnrea
   throw argumentInvalid(`onUnreadable must be a function, got ${typeof onUnreadable}`)
 }
 
-/** Passes the error of an entry to the user's function. Throws the error if there is no function. */
+/** Passes an entry's decoding error to `onUnreadable`, or rethrows it if there is no such callback. */
 export function reportUnreadable(error: unknown, key: Key, onUnreadable: OnUnreadable): void {
   if (onUnreadable === undefined || !(error instanceof QuorateError)) throw error
   onUnreadable(error, key)
 }
 
-/** Returns the key in the form that `keyOf` gives it, or null if that is text and the key is not UTF-8. */
+/** Returns `keyOf(key)`, or null if `keyOf` throws because the key is not valid UTF-8. */
 export function decodedKey(key: Uint8Array, keyOf: (key: Uint8Array) => Key): Key | null {
   try {
     return keyOf(key)
@@ -26,7 +26,7 @@ export function decodedKey(key: Uint8Array, keyOf: (key: Uint8Array) => Key): Ke
   }
 }
 
-/** Returns the error of a value with the key in its message, for calls that read many keys. */
+/** Adds the key to the message of a decoding error, so that a multi-key read shows which value failed. */
 export function withKey(error: unknown, key: Key): unknown {
   if (!(error instanceof QuorateError)) return error
   const { code, outcome, hint, message } = error

@@ -1,19 +1,19 @@
-// What `watch` takes and tells (docs/guide/watch.md).
+// The options and events of `watch` (docs/guide/watch.md).
 import { isBytes } from '../values/realm.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Key, UnreadableOption } from './options.ts'
 
-/** All keys that begin with `prefix`, or one key. A watch that is given bytes tells keys as bytes. */
+/** All keys that begin with `prefix`, or one key. A watch that is given bytes emits keys as bytes. */
 export type WatchTarget<K extends Key = string> =
   | { readonly prefix: K; readonly key?: undefined }
   | { readonly key: K; readonly prefix?: undefined }
 
 export interface WatchOptions extends UnreadableOption {
-  /** Tell all entries first, then `current`, and do so again after each `gap`. With a `cursor`, this happens only after a `gap`. */
+  /** Emit all existing entries, then a `current` event, at the start and after each `gap`. With a `cursor`, do so only after a `gap`. */
   readonly current?: boolean | undefined
-  /** Go on after the change that had this cursor. It must come from a watch of the same key or prefix. */
+  /** Resume after the change with this cursor. It must come from a watch of the same key or prefix. */
   readonly cursor?: string | undefined
-  /** Also tell changes that only prolong or remove a time to live. */
+  /** Also emit changes that only extend or remove a time to live. */
   readonly renewals?: boolean | undefined
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal | undefined
@@ -36,9 +36,9 @@ export type WatchEvent<Value = unknown, K extends Key = string> =
       readonly why: 'deleted' | 'expired' | 'evicted'
       readonly cursor: string
     }
-  /** All entries have been told. An entry that was not told since the start or the last `gap` does not exist. */
+  /** All entries have been emitted. A key not emitted since the start or the last `gap` does not exist. */
   | { readonly type: 'current' }
-  /** Changes may have been left out. Every write that begins from now on is told. */
+  /** Changes may have been missed. Every write that starts from now on is emitted. */
   | { readonly type: 'gap' }
 
 /** A watch that has begun. Iterate over it once; leaving the loop ends it. */
@@ -46,11 +46,11 @@ export interface Watch<Value = unknown, K extends Key = string> extends AsyncIte
   WatchEvent<Value, K>
 > {
   /**
-   * Resolves when every write that begins from then on will be told. With `current`, writes before the event `current` may show only in
-   * their result: a key that is set and deleted again by then may not be told at all. Rejects if the watch ends before it is ready.
+   * Resolves once the watch is sure to emit every later write. With `current`, writes before the `current` event may be coalesced: a key
+   * that is set and deleted again by then may not be emitted at all. Rejects if the watch ends before it is ready.
    */
   readonly ready: Promise<void>
-  /** The cursor after all events that the loop has taken. It also advances while nothing changes, so prefer it for quiet keys. */
+  /** The cursor after the last event consumed. It advances even without changes, so prefer it for keys that rarely change. */
   readonly cursor: string
   /** Ends the watch, as leaving the loop does. */
   return(): Promise<IteratorResult<WatchEvent<Value, K>>>
@@ -68,7 +68,7 @@ export function checkedTarget(target: WatchTarget<Key>): { readonly name: Key; r
   )
 }
 
-/** Returns the watch of a keyspace: without the first `length` units of each key, and without the key that is no more than those. */
+/** Wraps a watch for a keyspace: strips the prefix (`length` characters or bytes) from each key, and skips a key that equals the prefix. */
 export function unprefixedWatch<Value>(watch: Watch<Value, Key>, length: number): Watch<Value, Key> {
   const own: Watch<Value, Key> = {
     ready: watch.ready,
@@ -79,7 +79,7 @@ export function unprefixedWatch<Value>(watch: Watch<Value, Key>, length: number)
       for (;;) {
         const next = await watch.next()
         if (next.done === true || !('key' in next.value)) return next
-        // In place: a copy would make the text of the cursor, which few programs ask for.
+        // Modify the event in place. Copying it would trigger the lazy `cursor` getter, whose string few programs need.
         const { key } = Object.assign(next.value, { key: next.value.key.slice(length) })
         if (key.length > 0) return next
       }

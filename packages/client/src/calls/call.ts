@@ -1,4 +1,4 @@
-// Operations on their way, and the requests in which their attempts travel. The two name each other, so they share a file.
+// Calls (operations in flight) and the requests that carry their attempts. The two classes reference each other, so they are in one file.
 import {
   type CommandForm,
   commandForms,
@@ -24,36 +24,39 @@ import type { Session } from './session.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody } from './operation-body.ts'
 
-/** A message names at most this many keys of a transaction. */
+/** The maximum number of a transaction's keys that an error message lists. */
 const KEYS_NAMED_MAX = 10
 
-/** What a read of a client with a near cache tells the node. */
+/** The near cache information that accompanies a read. */
 export interface NearReadOptions {
-  /** The name of the key in the near cache. */
+  /** The string under which the near cache stores the key. */
   readonly name: string
-  /** The entry that the cache had when the call began. The call keeps it, as the cache may drop it before the node says "unchanged". */
+  /**
+   * The cached entry at the start of the call. The call holds on to it, because the near cache may evict it before the node responds
+   * "unchanged".
+   */
   readonly known: Extract<Result, { type: 'entry' }> | null
   readonly remembers: boolean
 }
 
 /**
- * One operation: what it wants, by when, and what is known of its attempts. Thousands are under way at once, so one object holds all of
- * this: a subclass, not a callback, gets the end.
+ * One operation in flight: its command, its deadline and the state of its attempts. Thousands are in flight at once, so all state is in one
+ * object, and completion is handled by subclass methods instead of callbacks.
  */
 export abstract class Call implements DraftOwner {
   readonly op: OperationBody['op'] | 'scan' | 'open'
   /** Null unless the call is a write. */
   readonly form: CommandForm | null
-  /** Monotonic ms. A long turn of the event loop moves the deadline, as long as no attempt has left. */
+  /** Monotonic time in ms. A long event loop turn extends the deadline if no attempt has been sent yet. */
   deadlineAt: number
-  /** In which turn of the event loop it began, as `Deadlines` counts them. */
+  /** The event loop turn in which the call started, as numbered by `Deadlines`. */
   turn = 0
   readonly timeoutMs: number
-  /** Whether it is a write with a condition, which may not hold. */
+  /** Whether the call is a conditional write. */
   isConditional = false
-  /** Whether it is a `set` with `evict: false`. */
+  /** Whether the call is a `set` with `evict: false`. */
   pins = false
-  /** How a read may be relaxed; null for a linearizable read, and for writes. */
+  /** The options of a lease or stale read; null for linearizable reads and for writes. */
   how: RelaxedRead | null = null
   /** Null for writes, and for reads that do not use a near cache. */
   near: NearReadOptions | null = null
@@ -61,44 +64,48 @@ export abstract class Call implements DraftOwner {
   offset = 0
   length = 0
   extraOffsets: readonly number[] = NO_DRAFT.extraOffsets
-  /** Null unless other commands travel in front of the call's own. */
+  /** Commands that are sent just before the call's own command, or null if there are none. */
   before: PrecedingCommands | null = null
   done = false
   /** The call waits for a session, for the end of a backoff, or for the answer to its newest attempt. */
   phase: 'new' | 'session' | 'backoff' | 'attempt' = 'new'
-  /** The session that gave the call its name, which is `(session, sequence)`; null while it has none. */
+  /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
-  /** The request with the newest attempt. Only the end of this attempt begins another one; older ones may still bring an answer. */
+  /** The request that carries the latest attempt. Only this attempt can trigger a retry, but older attempts may still deliver an answer. */
   request: Request | null = null
-  /** When the newest attempt has waited long enough, or the deadline has come: monotonic, whole ms. */
+  /** When the latest attempt times out or the deadline passes, whichever is first. Monotonic time in whole ms. */
   wakeAt = 0
-  /** The call's alarm while it is in no request. */
+  /** The call's own alarm, used while the call is not part of a request. */
   pause: PauseAlarm | null = null
-  /** Requests with older attempts that are open; almost always null. */
+  /** Requests that carry earlier attempts which may still take effect; almost always null. */
   older: Request[] | null = null
   /**
-   * How many attempts left this process and were not refused. Each may still take effect: while there is one, the call keeps its name,
-   * and ends as `unknown` unless an answer comes (docs/internals/sessions.md, "Outcomes").
+   * The number of attempts that were sent and not refused, and so may still take effect. While this is above 0, the call keeps its sequence
+   * number, and its outcome is `unknown` unless an answer arrives (docs/internals/sessions.md, "Outcomes").
    */
   openAttempts = 0
-  /** How many attempts left this process. */
+  /** The number of attempts sent. */
   attempts = 0
   /** Retries since the last backoff. */
   immediateRetries = 0
-  /** How often in a row a node had no room for it. */
+  /** The number of consecutive `OVERLOADED` refusals. */
   overloadCount = 0
-  /** Whether the next `OVERLOADED` ends it, unless an older attempt is open (`ABORT_IF_REFUSED`). */
+  /**
+   * Whether the next `OVERLOADED` refusal fails the call, provided that no older attempt may still take effect (see `ABORT_IF_REFUSED`).
+   */
   endsIfOverloaded = false
-  /** Whether it travels in a section of its own, as a node might refuse or could not answer it together with others. */
+  /**
+   * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
+   */
   isUnbatched = false
-  /** Addresses of the nodes that refused a stale read or kept it waiting; null until there is one. */
+  /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
 
   /**
-   * `now` is the moment from which the deadline counts, monotonic ms. The arguments are plain, since an object of options would be
-   * allocated for each call.
+   * `now` is the monotonic time in ms from which the timeout is measured. The arguments are positional to avoid allocating an options
+   * object per call.
    */
   constructor(op: Call['op'], now: number, timeoutMs: number) {
     this.op = op
@@ -107,7 +114,7 @@ export abstract class Call implements DraftOwner {
     this.timeoutMs = timeoutMs
   }
 
-  /** How many commands the call is on the wire. Each has a sequence and an answer of its own; the last answer is the call's. */
+  /** The number of wire commands in the call. Each has its own sequence number and answer, and the last answer is the call's result. */
   get commands(): number {
     return 1 + this.extraOffsets.length
   }
@@ -122,20 +129,20 @@ export abstract class Call implements DraftOwner {
     return this.op === 'get' || this.op === 'scan' ? 'read' : 'write'
   }
 
-  /** How long one attempt waits before the next one begins beside it, ms. */
+  /** How long to wait for an attempt before starting another in parallel, in ms. */
   get attemptMs(): number {
     return this.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
 
   /**
-   * Whether an end of this request still concerns the call. Not if the call is over, or goes on under another name: then its shard never
-   * executes the former one.
+   * Whether the call still needs this request's result. False once the call has finished or has switched to a new sequence number, in which
+   * case the shard never executes the old one.
    */
   awaits(request: Request): boolean {
     return this.request === request || (this.older !== null && this.older.includes(request))
   }
 
-  /** Names the keys of the call for a message, with a space in front; empty if it has none. */
+  /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */
   target(): string {
     if (this.length === 0) return ''
     if (this.op !== 'transact')
@@ -145,19 +152,19 @@ export abstract class Call implements DraftOwner {
     return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).map(quotedKey).join(', ')}${more}`
   }
 
-  /** Returns the group that the call is for; 0 while the map assigns none. */
+  /** Returns the call's target group, or 0 while the shard map does not assign one. */
   abstract groupIn(topology: Topology): GroupId
 
-  /** Ends the call with an answer. Either this or `failed` is called, once, with `done` set. */
+  /** Completes the call with an answer. Exactly one of `applied` and `failed` is called, once, after `done` is set. */
   abstract applied(answer: AppliedAnswer, group: GroupId, age: Age): void
   /** Ends the call without an answer. */
   abstract failed(failure: Failure, outcome: Outcome): void
 }
 
-/** The wheel wakes all calls of a request together, or a single call that is in none. */
+/** An entry in the timer wheel. It wakes either the calls of a request, or a single call that is not part of a request. */
 export type CallAlarm = Request | PauseAlarm
 
-/** The alarm of a call that is in no request, since it waits before a retry or for a session. */
+/** The alarm of a call that is not part of a request, because it is backing off or waiting for a session. */
 export class PauseAlarm implements Alarm<CallAlarm> {
   readonly call: Call
   step: AlarmStep<CallAlarm> | null = null
@@ -169,57 +176,70 @@ export class PauseAlarm implements Alarm<CallAlarm> {
   }
 }
 
-/** The node to which a request travels. */
+/** The node that a request is sent to. */
 export interface Destination {
   readonly address: string
-  /** Whether the node knows that slots move: it takes marked commands, and tells where slots went that it refuses. */
+  /**
+   * Whether the node supports slot moves: it accepts marked commands (see `Request.isMarked`), and reports the new shard of a slot that it
+   * refuses.
+   */
   readonly supportsMoves: boolean
-  /** Returns the grant that the node sent with a session which it has just opened, or null. */
+  /** Returns the grant that the node sent along with a newly opened session, or null. */
   takeGrant(session: SessionId): SessionGrant | null
-  /** Ends a request of which nothing more is wanted, and returns the calls that were in it. */
+  /** Ends a request that is no longer needed, and returns its calls. */
   end(request: Request): readonly Call[]
-  /** Is told that an attempt which left at `sentAt` has waited long enough, monotonic ms. */
+  /** Called when an attempt times out. `sentAt` is the monotonic time in ms at which it was sent. */
   suspect(sentAt: number): void
 }
 
 /**
- * Calls of one group that travel to one node in one section and are answered together. It is one attempt of each of them: call and request
- * together identify an attempt. It is also the one alarm for all its calls, as there are thousands of calls and dozens of requests.
+ * A batch of calls for one group, which is sent to one node as a single section and answered as a unit. A call and a request together
+ * identify one attempt. The request also acts as the single alarm for all its calls, because there are thousands of calls but only dozens
+ * of requests.
  */
 export class Request implements Alarm<CallAlarm> {
   step: AlarmStep<CallAlarm> | null = null
   previous: CallAlarm | null = null
   next: CallAlarm | null = null
-  /** When the first of the calls has waited long enough, monotonic ms. */
+  /** The earliest `wakeAt` of the request's calls, in monotonic ms. */
   alarmAt: number = Number.POSITIVE_INFINITY
   readonly destination: Destination
   readonly group: GroupId
-  /** The session of all its commands; null for reads and for the command that opens a session. */
+  /** The session of all commands in the request; null for reads and for the command that opens a session. */
   readonly session: Session | null
-  /** An attempt of each call is open, and its slot may have left the shard: the shard is to settle the call's name, one way or the other. */
+  /**
+   * True if each call has an earlier attempt that may still take effect, and its slot may have moved away. The shard must then decide for
+   * good whether the write is executed or not.
+   */
   readonly settles: boolean
-  /** The commands are marked, as the node knows marks: `MOVED` as an answer says that nothing under their names is ever executed. */
+  /**
+   * Whether the commands are sent with the slot move mark, which only newer nodes support. A `MOVED` answer to a marked command guarantees
+   * that its sequence number is never executed.
+   */
   isMarked = false
-  /** How its reads may be relaxed; null for linearizable reads, and always if the node knows no others. */
+  /** The options of lease or stale reads; null for linearizable reads, or if the node supports no other kind. */
   how: RelaxedRead | null
-  /** What the node is told of the near cache, which is the same for all calls; null if nothing, and always if the node knows no near caches. */
+  /**
+   * The near cache mode sent to the node, which is the same for all calls; null if the calls use no near cache or the node does not support
+   * one.
+   */
   near: 'versions' | 'remembers' | null
-  /** The calls, in the order of the answers; empty when the request is over. */
+  /** The calls, in the same order as their answers. Emptied when the request ends. */
   calls: Call[] = []
-  /** Size of the calls' drafts. */
+  /** Total size of the calls' encoded commands or keys. */
   draftBytes = 0
-  /** How many commands the calls are on the wire: the node gives as many answers. */
+  /** The total number of wire commands in the calls. The node sends one answer per command. */
   commands = 0
   /**
-   * `queued`: not a byte has left. `sent`: the calls may take effect, until a refusal says otherwise. `over`: it was answered, refused or
-   * never sent, or nobody waits for it any more.
+   * `queued`: nothing has been sent. `sent`: the calls may take effect unless the node refuses them. `over`: the request was answered,
+   * refused, dropped before sending, or abandoned by all its calls.
    */
   state: 'queued' | 'sent' | 'over' = 'queued'
-  /** Set when the request leaves, as are the next two. */
+  /** Set when the request is sent, as are `sentAt` and `sentAtWall`. */
   id = 0
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   sentAt = 0
-  /** The same moment by the wall clock; set only for reads that use a near cache. */
+  /** The wall-clock time of sending; set only for reads that use a near cache. */
   sentAtWall = 0
   /** Epoch of the shard map that chose the destination. */
   mapEpoch = 0
@@ -240,7 +260,7 @@ export class Request implements Alarm<CallAlarm> {
     this.near = near === null ? null : near.remembers ? 'remembers' : 'versions'
   }
 
-  /** Whether the call fits too. A request holds 1,000 commands and 1 MiB, or a single call of any size. */
+  /** Whether the call can be added. A request holds up to 1,000 commands and 1 MiB, or a single call of any size. */
   canFit(call: Call): boolean {
     return (
       this.state === 'queued' &&
@@ -269,8 +289,8 @@ export class Request implements Alarm<CallAlarm> {
   }
 
   /**
-   * Marks the request as over, and returns its calls. The request keeps none of them: the maps that held it leave a chain of old tables
-   * behind, and one that V8 has moved to its old space would keep alive all that its requests refer to until the next full collection.
+   * Ends the request and returns its calls. The request drops its references to them, because a V8 `Map` that held the request keeps a
+   * chain of obsolete hash tables. If such a table was promoted to old space, it would keep the calls alive until the next full GC.
    */
   end(): readonly Call[] {
     const { calls } = this
@@ -279,7 +299,7 @@ export class Request implements Alarm<CallAlarm> {
     return calls
   }
 
-  /** Lets go of a call that is over, or that goes on elsewhere before anything left. Ends the request if no call waits for it any more. */
+  /** Removes a call that has finished, or that is rerouted before the request was sent. Ends the request once no call is waiting for it. */
   forget(call: Call): void {
     if (this.state === 'queued') {
       this.calls.splice(this.calls.indexOf(call), 1)

@@ -1,4 +1,4 @@
-// Wakes calls that have waited long enough, and moves the deadlines of calls that could not leave as the program computed for long.
+// Wakes calls whose timers expire, and extends the deadlines of calls that could not be sent because the event loop was blocked.
 import type { Clock, Timers } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
@@ -6,26 +6,29 @@ import { TimerWheel } from '../time/timer-wheel.ts'
 import { type Call, type CallAlarm, PauseAlarm, type Request } from './call.ts'
 
 export interface DeadlinesOwner {
-  /** The call's pause is over, or its newest attempt has waited long enough. Its deadline may have passed. */
+  /** Called when the call's pause ends or its latest attempt times out. The deadline may have passed too. */
   wake(call: Call): void
 }
 
 /**
- * The alarms of all calls. The calls of a request share one alarm: there are thousands of calls and dozens of requests.
- * Invariant: every call that has begun and is not done has an alarm.
+ * The alarms of all calls. The calls of a request share one alarm, because there are thousands of calls but only dozens of requests.
+ * Invariant: every call that has started and is not done has an alarm.
  */
 export class Deadlines {
-  /** Is called at the end of each turn in which calls began, with how much later their deadlines are for that: 0 after a short turn. */
+  /**
+   * Called at the end of each event loop turn in which calls started. `delayMs` is how far their deadlines were extended, or 0 after a
+   * short turn.
+   */
   onTurnEnd: ((delayMs: number) => void) | null = null
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #owner: DeadlinesOwner
   readonly #wheel: TimerWheel<CallAlarm>
-  /** When the first call of this turn began, monotonic ms; null if none has. */
+  /** When the first call of this event loop turn started, in monotonic ms; null if no call has started. */
   #turnStartedAt: number | null = null
   /** Counts the turns of the event loop in which calls began. */
   #turn = 0
-  /** The newest turn whose calls were held back for one more, and since when, monotonic ms. */
+  /** The latest event loop turn whose calls were deferred to the next turn, and the monotonic time in ms at which that happened. */
   #held: { readonly turn: number; readonly since: number } | null = null
 
   constructor({ clock, timers }: ClientRuntime, owner: DeadlinesOwner) {
@@ -40,29 +43,29 @@ export class Deadlines {
 
   // Alarms.
 
-  /** Lets the call wait for its newest attempt, in `request`, until `untilMs` of the monotonic clock. */
+  /** Records `request` as the call's latest attempt, which times out at the monotonic time `untilMs`. */
   awaitAttempt(call: Call, request: Request, untilMs: number): void {
     this.resume(call)
     call.request = request
-    // V8 allocates nothing for whole numbers, and the steps of the wheel are no finer.
+    // Round up, because V8 stores integers without allocating, and the timer wheel has no finer resolution anyway.
     call.wakeAt = Math.ceil(untilMs)
     if (call.wakeAt < request.alarmAt) this.#set(request, call.wakeAt)
   }
 
-  /** Lets the call wait outside of any request until `untilMs` of the monotonic clock. */
+  /** Schedules a wake-up at the monotonic time `untilMs` for a call that is not part of a request. */
   pause(call: Call, untilMs: number): void {
     call.pause ??= new PauseAlarm(call)
     this.#wheel.set(call.pause, untilMs)
   }
 
-  /** Ends the pause of the call, if it has one. */
+  /** Cancels the call's pause alarm, if any. */
   resume(call: Call): void {
     if (call.pause === null) return
     this.#wheel.cancel(call.pause)
     call.pause = null
   }
 
-  /** Cancels the alarm of a request that is over. */
+  /** Cancels the alarm of a finished request. */
   cancel(request: Request): void {
     this.#wheel.cancel(request)
   }
@@ -94,9 +97,9 @@ export class Deadlines {
     for (const call of due) this.#owner.wake(call)
   }
 
-  // Long turns of the event loop.
+  // Compensation for event loop stalls.
 
-  /** Notes that the call begins in this turn. */
+  /** Records that the call starts in the current event loop turn. */
   enter(call: Call, now: number): void {
     if (this.#turnStartedAt === null) {
       this.#turnStartedAt = now
@@ -106,13 +109,13 @@ export class Deadlines {
     call.turn = this.#turn
   }
 
-  /** Is told that calls which were about to leave at the end of this turn leave at the end of the next one. */
+  /** Called when the flush of queued calls is deferred from the end of this event loop turn to the end of the next. */
   held(): void {
-    // Once for each turn: a deadline must not move on for ever.
+    // Record each turn only once, so that a deadline cannot be extended indefinitely.
     if (this.#held?.turn !== this.#turn) this.#held = { turn: this.#turn, since: this.#clock.monotonicMs() }
   }
 
-  /** Is told that the calls which were held back leave now. */
+  /** Called when the deferred calls are about to be sent. */
   released(): void {
     if (this.#held === null) return
     const { turn, since } = this.#held
@@ -127,9 +130,9 @@ export class Deadlines {
   }
 
   /**
-   * Moves the deadlines of the calls that began in this turn and have not left yet, if the program has computed for long since then: they
-   * could not leave. Only of these: if every turn is long, the deadline of a call that finds no node would otherwise move on for ever.
-   * Returns by how much, ms.
+   * If the event loop has stalled since `since`, extends the deadlines of the unsent calls that started in `turn`, because they had no
+   * chance to be sent. Calls from other turns are not extended: if every turn were long, a call that cannot reach a node would never time
+   * out. Returns the extension in ms.
    */
   #compensateStall(turn: number, since: number): number {
     const delayMs = this.#clock.monotonicMs() - since
@@ -150,7 +153,7 @@ export class Deadlines {
   }
 }
 
-/** Returns the calls whose newest attempt is in the request. The others are over, or have begun another attempt. */
+/** Returns the calls whose latest attempt is in this request. Its other calls have finished or have started another attempt. */
 function waitingIn(request: Request): Call[] {
   return request.calls.filter((call) => call.request === request)
 }

@@ -1,4 +1,4 @@
-// The memory in which operations keep their keys and values, encoded as they travel.
+// Manages the memory for drafts: the keys and values of operations, already encoded in wire format.
 import {
   type CommandBody,
   type Draft,
@@ -10,7 +10,7 @@ import {
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
 
-/** The empty draft, of calls that send no command of a user and of calls that are over. Copying from it fails an assertion. */
+/** The empty draft, used by finished calls and by calls that carry no user command. Copying from it fails an assertion. */
 export const NO_DRAFT: Draft & Pick<DraftOwner, 'extraOffsets'> = {
   chunk: new DraftChunk(0),
   offset: 0,
@@ -18,26 +18,26 @@ export const NO_DRAFT: Draft & Pick<DraftOwner, 'extraOffsets'> = {
   extraOffsets: [],
 }
 
-/** The place of a call's draft in a chunk. */
+/** The location of a call's draft (its encoded commands) within a chunk. */
 export interface DraftOwner {
   chunk: DraftChunk
   offset: number
   length: number
   /**
-   * Offsets of the commands after the first in the draft. They stay when the draft is released: they tell how many answers
-   * belong to the call, also if they come after its end.
+   * Offsets of the second and later commands in the draft. They are kept after the draft is released, because their count determines how
+   * many answers belong to the call, even if the answers arrive after the call has ended.
    */
   extraOffsets: readonly number[]
 }
 
 /**
- * Drafts of one group lie behind each other in one chunk, in the order in which the operations began, so a section is a single copy. A
- * chunk is used again from its beginning once nothing in it is needed, which is after nearly every turn.
+ * Stores the drafts (encoded commands) of each group contiguously in one chunk, in start order, so that building a request takes a single
+ * copy. A chunk is reused once all its drafts are released, which happens after nearly every event loop turn.
  */
 export class Drafts {
   readonly #chunks = new Map<GroupId, DraftChunk>()
 
-  /** Encodes key and value into memory of its own: the caller may change its arrays afterwards. `group` only chooses the chunk. */
+  /** Encodes the key and value into a chunk, so the caller may modify its arrays afterwards. `group` only selects the chunk. */
   write(owner: DraftOwner, group: GroupId, key: Uint8Array, body: OperationBody): void {
     const before = 'before' in body ? body.before.commands : null
     const extraOffsets = before === null ? NO_DRAFT.extraOffsets : endsOf(key, before)
@@ -55,7 +55,7 @@ export class Drafts {
     owner.extraOffsets = extraOffsets
   }
 
-  /** Frees the draft: nothing is sent for the owner any more. */
+  /** Frees the draft. The owner must not be sent again afterwards. */
   release(owner: DraftOwner): void {
     owner.chunk.live -= 1
     owner.chunk = NO_DRAFT.chunk
@@ -63,7 +63,7 @@ export class Drafts {
     owner.length = NO_DRAFT.length
   }
 
-  /** Moves the draft of an owner that has to wait into a chunk of its own: one stuck operation would keep a whole shared chunk in use. */
+  /** Moves the draft of a waiting call into its own chunk. Otherwise one stuck operation would pin a whole shared chunk. */
   isolate(owner: DraftOwner): void {
     const { chunk, length } = owner
     if (length === 0 || chunk.capacity === length) return
@@ -90,7 +90,7 @@ export class Drafts {
   }
 }
 
-/** Returns where each command ends if their drafts follow each other. */
+/** Returns the end offset of each command when the commands are encoded back to back. */
 function endsOf(key: Uint8Array, commands: readonly CommandBody[]): number[] {
   let end = 0
   return commands.map((command) => (end += commandDraftBytes(key, command)))

@@ -1,4 +1,4 @@
-// Sorts failures by what their codes tell of the cluster, and words them for the user.
+// Classifies failures by error code, and builds the error messages for the user.
 import {
   describeOverload,
   type ErrorCode,
@@ -43,17 +43,19 @@ const unavailableCodes: ReadonlySet<ErrorCode> = new Set([
 const uncacheableCodes: ReadonlySet<ErrorCode> = new Set(invalidValueCodes)
 const refused: ReadonlySet<ErrorCode> = new Set([...invalidValueCodes, ...capacityCodes, 'ARGUMENT_INVALID'])
 
-/** Whether the node that was asked does not lead the shard, or knows of no leader. */
+/** Whether the responding node is not the shard's leader, or knows of no leader. */
 export const isLeaderless = ({ code }: Failure): boolean => code === 'NO_LEADER' || code === 'NOT_LEADER'
 
-/** Whether a call that failed so has met nobody who leads its shard. Other refusals come from a leader that is only busy or full. */
+/**
+ * Whether the failure means that the call did not reach the shard's leader. Other refusals come from a leader that is merely busy or full.
+ */
 export const isLeaderUnreachable = ({ code }: Failure): boolean => unreachableCodes.has(code)
 
-/** Whether the cluster does not serve just now. Other failures are mistakes of the caller, or its own wish. */
+/** Whether the error means that the cluster is currently unavailable, as opposed to a caller's mistake or cancellation. */
 export const isUnavailable = (error: unknown): boolean =>
   error instanceof QuorateError && unavailableCodes.has(error.code)
 
-/** Whether the cluster can never keep the value. */
+/** Whether the error means that the value can never be stored, because it is invalid or too large. */
 export const isUncacheable = (error: unknown): error is QuorateError =>
   error instanceof QuorateError && uncacheableCodes.has(error.code)
 
@@ -66,8 +68,8 @@ export const isWriteRefused = (error: unknown): boolean =>
   error instanceof QuorateError && refused.has(error.code)
 
 /**
- * Returns what the user is told of a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline passed and
- * no attempt is open, the last refusal says more than a timeout.
+ * Returns the failure to report to the user for a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline
+ * passed and no attempt can still take effect, the last refusal is reported, because it is more informative than a timeout.
  */
 export function explain(failure: Failure, last: Failure | null, outcome: Outcome): Failure {
   if (failure !== timedOut || last === null) return failure
@@ -77,16 +79,16 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
   return { ...last, message, code: codeForUser(last.code) }
 }
 
-/** Returns the code with which a call ends after this refusal. `NOT_LEADER` is about one node; the user needs to know that none leads. */
+/** Maps a refusal's code to the code that the user sees. `NOT_LEADER` describes a single node, so it is reported as `NO_LEADER`. */
 export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
-/** Says which right the caller lacks, if that is why it was refused. */
+/** For `NOT_ALLOWED`, returns a message suffix that names the missing permission. */
 export function missingRight(call: Call, code: ErrorCode): string {
   if (code !== 'NOT_ALLOWED') return ''
   return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target()}`
 }
 
-/** Says why a node is overloaded, if it has given a reason. */
+/** Returns a message suffix that explains an overload, if the node gave a reason. */
 export const overloadCause = (reason: OverloadReason | undefined): string =>
   reason === undefined ? '' : `: ${describeOverload(reason)}`
 

@@ -1,4 +1,4 @@
-// The body of an operation: what its user asks of the key.
+// The body of an operation: the read or write to perform on its key.
 import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
 import { isKeyCommand } from '@quorate/protocol'
 import type { CommandSequence } from '../api/command-sequence.ts'
@@ -7,21 +7,21 @@ export type OperationBody = CommandBody | CommandSequence | ReadBody
 
 export interface ReadBody {
   readonly op: 'get'
-  /** How the read may be relaxed; null for a linearizable read. */
+  /** The options of a lease or stale read; null for a linearizable read. */
   readonly how: RelaxedRead | null
-  /** The read uses the client's near cache, if there is one. */
+  /** Whether the read uses the client's near cache, if it has one. */
   readonly isNear: boolean
 }
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'
 
-/** Returns true for a write that may be answered with a condition that did not hold. */
+/** Whether the write has a condition that can fail. */
 export function isConditional(body: Exclude<OperationBody, ReadBody>): boolean {
   if (isKeyCommand(body)) return body.condition.type !== 'always'
   return body.op === 'transact' && body.changes.some(({ condition }) => condition.type !== 'always')
 }
 
-/** Returns how many bytes the body has besides its key. */
+/** Returns the payload size of the operation, excluding its key. */
 export function valueBytesOf(body: OperationBody | Change): number {
   if (body.op === 'transact')
     return body.changes.reduce((sum, change) => sum + change.key.length + valueBytesOf(change), 0)

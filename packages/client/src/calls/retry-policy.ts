@@ -1,12 +1,15 @@
-// Decides what follows a refusal: another attempt, where and when, or the end.
+// Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX } from '../limits.ts'
 import type { Call } from './call.ts'
 
 /**
- * `elsewhere`: ask the leader that was named, or the next replica, at once. `later`: try again after a backoff. `remap`: fetch a newer map
- * first. `rename`: take another name, as this one is used up. `again`: try the same node at once, with the log time just learned.
- * `end`: give up, as another attempt would be refused too.
+ * - `elsewhere`: retry immediately at the hinted leader or the next replica.
+ * - `later`: retry after a backoff.
+ * - `remap`: fetch a newer shard map first.
+ * - `rename`: retry with a new sequence number, because the current one is no longer usable.
+ * - `again`: retry immediately at the same node, with the log time that it just returned.
+ * - `end`: give up, because a retry would be refused too.
  */
 export type RetryAction = 'elsewhere' | 'later' | 'remap' | 'rename' | 'again' | 'end'
 
@@ -57,18 +60,18 @@ export function retryActionFor(code: ErrorCode): RetryAction {
   }
 }
 
-/** Whether the next attempt begins at once, as it asks another node or says something else. */
+/** Whether the retry needs no backoff, because it uses a different node or a different request. */
 export const retriesImmediately = (reaction: RetryAction): boolean =>
   reaction === 'elsewhere' || reaction === 'rename' || reaction === 'again'
 
-/** Whether an operation without an open attempt ends with this refusal: more attempts would only delay the same answer. */
+/** Whether retrying after this refusal is pointless. The operation then fails, unless an earlier attempt may still take effect. */
 export function isFinal(code: ErrorCode): boolean {
   return retryActionFor(code) === 'end' || code === 'DISK_FULL'
 }
 
 /**
- * Returns how long a call waits before its next attempt. The time doubles with each of the `failedRounds` through all nodes, or with each
- * further refusal for lack of room. `random` is from 0 to below 1.
+ * Returns the delay before a call's next attempt. The delay doubles with each failed round of connecting to all nodes, or with each further
+ * `OVERLOADED` refusal. `random` is in [0, 1).
  */
 export function backoffMs(
   { overloadCount }: Pick<Call, 'overloadCount'>,

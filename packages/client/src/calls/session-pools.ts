@@ -1,4 +1,4 @@
-// The sessions of a client, a pool for each shard, and the calls that wait for one (docs/internals/sessions.md, "Sessions").
+// The client's sessions, pooled per shard, and the calls that are waiting for a session (docs/internals/sessions.md, "Sessions").
 import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
@@ -16,7 +16,7 @@ export class SessionPools {
     return [...this.pools].flatMap(({ sessions }) => sessions.flatMap(({ grant }) => grant ?? []))
   }
 
-  /** Returns the pool of a shard, which is empty at first. */
+  /** Returns the shard's pool, and creates it if necessary. */
   of(group: GroupId): SessionPool {
     const known = this.#pools.get(group)
     if (known !== undefined) return known
@@ -25,29 +25,29 @@ export class SessionPools {
     return pool
   }
 
-  /** Returns the session if it gives names; null for one that is expired, or not known yet. */
+  /** Returns the session with this id, or null if it has expired or is not known yet. */
   find({ group, version }: SessionId): Session | null {
     return this.#pools.get(group)?.sessions.find(({ id }) => id.version === version) ?? null
   }
 
-  /** Lets the call wait for a session no more. */
+  /** Removes the call from the wait queue of every pool. */
   leave(call: Call): void {
     for (const pool of this.pools) pool.leave(call)
   }
 
-  /** Returns what has failed so far in opening the session that the call waits for. */
+  /** Returns the latest failure to open the session that the call is waiting for, or null. */
   failureFor(call: Call): Failure | null {
     for (const { waiting, opening } of this.pools) if (waiting.has(call)) return opening?.lastFailure ?? null
     return null
   }
 }
 
-/** The sessions of one shard, and the calls that wait for one. */
+/** The sessions of one shard, and the calls that are waiting for a session. */
 export class SessionPool {
   readonly group: GroupId
   /** The call that is opening a session right now. */
   opening: Call | null = null
-  /** Whether waiting calls are being given names right now. */
+  /** True while sequence numbers are being assigned to waiting calls. Guards against reentrancy. */
   isServing = false
   readonly #sessions: Session[] = []
   readonly #waiting = new Set<Call>()
@@ -64,7 +64,9 @@ export class SessionPool {
     return this.#waiting
   }
 
-  /** Gives the call a name of the first session with room. Returns false if there is none: then another session has to be opened. */
+  /**
+   * Assigns the call a sequence number from the first session whose window is not full. Returns false if a new session has to be opened.
+   */
   assignSequence(call: Call): boolean {
     for (const session of this.#sessions) {
       const sequence = session.mayHaveExpired ? null : session.take(call.commands)
@@ -76,13 +78,16 @@ export class SessionPool {
     return false
   }
 
-  /** Adds a new session, and drops those that the shard may have forgotten: nothing else would ever look at them again. */
+  /** Adds a new session. Also drops sessions that may have expired on the shard, because no other code would clean them up. */
   add(session: Session): void {
     for (const old of this.#sessions.filter((one) => one.mayHaveExpired)) this.expire(old)
     this.#sessions.push(session)
   }
 
-  /** Drops a session that the shard has forgotten, or may soon forget. Operations that carry its names still end by their own attempts. */
+  /**
+   * Drops a session that has expired on the shard, or soon may. Operations that already use the session continue until their own attempts
+   * end.
+   */
   expire(session: Session): void {
     session.expired = true
     const at = this.#sessions.indexOf(session)
@@ -97,7 +102,7 @@ export class SessionPool {
     this.#waiting.delete(call)
   }
 
-  /** Returns the waiting calls in their order, and lets none wait any more. */
+  /** Empties the wait queue and returns its calls in order. */
   takeWaiting(): Call[] {
     const calls = [...this.#waiting]
     this.#waiting.clear()
@@ -106,11 +111,11 @@ export class SessionPool {
 }
 
 export interface OpenSessionCallOwner {
-  /** Is called once, at the end of an `OpenSessionCall`. `failure` is null if a session was opened. */
+  /** Called once when an `OpenSessionCall` ends. `failure` is null if a session was opened. */
   openEnded(pool: SessionPool, failure: Failure | null): void
 }
 
-/** A call of the client's own that opens a session for a pool. */
+/** An internal call that opens a session for a pool. */
 export class OpenSessionCall extends Call {
   readonly pool: SessionPool
   readonly #owner: OpenSessionCallOwner

@@ -1,4 +1,4 @@
-// A session of one shard, as its client knows it: gives operations their names, and tracks which names are used up.
+// The client side of a session with one shard. Assigns sequence numbers to writes, and tracks which of them have finished.
 import { type SessionGrant, type SessionId, limits } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 import { SESSION_UNUSED_MS_MAX } from '../limits.ts'
@@ -6,22 +6,31 @@ import type { LogTime } from '../time/not-after.ts'
 
 export class Session {
   readonly id: SessionId
-  /** Shown to each node before the session is used there; null as long as none came, as to a client without a token. */
+  /**
+   * Proof of ownership, sent to each node before the session is used there. Null if no grant was received, for example by a client without
+   * a token.
+   */
   grant: SessionGrant | null
-  /** Operations up to this sequence are answered or given up. They are not sent again, so the shard may forget their answers. */
+  /** All operations up to this sequence number are answered or abandoned. They are never resent, so the shard may discard their answers. */
   ackedUpTo = 0
-  /** Whether the shard no longer knows the session, or may soon forget it: then it gives no more names. */
+  /** Whether the session has expired on the shard, or soon may. An expired session assigns no more sequence numbers. */
   expired = false
-  /** The log time that was last heard under this session, for the first request to a group that has told none itself. */
+  /**
+   * The latest log time received in this session. Used as a fallback for the first request to a group that has not reported its own log
+   * time.
+   */
   time: LogTime
   /**
-   * When the newest request that the shard is known to have applied left, by both clocks of this process: the monotonic clock may stand
-   * still while the machine sleeps, and the wall clock may be set.
+   * The send time of the latest request that the shard is known to have applied. Both clocks are recorded, because the monotonic clock may
+   * stop while the machine sleeps, and the wall clock may be adjusted.
    */
   readonly #used = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: 0 }
   readonly #clock: Clock
   #lastSequence = 0
-  /** 1 for each sequence above `ackedUpTo` that is used up. The index is the sequence modulo the window, so no two of them share one. */
+  /**
+   * A ring buffer with a 1 for each finished sequence number above `ackedUpTo`. The index is the sequence number modulo the window size, so
+   * entries never collide.
+   */
   readonly #finished = new Uint8Array(limits.sessionWindow)
 
   constructor(id: SessionId, time: LogTime, clock: Clock, grant: SessionGrant | null = null) {
@@ -32,21 +41,21 @@ export class Session {
     this.used(time.sentAt)
   }
 
-  /** Notes that the shard applied a request of this session that left at `sentAt`, monotonic ms. */
+  /** Records that the shard applied a request of this session. `sentAt` is the request's send time in monotonic ms. */
   used(sentAt: number): void {
     if (sentAt <= this.#used.monotonicMs) return
     this.#used.monotonicMs = sentAt
     this.#used.wallMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - sentAt)
   }
 
-  /** Whether the shard may have forgotten the session, or be about to. */
+  /** Whether the session has been idle for so long that the shard may have expired it, or soon will. */
   get mayHaveExpired(): boolean {
     const monotonicMs = this.#clock.monotonicMs() - this.#used.monotonicMs
     const wallMs = this.#clock.wallMs() - this.#used.wallMs
     return Math.max(monotonicMs, wallMs) >= SESSION_UNUSED_MS_MAX
   }
 
-  /** Takes the next `count` sequences and returns the first; null while the window above `ackedUpTo` has no room for them. */
+  /** Reserves the next `count` sequence numbers and returns the first, or null if they do not fit in the window above `ackedUpTo`. */
   take(count: number = 1): number | null {
     if (this.expired || this.#lastSequence - this.ackedUpTo + count > limits.sessionWindow) return null
     const first = this.#lastSequence + 1
@@ -54,7 +63,7 @@ export class Session {
     return first
   }
 
-  /** Marks `count` sequences from this one on as used up: their operation is answered, or given up for good. */
+  /** Marks `count` sequence numbers, starting at `sequence`, as finished: their operation was answered or permanently abandoned. */
   finish(sequence: number, count: number = 1): void {
     for (let at = sequence; at < sequence + count; at += 1) this.#finished[at % limits.sessionWindow] = 1
     for (;;) {

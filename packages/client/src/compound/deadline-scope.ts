@@ -1,4 +1,4 @@
-// One deadline and one signal for several operations and a user's own function.
+// Applies one deadline and one abort signal to a series of operations and user callbacks.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
@@ -8,11 +8,11 @@ export interface DeadlineScopeOptions {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
-  /** No caller waits for it. */
+  /** True if no caller is waiting for the scope's work. */
   readonly isBackground?: boolean
 }
 
-/** The options of an operation inside the span. */
+/** The options for an operation that runs inside the scope. */
 export interface ScopedCallOptions {
   readonly timeout: number
   readonly signal?: AbortSignal
@@ -24,7 +24,7 @@ export class DeadlineScope {
   readonly isBackground: boolean
   #deadlineAt: number
   readonly #ends = new Set<(error: QuorateError) => void>()
-  /** Set when the span was ended: nothing more begins, for this reason. */
+  /** The error with which the scope was ended. Once it is set, no further operation starts. */
   #ended: QuorateError | null = null
 
   constructor({ runtime, timeoutMs, signal, isBackground = false }: DeadlineScopeOptions) {
@@ -33,7 +33,7 @@ export class DeadlineScope {
     this.#signal = signal
     const startedAt = this.now
     this.#deadlineAt = startedAt + timeoutMs
-    // As for a single operation, a long turn does not count: nothing can leave before the turn ends.
+    // As for a single operation, extend the deadline after a long event loop turn, because nothing can be sent until the turn ends.
     runtime.timers.endOfTurn(() => {
       const delayMs = this.now - startedAt
       if (delayMs >= STALL_THRESHOLD_MS) this.#deadlineAt += delayMs
@@ -53,8 +53,8 @@ export class DeadlineScope {
   }
 
   /**
-   * Returns the options for the next operation, with what is left of the deadline, and no more than `maxMs`.
-   * @throws QuorateError `TIMEOUT`, `ABORTED` or `CLOSED`, `not-done`: that operation has not begun.
+   * Returns the options for the next operation. Its timeout is the scope's remaining time, capped at `maxMs`.
+   * @throws QuorateError `TIMEOUT`, `ABORTED` or `CLOSED`; `not-done`, because the operation has not started.
    */
   callOptions(maxMs: number = Number.POSITIVE_INFINITY): ScopedCallOptions {
     this.check()
@@ -62,7 +62,7 @@ export class DeadlineScope {
     return this.#signal === undefined ? { timeout } : { timeout, signal: this.#signal }
   }
 
-  /** Settles as the promise does, or rejects earlier: at the deadline, with the error of `late`, at the signal, or at `end`. */
+  /** Settles as `promise` does, but rejects early if the deadline passes (with `late()`), the signal aborts, or `end` is called. */
   race<T>(promise: PromiseLike<T>, late: () => QuorateError = timedOut): Promise<T> {
     return new Promise((resolve, reject) => {
       const finish = (settle: () => void): void => {
@@ -91,13 +91,13 @@ export class DeadlineScope {
     await this.race(new Promise<void>((resolve) => void this.#runtime.timers.after(ms, resolve)))
   }
 
-  /** Ends the span with this error: what waits now, and what would begin later. */
+  /** Ends the scope. Pending waits and all later operations fail with this error. */
   end(code: ErrorCode, message: string): void {
     this.#ended = new QuorateError(code, 'not-done', message)
     for (const end of this.#ends) end(this.#ended)
   }
 
-  /** Throws if nothing more may begin. @throws QuorateError as `callOptions` does. */
+  /** Throws if the scope has ended, was aborted or has timed out. @throws QuorateError as `callOptions` does. */
   check(): void {
     if (this.#ended !== null) throw this.#ended
     if (this.#signal?.aborted === true) throw this.#aborted()
@@ -115,12 +115,12 @@ const CLOSED = 'the client was closed'
 
 const timedOut = (): QuorateError => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
 
-/** The spans under way in one client. */
+/** The active deadline scopes of one client. */
 export class DeadlineScopes {
   readonly #runtime: DeadlineScopeOptions['runtime']
   readonly #scopes = new Set<DeadlineScope>()
   #isClosed = false
-  /** Is called when the last span that somebody waits for has ended. */
+  /** Called when the last non-background scope has ended. */
   onIdle: (() => void) | null = null
 
   constructor(runtime: DeadlineScopeOptions['runtime']) {
@@ -146,7 +146,7 @@ export class DeadlineScopes {
     }
   }
 
-  /** Ends what waits for users' functions and pauses. Operations are ended by `CallDispatcher`. */
+  /** Ends all scopes, which interrupts their pauses and their waits for user callbacks. `CallDispatcher` ends the operations themselves. */
   close(): void {
     this.#isClosed = true
     for (const scope of this.#scopes) scope.end('CLOSED', CLOSED)

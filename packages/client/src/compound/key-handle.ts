@@ -1,4 +1,4 @@
-// A key as a read found it, and writes that depend on it being still so.
+// The state of a key at a read, and compare-and-set writes based on that state.
 import type { Value } from '@quorate/protocol'
 import type { EvictOption, OperationOptions, TtlOption } from '../api/options.ts'
 import type { ConditionalResult } from '../api/results.ts'
@@ -7,47 +7,47 @@ import type { Transacted } from '../api/transaction.ts'
 export interface KeyState<V = unknown> {
   /** Version of the entry; 0 if there is none. */
   readonly version: number
-  /** The decoded value; undefined on a miss. While the key is being loaded it is a miss with an entry, the placeholder. */
+  /** The decoded value; undefined on a miss. A key that `getOrSet` is loading has an entry (the lease placeholder) but no value. */
   readonly value: V | undefined
   /** The value as it is stored; null if there is no entry. */
   readonly stored: Value | null
-  /** When the entry expires, log time, ms; 0 if never. */
+  /** When the entry expires, in ms on the log clock; 0 if never. */
   readonly expiresAt: number
-  /** When the key was read, log time, ms. */
+  /** When the key was read, in ms on the log clock. */
   readonly t: number
 }
 
-/** How long a fill lease holds. */
+/** The duration and expiry time of a fill lease. */
 export interface LeaseTimes {
   readonly leaseMs: number
   /**
-   * When it ends, as its placeholder says, log time, ms. The fraction of a millisecond is drawn for each load, and stays when its lease is
-   * renewed: it tells the load from others.
+   * When the lease expires, in ms on the log clock, as stored in its placeholder. The fractional part identifies the load: it is chosen at
+   * random and preserved across renewals.
    */
   readonly leaseUntil: number
 }
 
-/** One key, with the operations that `update` and `getOrSet` are made of. */
+/** The primitive operations on one key from which `update` and `getOrSet` are built. */
 export interface KeyHandle<V = unknown> {
-  /** Reads the key. */
   read(options: OperationOptions): Promise<KeyState<V>>
-  /** Writes the value if the key has not changed since it was seen. */
+  /** Writes the value if the key still has the version in `seen`. */
   replace(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption,
   ): Promise<ConditionalResult>
   /**
-   * Does the same, and leaves the entry its time to live and its `evict`. Rejects with `MIXED_VERSIONS` while a node is too old for that.
+   * Like `replace`, but preserves the entry's time to live and `evict` flag. Rejects with `MIXED_VERSIONS` while any node is too old to
+   * support this.
    */
   replaceValue(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
     options: OperationOptions,
   ): Promise<Transacted>
-  /** Gives the entry another time to live if it has not changed since it was seen. */
+  /** Sets a new time to live if the key still has the version in `seen`. */
   touch(seen: Pick<KeyState, 'version'>, ttl: number, options: OperationOptions): Promise<ConditionalResult>
-  /** Writes the placeholder of a fill lease if the key has not changed since it was seen. */
+  /** Writes a fill lease placeholder if the key still has the version in `seen`. */
   writeLease(
     seen: Pick<KeyState, 'version'>,
     times: LeaseTimes,

@@ -1,12 +1,12 @@
-// Lets the updates of one key by one client follow each other. If they ran together, all but one would find the key changed and start over.
+// Serializes a client's updates of the same key. If they ran concurrently, all but one would conflict and have to retry.
 import { UPDATE_GAPS } from '../limits.ts'
 import type { DeadlineScope } from './deadline-scope.ts'
 
-/** The changes of one key. */
+/** The queue of updates for one key. */
 interface KeyQueue {
-  /** Resolves when the newest turn has passed. */
+  /** Resolves when every update queued so far has released its ticket. */
   last: Promise<unknown>
-  /** Before so many changes the client still pauses for up to `gapMs`. */
+  /** The number of upcoming updates that first pause for up to `gapMs`, to give other clients a chance. */
   gaps: number
   gapMs: number
 }
@@ -14,13 +14,13 @@ interface KeyQueue {
 export class UpdateQueue {
   readonly #queues = new Map<string, KeyQueue>()
 
-  /** Resolves when all turns of the key before this one have passed. @throws QuorateError as the span does, if it ends before. */
+  /** Resolves when all earlier updates of the key have released their tickets. @throws QuorateError if the scope ends first. */
   async take(name: string, scope: DeadlineScope): Promise<UpdateTicket> {
     const queue = this.#queues.get(name) ?? { last: Promise.resolve(), gaps: 0, gapMs: 0 }
     this.#queues.set(name, queue)
     const before = queue.last
     const ticket = new UpdateTicket(queue)
-    // An update that gives up early lets no later one past those before it.
+    // Also wait for `before`, so that an update that gives up early does not let later updates overtake earlier ones.
     const own = Promise.all([before, ticket.released]).then(() => {
       if (queue.last === own) this.#queues.delete(name)
     })
@@ -39,7 +39,7 @@ export class UpdateQueue {
   }
 }
 
-/** One change in the row of its key. */
+/** An update's position in the queue of its key. */
 export class UpdateTicket {
   readonly released: Promise<void>
   readonly #queue: KeyQueue
@@ -52,14 +52,14 @@ export class UpdateTicket {
     })
   }
 
-  /** Lets the next one begin. May be called again. */
+  /** Lets the next update start. Idempotent. */
   release(): void {
     this.#release()
   }
 
   /**
-   * Is told that another client has come first, in an attempt of this length. This client leaves it some room from now on: if each of its
-   * changes followed at once, the other one would always come too late.
+   * Called when an attempt that took `attemptMs` lost to another client's write. The next updates then pause briefly, because back-to-back
+   * updates from this client would starve the other client.
    */
   conflicted(attemptMs: number): void {
     this.#queue.gaps = UPDATE_GAPS

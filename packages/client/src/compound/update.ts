@@ -1,4 +1,4 @@
-// Reads a key, lets a function change the value, and writes it if nobody else wrote meanwhile; otherwise starts over.
+// Implements `update`: an optimistic read-modify-write that retries if another write came in between.
 import { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { UpdateOptions } from '../api/options.ts'
@@ -25,8 +25,8 @@ export interface Update<V> {
 }
 
 /**
- * Each write has the version that was read as its condition, so no write of others is lost. An outcome `unknown` ends the update: the
- * change may have been made, and another try could make it twice.
+ * Each write is conditional on the version that was read, so no concurrent write is lost. An `unknown` outcome ends the update, because the
+ * change may have been applied and a retry could apply it twice.
  */
 export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Promise<Updated<V>> {
   const { name, access, options, queue } = update
@@ -42,7 +42,7 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
       if (written.applied) return { applied: true, version: written.version, value }
       if (attempt >= attempts) throw conflict(attempts)
       ticket.conflicted(scope.now - startedAt)
-      // At first without a pause: another client that makes one change after the other would always be ahead.
+      // The first retries do not pause. Otherwise another client that updates back to back would always win.
       const pauseMs = UPDATE_PAUSE_MS * Math.max(0, attempt - UPDATE_IMMEDIATE_ATTEMPTS)
       await scope.pause(0, Math.min(pauseMs, scope.remainingMs))
     }
@@ -52,8 +52,8 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
 }
 
 /**
- * Writes the new value. An entry that is there keeps its time to live and its `evict`, as far as the options do not say otherwise. No read
- * tells whether an entry may be evicted, so only the shard can keep that.
+ * Writes the new value. An existing entry keeps its time to live and `evict` flag unless the options override them. Reads do not return the
+ * `evict` flag, so only the shard can preserve it.
  */
 async function write(
   access: KeyHandle,
@@ -62,7 +62,7 @@ async function write(
   { ttl, evict }: UpdateOptions,
   scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
-  // A key that is being loaded would keep the short life of its lease.
+  // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
   const isNew = seen.value === undefined
   if (isNew || evict !== undefined)
     return access.replace(seen, value, {
@@ -79,7 +79,7 @@ async function write(
   return written.applied && ttl !== undefined ? applyTtl(access, written, value, ttl, scope) : written
 }
 
-/** Gives the entry that was just written its new time to live. */
+/** Sets the new time to live on the entry that was just written. */
 async function applyTtl(
   access: KeyHandle,
   written: Pick<KeyState, 'version'>,
@@ -89,7 +89,8 @@ async function applyTtl(
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   try {
     const touched = await access.touch(written, ttl, scope.callOptions())
-    // The old time to live ended in between. Otherwise somebody has changed the value since, which came after this update.
+    // If the entry is missing, its old ttl expired between the write and the touch, so write it again. Any other conflict is a later write,
+    // which supersedes this update.
     if (!touched.applied && touched.version === 0)
       return await access.replace({ version: 0 }, value, { ...scope.callOptions(), ttl })
     return { applied: true, version: touched.applied ? touched.version : written.version }
@@ -108,11 +109,14 @@ async function applyTtl(
   }
 }
 
-/** Returns how long the entry had left to live when it was seen, ms; undefined if it stays. */
+/** Returns the entry's remaining time to live at the time of the read, in ms; undefined if it never expires. */
 const ttlLeft = ({ expiresAt, t }: KeyState): number | undefined =>
   expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - t))
 
-/** Calls the user's function. If that takes long, or waits for an update of the same key itself, the next change begins beside it. */
+/**
+ * Calls the user's function. If it is slow, or itself awaits an update of the same key, a timer releases the ticket so that the next update
+ * can run concurrently.
+ */
 async function callUpdater<V>(
   { change, timers }: Pick<Update<V>, 'change' | 'timers'>,
   value: V | undefined,

@@ -17,10 +17,10 @@ export interface DiscoveryDeps {
 }
 
 /**
- * Resolves when a map that assigns slots is known. Tries the endpoints in order, over and over until the deadline, and does not wait for a
- * silent one before it tries the next. Time in which this process could not run does not count: programs connect while they start, and
- * compute meanwhile.
- * @throws QuorateError `CANNOT_CONNECT` (or what a node refused with), `not-done`.
+ * Resolves once the client has a shard map that assigns slots. Cycles through the endpoints until the deadline, without waiting for an
+ * unresponsive endpoint before trying the next. Event loop stalls do not count against the timeout, because programs often connect during a
+ * CPU-heavy startup.
+ * @throws QuorateError `CANNOT_CONNECT` (or the code of a node's refusal), `not-done`.
  */
 export function findCluster({ runtime, calls, topology, events, timeoutMs }: DiscoveryDeps): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -28,7 +28,9 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
     let timer: Timer | null = null
     let next = 0
     let remainingMs = timeoutMs
-    /** By address, the nodes whose last answer was about TLS or the token. That says more than another node that is down. */
+    /**
+     * The latest failure of each address, if it concerns TLS or the token. These are more useful to report than another node being down.
+     */
     const refusals = new Map<string, Failure>()
     const finish = (settle: () => void): void => {
       if (finished) return
@@ -47,11 +49,11 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
       const address = topology.seeds[next % topology.seeds.length]
       next += 1
       if (address !== undefined) calls.links.to(address)
-      // A random pause follows each round through all endpoints, so that the clients of a restarted cluster do not come all at once.
+      // Add jitter after each round through the endpoints, so that the clients of a restarted cluster do not all reconnect at once.
       const jitter = BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * runtime.random.next()
       const roundMs = next % topology.seeds.length === 0 ? CONNECT_STAGGER_MS + jitter : CONNECT_STAGGER_MS
       const pauseMs = Math.min(roundMs, remainingMs)
-      // Only the planned pause counts, however late the timer fires.
+      // Subtract only the planned pause, so that a late timer does not use up the timeout.
       remainingMs -= pauseMs
       timer = runtime.timers.after(pauseMs, tryNext)
     }
@@ -66,7 +68,10 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
   })
 }
 
-/** Whether the known map assigns slots. A node accepts clients also before its cluster has been formed, with a map that assigns none. */
+/**
+ * Whether the shard map assigns any slots. A node accepts clients even before its cluster is formed, and then sends a map without
+ * assignments.
+ */
 function isServing(topology: Topology): boolean {
   return topology.map?.slots.some((group) => group !== 0) === true
 }
@@ -90,7 +95,10 @@ function cannotConnect(failure: Failure | null, topology: Topology): QuorateErro
   )
 }
 
-/** Names each seed once. A failure's message usually begins with its seed, which therefore comes last: `a:1, b:1: ECONNREFUSED`. */
+/**
+ * Lists the seeds and the failure without repeating a seed. The failure's message usually starts with its seed, so that seed is listed
+ * last: `a:1, b:1: ECONNREFUSED`.
+ */
 function seedsWithReason(seeds: readonly string[], failure: Failure | null): string {
   if (failure === null) return seeds.join(', ')
   const others = seeds.filter((seed) => !failure.message.startsWith(`${seed}: `))

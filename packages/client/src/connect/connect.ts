@@ -64,7 +64,7 @@ export async function connect(
     memory: near === null ? null : new NearCacheReader(near, runtime),
     observer: options.observer,
   })
-  // A runtime of the caller's own may stand for another machine, as in a simulation.
+  // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
   const holder = options.runtime === undefined ? processName() : ''
   const scopes = new DeadlineScopes(runtime)
   const waiters = new Waiters(runtime)

@@ -1,4 +1,4 @@
-// The runtime of a client that was given none.
+// The runtime that a client uses unless the caller provides one.
 import { hostname } from 'node:os'
 import { messageOf, createRealRuntime, type TlsOptions } from '@quorate/runtime'
 import { canBeBearer, createWebSocketNetwork, Credentials, isLoopback } from '@quorate/transport'
@@ -6,24 +6,25 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 import { HANDSHAKE_TIMEOUT_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
-/** How a client proves who it is, and whom it believes. */
+/** The client's TLS and authentication settings. */
 export interface Access {
   /** Null for connections that are not encrypted. */
   readonly tls: TlsOptions | null
-  /** A token may travel without TLS beyond this machine, too. */
+  /** Whether the token may be sent to other machines without TLS. */
   readonly isTrusted: boolean
   readonly token: string | null
 }
 
 /**
- * Returns this machine's clock, event loop and randomness, with WebSocket as the network, and calls to a node in this thread.
+ * Returns a runtime with the real clock, event loop and randomness. Its network uses WebSocket, or direct calls for a node in the same
+ * thread.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function createDefaultRuntime(
   { tls, token: given, isTrusted }: Access,
   addresses: readonly string[],
 ): ClientRuntime {
-  // A token that was read from a file ends with a line end.
+  // Trim the trailing newline of a token that was read from a file.
   const token = given?.trim() ?? null
   // The message must not show the token.
   if (token !== null && !canBeBearer(token))

@@ -1,5 +1,5 @@
-// Reads the target of `connect`: `quorate://host:port,host:port` or a list of `host:port`. `quorates://` wants TLS, and a token may stand
-// where a URL has its password.
+// Parses the target of `connect`: `quorate://host:port,host:port` or a list of `host:port`. `quorates://` requires TLS, and a token may be
+// given as the URL's password.
 import { argumentInvalid } from '../api/argument-invalid.ts'
 
 const SCHEME = /^quorate(?<secure>s?):\/\//i
@@ -12,7 +12,7 @@ export interface ConnectTarget {
   readonly token: string | null
 }
 
-/** No message shows what stands before an `@`: it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+/** Error messages never include the text before an `@`, because it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function parseTarget(target: string | readonly string[]): ConnectTarget {
   const parts = (typeof target === 'string' ? [target] : target).map(parseEndpoint)
   const addresses = parts.flatMap((part) => part.addresses).map((address) => address.trim())
@@ -55,7 +55,7 @@ function parseEndpoint(part: string): ParsedEndpoint {
   }
 }
 
-/** `quorates://:TOKEN@host` is where a URL has a password; `TOKEN@host` is what people write. */
+/** Accepts both the standard password position (`quorates://:TOKEN@host`) and the common shorthand `TOKEN@host`. */
 function tokenIn(userInfo: string): string {
   const text = userInfo.slice(userInfo.indexOf(':') + 1)
   try {

@@ -1,17 +1,17 @@
-// Lets the writes of one batch to one shard leave as fast as they are answered.
+// Backpressure for a batch's writes to one shard: they are sent only as fast as the shard answers.
 import { BATCH_BYTES_MAX } from '../limits.ts'
 
 interface Timed {
   /** Size of the key and value. */
   readonly bytes: number
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   deadlineAt: number
 }
 
 export class BatchQueue<Member extends Timed> {
   readonly #begin: (call: Member) => void
   readonly #waiting = new Set<Member>()
-  /** Size of the keys and values of the calls under way. */
+  /** Total size of the keys and values of the calls in flight. */
   #bytes = 0
   #isServing = false
 
@@ -19,16 +19,17 @@ export class BatchQueue<Member extends Timed> {
     this.#begin = begin
   }
 
-  /** Begins the call, now or when calls before it have been answered. */
+  /** Starts the call, or queues it until earlier calls have been answered. */
   enter(call: Member): void {
     if (this.#bytes < BATCH_BYTES_MAX) this.#start(call)
     else this.#waiting.add(call)
   }
 
-  /** Takes out a call that has ended, perhaps before it began, and begins the next ones. */
+  /** Removes a finished call, which may still have been queued, and starts the next calls. */
   leave(call: Member): void {
     if (!this.#waiting.delete(call)) this.#bytes -= call.bytes
-    // A call that begins after its deadline ends at once and comes here again. Nested, thousands of them would overflow the stack.
+    // Guard against reentrancy: a call that starts after its deadline fails synchronously and re-enters this method, so thousands of such
+    // calls would overflow the stack.
     if (this.#isServing) return
     this.#isServing = true
     for (const next of this.#waiting) {
@@ -39,7 +40,7 @@ export class BatchQueue<Member extends Timed> {
     this.#isServing = false
   }
 
-  /** Moves the deadlines of the calls that have not begun. */
+  /** Extends the deadlines of the queued calls. */
   postpone(delayMs: number): void {
     for (const call of this.#waiting) call.deadlineAt += delayMs
   }

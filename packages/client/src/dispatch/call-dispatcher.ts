@@ -1,4 +1,4 @@
-// The life of every call, from its start to its one end: attempts, names, retries, outcomes (docs/internals/sessions.md).
+// The lifecycle of a call: attempts, sequence numbers, retries and outcomes (docs/internals/sessions.md).
 import type { Answer, CodeWithReason, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
 import type { Call, Request } from '../calls/call.ts'
 import { Deadlines, type DeadlinesOwner } from '../calls/deadlines.ts'
@@ -50,8 +50,8 @@ const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assign
 const sessionUnneeded: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
 
 /**
- * A call that is not done waits for one of three things (`Call.phase`), and each leads back to `#attempt`: a session, the end of a backoff,
- * or the end of its newest attempt. Every way out leads through `#end`.
+ * A pending call waits for one of three things (`Call.phase`): a session, the end of a backoff, or the result of its latest attempt. Each
+ * wait leads back to `#attempt`, and every call finishes through `#end`.
  */
 export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCallOwner, CircuitBreakerOwner {
   readonly links: Links
@@ -60,7 +60,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #events: Events
-  /** Deadline of the client's own calls, ms. */
+  /** The timeout of the client's internal calls, in ms. */
   readonly #timeoutMs: number
   readonly #sessions = new SessionPools()
   readonly #replicas: NearestReplicas
@@ -96,18 +96,18 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     return this.#closed
   }
 
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   get now(): number {
     return this.#runtime.clock.monotonicMs()
   }
 
-  /** Begins a call. `now` is the moment from which its deadline counts. */
+  /** Starts a call. Its timeout is measured from `now`. */
   start(call: Call, now: number): void {
     this.deadlines.enter(call, now)
     this.#attempt(call, now)
   }
 
-  /** Ends all calls, then the sessions and connections, and begins no more. Never rejects. */
+  /** Fails all pending calls, then closes the sessions and connections. No call starts afterwards. Never rejects. */
   close(): Promise<void> {
     this.#closed = true
     for (const call of this.deadlines.calls()) this.fail(call, clientClosed)
@@ -115,9 +115,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     return this.links.close()
   }
 
-  // An attempt begins.
+  // Starting an attempt.
 
-  /** Begins the next attempt, or lets the call wait for what it needs first. */
+  /** Starts the next attempt, unless the call first has to wait for a shard map or a session. */
   #attempt(call: Call, now: number = this.now): void {
     if (call.done) return
     if (now >= call.deadlineAt) return this.#timeOut(call, now)
@@ -138,9 +138,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   /**
-   * Returns the group that the next attempt asks, for a call whose key is at `wanted`. While an attempt is open that is the shard whose
-   * session has named the call, wherever the key has gone: no other one knows the name. Else the call gets a new name from the shard that
-   * has the key.
+   * Returns the group for the next attempt; `wanted` is the key's current shard. While an earlier attempt may still take effect, the call
+   * stays with its session's shard even if the key has moved, because no other shard knows its sequence number. Otherwise the call releases
+   * that number and gets a new one for `wanted`.
    */
   #targetGroup(call: Call, wanted: GroupId): GroupId {
     const { session } = call
@@ -164,21 +164,24 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     else this.#backOff(call)
   }
 
-  // A write gets its name (docs/internals/sessions.md, "Sessions").
+  // Assigning sequence numbers to writes (docs/internals/sessions.md, "Sessions").
 
-  /** Gives the call a name and returns true, or lets it wait for a session and returns false. */
+  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session. */
   #assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
     if (pool.assignSequence(call)) return true
     call.phase = 'session'
     pool.wait(call)
-    // The call looks again meanwhile: the shard may be found to answer nobody.
+    // Wake the call periodically, so that it notices if the circuit breaker detects an outage of the shard.
     this.deadlines.pause(call, Math.min(this.now + SESSION_POLL_MS, call.deadlineAt))
     this.#openSession(pool)
     return false
   }
 
-  /** Takes the name from a call that is answered or given up: the shard may forget it, and its place in the window is free. */
+  /**
+   * Releases the sequence number of an answered or abandoned call. This frees space in the session's window and lets the shard discard the
+   * answer.
+   */
   #releaseSequence(call: Call): void {
     const { session } = call
     if (session === null) return
@@ -189,8 +192,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   #serveWaiting(pool: SessionPool): void {
-    // A call that begins after its deadline ends at once, gives its name back and comes here again. Nested, thousands of them would
-    // overflow the stack.
+    // Guard against reentrancy: a call that starts after its deadline fails synchronously, releases its sequence number and re-enters this
+    // method, so thousands of such calls would overflow the stack.
     if (pool.isServing) return
     pool.isServing = true
     try {
@@ -213,8 +216,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   openEnded(pool: SessionPool, failure: Failure | null): void {
     pool.opening = null
-    // After a final refusal, opening again at once would be a hot loop. The waiting calls have no names yet, so no attempt of theirs is
-    // open.
+    // After a final refusal, fail the waiting calls, because reopening at once would be a hot loop. They have no sequence numbers yet, so
+    // none of them can take effect.
     if (failure !== null && isFinal(failure.code))
       for (const call of pool.takeWaiting()) this.fail(call, failure)
     else if (failure !== null) for (const call of pool.waiting) call.lastFailure = failure
@@ -224,14 +227,15 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   remapped({ epoch }: ShardMap): void {
     this.#breaker.remapped()
     this.#events.emit('topology', { epoch })
-    // The slots of waiting calls may belong to other shards now, and a session of the former shard would not help them.
+    // Reroute the calls that are waiting for a session, because their slots may now belong to other shards.
     for (const pool of this.#sessions.pools) for (const call of pool.takeWaiting()) this.#attempt(call)
-    // A shard that is gone would be asked for a session until the deadline, and each refusal would fetch a map.
+    // Stop opening sessions that no call needs. Otherwise the client would retry a removed shard until the deadline, and fetch a map after
+    // each refusal.
     for (const { opening, waiting } of this.#sessions.pools)
       if (opening !== null && waiting.size === 0) this.fail(opening, sessionUnneeded)
   }
 
-  // An attempt ends, as its link reports (`AttemptEvents`), or has waited long enough.
+  // Handling the end of an attempt: a result from its link (`AttemptEvents`), or a timeout.
 
   leaderReplied({ destination, group, session }: Request, time: LogTime): void {
     const { address } = destination
@@ -243,7 +247,10 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     session.used(time.sentAt)
   }
 
-  /** Measures the node, and draws no other conclusion: the replica need not lead, and its log time is not the leader's. */
+  /**
+   * Records only the node's latency. A stale read may be answered by a follower, so the reply reveals neither the leader nor the leader's
+   * log time.
+   */
   staleReadReplied(address: string, roundTripMs: number): void {
     this.#replicas.answered(address, roundTripMs, this.now)
   }
@@ -260,20 +267,20 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       call.pool.add(new Session(session, time, this.#runtime.clock, grant))
       this.#serveWaiting(call.pool)
     }
-    // No age in the answer to a stale read: the node knows no stale reads and answered with a linearizable one, whose age is 0.
+    // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.
     const shownAge = age === undefined && isStaleRead(call.how) ? 0 : age
     if (this.#end(call)) call.applied(answer, request.group, shownAge)
   }
 
   /**
-   * Ends all attempts of a call but this one: the shard has recorded that it never executes anything under the call's name. So the
-   * operation has not happened, and may take a new name.
+   * Abandons all attempts of the call except `request`. The shard has recorded that it will never execute the call's sequence number, so
+   * the operation has not happened and can be retried with a new number.
    */
   #settle(call: Call, request: Request): void {
     for (const other of [call.request, ...(call.older ?? [])]) if (other !== request) other?.forget(call)
     call.request = call.phase === 'attempt' ? request : null
     call.older = null
-    // The attempt in this request still counts: it is about to be reported as refused.
+    // Keep the attempt in `request` open, because `refused` is called next and decrements the count.
     call.openAttempts = 1
     this.#releaseSequence(call)
   }
@@ -289,7 +296,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
     call.openAttempts -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
-    // One key of a request may be forbidden, and the others are not: each call learns its own answer.
+    // A single forbidden key fails the whole request, so retry each call separately to get its own result.
     const isShared = code === 'NOT_ALLOWED' && request.commands > call.commands
     if (isShared) call.isUnbatched = true
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
@@ -305,13 +312,13 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void {
     const message = `${request.destination.address}: ${reason}`
     const known = call.lastFailure
-    // An earlier refusal says more than a lost connection: that nobody leads, as when the majority is down.
+    // Prefer an earlier "no leader" refusal to a connection error. It is more informative, for example when the majority is down.
     call.lastFailure =
       known !== null && isLeaderless(known) ? { ...known, elsewhere: message } : { code, message }
-    // More attempts would be refused as well, each with a new connection.
+    // Fail now if access is denied, because each retry would open a new connection only to be refused again.
     if (call.openAttempts === 0 && this.links.isAccessDenied) return this.fail(call, call.lastFailure)
     this.#avoid(call, request)
-    // If none of the known nodes answers, the cluster may have moved to others.
+    // If no known node responds, refresh the map, because the cluster may have moved to other nodes.
     if (call.immediateRetries >= IMMEDIATE_RETRIES_MAX || this.links.connected.length === 0)
       this.links.refresh.request()
     this.#retry(call, request, this.links.failedRounds === 0)
@@ -327,7 +334,10 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#attempt(call)
   }
 
-  /** Gives up waiting for the newest attempt, so that the next one begins at another node. If the attempt has left, it stays open. */
+  /**
+   * Stops waiting for the latest attempt, so that the next attempt can try another node. An attempt that was already sent may still take
+   * effect.
+   */
   #timeOutAttempt(call: Call, request: Request): void {
     const { destination } = request
     call.request = null
@@ -344,9 +354,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     }
   }
 
-  // The next attempt is prepared.
+  // Preparing the next attempt.
 
-  /** Decides what a call does after a node has refused an attempt, or has left it open. */
+  /** Decides whether and how to retry after an attempt was refused or ended with an unknown outcome. */
   #handleFailure(
     call: Call,
     request: Request,
@@ -357,85 +367,95 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const { destination, group } = request
     const { code } = failure
     const isRepeated = call.lastFailure?.code === code
-    // A follower that only points back to the leader must not hide why the leader has refused.
+    // Keep the leader's overload error if the new failure is only a follower's redirect back to the leader.
     const overload =
       code === 'NOT_LEADER' && leader !== null && call.lastFailure?.reason !== undefined
         ? call.lastFailure
         : null
     call.lastFailure = overload ?? failure
-    // A leader that only has no room names itself: the next attempt belongs there, too.
+    // An overloaded leader gives its own address as the leader hint, so the retry should use the same node.
     const isLeader = code === 'OVERLOADED' && leader === destination.address
-    // `WRONG_SHARD` too: the node may have led the shard before it lost it, and is not asked again before the others. A replica that says
-    // `MOVED` is as good as before, and may also have the slot's new shard.
+    // Choose the node for the retry. After `WRONG_SHARD`, try the other nodes first, because this node may be a former leader that no
+    // longer hosts the shard. A replica that answers `MOVED` is still healthy, and may also host the slot's new shard.
     if (isStaleRead(call.how)) {
       if (code === 'MOVED') call.triedAddresses?.clear()
       else this.#avoid(call, request)
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
       this.#topology.recordNotLeader(group, destination.address, leader)
     if (reaction === 'rename' && !this.#resetSequence(call, request, failure)) return
-    // All answers to one section have to fit into one frame. Many large values may not, a single one does. But if the size was not the
-    // reason, a request of its own would only cost five times as much of the client's share.
+    // All answers to a request must fit in one frame. Many large values may not fit, but a single value does, so retry the read alone. Do
+    // this only if size may be the cause, because a separate request costs five times as much in the node's fair queuing.
     if (call.kind === 'read' && code === 'OVERLOADED' && this.#mayBeTooLarge(request, failure, leader))
       call.isUnbatched = true
     const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
     if (call.openAttempts === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
-    // A call that came by a hint is served in a moment.
+    // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just
+    // redirected.
     if (isArriving) return this.#retry(call, request, false, call.immediateRetries > 0 ? ARRIVING_BACKOFF : 1)
     const isImmediate =
       reaction === 'remap' ? this.#remap(call, request, isRepeated) : retriesImmediately(reaction)
     this.#retry(call, request, isImmediate)
   }
 
-  /** An older node gives no reason. Its refusal of a request that has waited for its share comes late and names no leader. */
+  /**
+   * Whether an `OVERLOADED` refusal may be due to the response size. Older nodes give no reason, but their fair queuing refusals are
+   * recognizable: they arrive late and have no leader hint.
+   */
   #mayBeTooLarge({ sentAt }: Request, { reason }: Failure, leader: string | null): boolean {
     if (reason === undefined) return leader !== null || this.now - sentAt < THROTTLED_MS_MIN
     return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
   }
 
-  /** Sends the next attempt to another node. A stale read says nothing about who leads, so it leaves the topology as it is. */
+  /** Steers the next attempt to another node. A failed stale read reveals nothing about the leader, so it does not update the topology. */
   #avoid(call: Call, { destination: { address }, group }: Request): void {
     if (!isStaleRead(call.how)) return this.#topology.avoid(group, address)
     call.triedAddresses?.add(address)
     this.#replicas.failed(address, this.now)
   }
 
-  /** Takes the name from a call whose name was refused. Returns false if that ended the call. */
+  /**
+   * Handles a refusal of the call's session or sequence number, and releases the number if that is safe. Returns false if the call failed
+   * instead.
+   */
   #resetSequence(call: Call, request: Request, failure: Failure): boolean {
     const { session, group } = request
     if (session === null) return true
     if (failure.code === 'SESSION_EXPIRED' && session.id.group === group)
       this.#sessions.of(group).expire(session)
-    // An older attempt's refusal decides nothing while the newest is under way.
+    // Ignore the refusal of an older attempt while the latest attempt is in flight.
     if (call.request !== request) return true
     if (call.openAttempts === 0) this.#releaseSequence(call)
     else if (failure.code === 'SESSION_EXPIRED') {
-      // Under another name the operation could be executed twice. Under this one nobody can tell any more whether the open attempt was.
+      // An earlier attempt may have been executed, and the expired session can no longer confirm it. Fail, because a retry with a new
+      // sequence number could execute the write twice.
       this.fail(call, failure)
       return false
     }
     return true
   }
 
-  /** Whether the call's slot may still be on its way to this group, as a hint led here. */
+  /** Whether the call was routed to this group by a move hint, in which case its slot may not have arrived yet. */
   #isArriving(call: Call, group: GroupId): boolean {
     return this.#topology.isHintTarget(group) && call.groupIn(this.#topology) === group
   }
 
   /**
-   * Looks where the slot is that this shard does not serve. Returns whether the next attempt may begin at once, as it has better
-   * chances.
+   * Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry has a better chance of
+   * succeeding.
    */
   #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
-    // A node that tells where slots went, and did not, will know it in a moment: that spares thousands of clients a new map each.
+    // A node that supports move hints will learn the slot's new shard shortly, so refresh only after a repeated refusal. This saves
+    // thousands of clients from each fetching a new map.
     if (!isKnown && (isRepeated || !destination.supportsMoves)) this.links.refresh.request()
-    // While an attempt is open the next one goes to the same shard, and has the mark that this one lacked.
+    // While an earlier attempt may still take effect, the retry uses the same shard, with `settles` set. Retry immediately only if this
+    // request lacked that flag.
     return call.session !== null && call.openAttempts > 0 ? !settles : isKnown
   }
 
-  /** Begins the next attempt, at once or after a backoff, if it was the newest that ended. `fraction` is as in `#backOff`. */
+  /** Retries immediately or after a backoff, but only if `request` carried the call's latest attempt. `fraction` scales the backoff. */
   #retry(call: Call, request: Request, isImmediate: boolean, fraction: number = 1): void {
     if (call.request !== request || call.phase !== 'attempt') return
     call.request = null
@@ -445,7 +465,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#attempt(call)
   }
 
-  /** Lets the call wait before its next attempt: for the usual time, or a share of it. */
+  /** Pauses the call before its next attempt, for `fraction` times the normal backoff. */
   #backOff(call: Call, fraction: number = 1): void {
     call.phase = 'backoff'
     this.drafts.isolate(call)
@@ -454,7 +474,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.deadlines.pause(call, Math.min(this.now + pauseMs, call.deadlineAt))
   }
 
-  // The call ends.
+  // Ending a call.
 
   #timeOut(call: Call, now: number): void {
     const { code, message } = call.lastFailure ?? timedOut
@@ -462,7 +482,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.fail(call, timedOut)
   }
 
-  /** Ends a call without an attempt, a moment after it has begun. */
+  /** Fails a call without sending it. A new call first pauses briefly, in case a probe finds that the outage is over. */
   #failForOutage(call: Call, group: GroupId, outage: Failure, now: number): void {
     if (call.phase !== 'new') return this.fail(call, outage)
     this.#breaker.expediteProbe(group, now)
@@ -470,13 +490,13 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.deadlines.pause(call, Math.min(now + OUTAGE_PAUSE_MS, call.deadlineAt))
   }
 
-  /** Ends a call without an answer, unless it has ended. Its outcome is `unknown` if an attempt may still take effect. */
+  /** Fails the call unless it has already ended. The outcome is `unknown` if an attempt may still take effect. */
   fail(call: Call, failure: Failure): void {
     const outcome = call.openAttempts > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
     if (this.#end(call)) call.failed(explain(failure, call.lastFailure, outcome), outcome)
   }
 
-  /** Ends the call: nothing of it happens from here on. Returns false if it had ended before. */
+  /** Marks the call as done, and releases its alarm, requests and sequence number. Returns false if it was already done. */
   #end(call: Call): boolean {
     if (call.done) return false
     call.done = true

@@ -1,4 +1,4 @@
-// Remembers shards that have answered nobody for some seconds. Operations for them fail at once, and one read goes on asking.
+// Tracks shards that have not responded for several seconds. Operations on these shards fail fast, while a single read keeps probing.
 import { type GroupId, keyOfDraft } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
@@ -11,7 +11,7 @@ import type { Links } from '../link/links.ts'
 import type { Topology } from '../route/topology.ts'
 
 interface Outage {
-  /** The shard was asked all the time since then, and answered nobody; monotonic ms. */
+  /** The monotonic time in ms since which the shard has been queried continuously without responding. */
   readonly since: number
   readonly failure: Failure
   probe: ProbeCall
@@ -22,22 +22,23 @@ export interface CircuitBreakerOwner {
   readonly links: Links
   readonly deadlines: Deadlines
   readonly drafts: Drafts
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: number
   start(call: Call, now: number): void
 }
 
 /**
- * An outage begins when an operation has waited for its whole deadline and the shard has answered nobody meanwhile. So no election and no
- * node that dies begins one. It ends with the next answer of the shard. The probes also see to it that `Links.unreachableSince` is no old news.
+ * An outage starts when an operation times out and its shard has answered no request during that whole time, so an election or a single
+ * node failure does not trip the breaker. The outage ends with the shard's next answer. The probes also keep `Links.unreachableSince` up to
+ * date.
  */
 export class CircuitBreaker {
   readonly #topology: Topology
   readonly #calls: CircuitBreakerOwner
-  /** Deadline of each probe, ms. Another one follows. */
+  /** The timeout of each probe, in ms. A probe that times out is followed by another. */
   readonly #timeoutMs: number
   readonly #outages = new Map<GroupId, Outage>()
-  /** When a probe was last hurried, monotonic ms. */
+  /** When a probe's backoff was last cut short, in monotonic ms. */
   #expeditedAt = Number.NEGATIVE_INFINITY
 
   constructor(topology: Topology, calls: CircuitBreakerOwner, timeoutMs: number) {
@@ -46,7 +47,7 @@ export class CircuitBreaker {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Notes that the deadline of a call for the group has passed without an answer. */
+  /** Records that a call to the group timed out without an answer. */
   unanswered(call: Call, group: GroupId, failure: Failure, now: number): void {
     const since = call.deadlineAt - call.timeoutMs
     if (isStaleRead(call.how) || !isLeaderUnreachable(failure) || this.#outages.has(group)) return
@@ -60,7 +61,7 @@ export class CircuitBreaker {
     if (this.#outages.size > 0) this.#outages.delete(group)
   }
 
-  /** Forgets outages of groups that the newest map no longer has; 0 is that of a client without a map. */
+  /** Drops the outages of groups that are not in the latest map, and the outage of group 0, which calls use while the client has no map. */
   remapped(): void {
     for (const group of this.#outages.keys())
       if (this.#topology.map?.groups.every((one) => one.group !== group || group === 0) === true)
@@ -68,8 +69,8 @@ export class CircuitBreaker {
   }
 
   /**
-   * Returns why a call for the group would wait in vain; null if it may be answered. An outage has to be as old as the call's own patience:
-   * a program with a timeout of a minute wants to sit out the restart of a cluster.
+   * Returns the error with which the call should fail fast, or null if it should be attempted. The outage must have lasted at least as long
+   * as the call's timeout, because a program with a one-minute timeout wants to wait out a cluster restart.
    */
   failureFor(call: Call, group: GroupId, now: number): Failure | null {
     if (this.#outages.size === 0 || call.kind === 'open' || call instanceof ProbeCall) return null
@@ -79,14 +80,14 @@ export class CircuitBreaker {
     const [any] = this.#outages.values()
     const { code, message } = own?.failure ?? any?.failure ?? noResponse
     const seconds = Math.floor((now - since) / 1_000)
-    // Nothing was tried that could have taken too long.
+    // Do not report `TIMEOUT`, because this call was never attempted.
     return {
       code: code === 'TIMEOUT' ? 'CANNOT_CONNECT' : codeForUser(code),
       message: `not sent, because the shard has been unavailable for ${seconds} s: ${message}`,
     }
   }
 
-  /** Is told that somebody wants the group, and fails in a moment unless it answers. A probe that backs off asks now. */
+  /** Called when a call to the group is about to fail fast. Cuts the probe's backoff short, in case the shard has recovered. */
   expediteProbe(group: GroupId, now: number): void {
     if (now - this.#expeditedAt < OUTAGE_PROBE_INTERVAL_MS) return
     const [any] = this.#outages.values()
@@ -96,7 +97,7 @@ export class CircuitBreaker {
     this.#calls.deadlines.pause(probe, now)
   }
 
-  /** Ends the outage if the probe has met the shard's leader. Else the next probe follows. */
+  /** Ends the outage if the probe reached the shard's leader. Otherwise starts the next probe. */
   probeEnded(probe: ProbeCall, failure: Failure | null): void {
     const { group, key } = probe
     this.#calls.drafts.release(probe)
@@ -114,7 +115,7 @@ export class CircuitBreaker {
   }
 }
 
-/** A read of the client's own that asks a shard which answers nobody. */
+/** An internal read that checks whether an unresponsive shard has recovered. */
 class ProbeCall extends Call {
   readonly group: GroupId
   readonly key: Uint8Array
@@ -140,6 +141,6 @@ class ProbeCall extends Call {
   }
 }
 
-/** Stands in for the key of a call that has none: any answer of the shard will do. */
+/** The key to probe with if the failed call had none. The choice does not matter, because any answer from the shard ends the outage. */
 const ANY_KEY = Uint8Array.of(0)
 const noResponse: Failure = { code: 'CANNOT_CONNECT', message: 'no node is responding' }

@@ -1,27 +1,27 @@
-// Answers reads from the near cache, without a node.
+// Serves reads from the near cache without contacting a node.
 import { limits } from '@quorate/protocol'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import { copyOf, type NearCacheEntry, type NearCache } from '../near/near-cache.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /**
- * Reads from memory resolve without the event loop, so a loop of them would never let a recall in, nor anything else. After so many ms of one
- * turn, they resolve at its end.
+ * Near cache hits resolve as microtasks, so a loop of hits would starve the event loop and block invalidations. After this many ms of hits
+ * in one turn, further hits resolve at the end of the turn.
  */
 const TURN_MS = 2
 
-/** An answer from memory, as if a node had given it now. */
+/** A near cache hit, in the form of an answer that a node could have sent just now. */
 export interface NearCacheHit {
   readonly answer: AppliedAnswer
   readonly cached: NearCacheEntry
-  /** Only for a stale read: the answer was current at most so many ms ago. */
+  /** For stale reads only: the answer was current at most this many ms ago. */
   readonly age: number | undefined
 }
 
 export class NearCacheReader {
   readonly cache: NearCache
   readonly #runtime: ClientRuntime
-  /** When the first and the last read of this turn were answered, monotonic ms; the first is infinite before there is one. */
+  /** The times of the first and last hit in this event loop turn, in monotonic ms. `#firstReadAt` is Infinity until there is a hit. */
   #firstReadAt = Infinity
   #lastReadAt = 0
 
@@ -31,8 +31,8 @@ export class NearCacheReader {
   }
 
   /**
-   * Returns the answer to a `lease` read; null if the node has to be asked. Its value is the cache's own, and its time has moved on with the
-   * clock.
+   * Serves a `lease` read, or returns null if a node must be queried. The cached value is not copied, and the answer's log time is advanced
+   * by the elapsed time.
    */
   lease(name: string): NearCacheHit | null {
     const cached = this.cache.find(name)
@@ -44,7 +44,7 @@ export class NearCacheReader {
     if (age >= limits.nearTrustMs) return null
     const { position, result } = cached.answer
     const t = Math.max(position.t, nearLease.leaderTime + Math.ceil(age))
-    // Only the leader can say that an entry has expired.
+    // Only the leader may decide that an entry has expired, so fall back to a network read.
     if (result.type === 'entry' && result.expiresAt !== 0 && result.expiresAt <= t) return null
     cached.reads += 1
     nearLease.reads += 1
@@ -53,20 +53,20 @@ export class NearCacheReader {
     return { answer: { type: 'applied', position: { epoch, version, t }, result }, cached, age: undefined }
   }
 
-  /** Returns the answer to a `stale` read, with a value of its own; null if there is none that was current within `maxAge` ms. */
+  /** Serves a `stale` read with a copy of the cached value. Returns null unless the value was current within the last `maxAge` ms. */
   stale(name: string, maxAge: number): NearCacheHit | null {
     const cached = this.cache.find(name)
     if (cached === undefined) return null
     const { clock } = this.#runtime
     const now = clock.monotonicMs()
-    // The monotonic clock stands still while a machine sleeps.
+    // Check the wall clock too, because the monotonic clock stops while the machine sleeps.
     const age = Math.max(now - cached.currentAt, clock.wallMs() - cached.currentAtWall)
     if (age > maxAge) return null
     this.#used(cached, now)
     return { answer: copyOf(cached.answer), cached, age }
   }
 
-  /** Resolves with the result of the read that was just answered. */
+  /** Resolves with the result of a hit. Yields to the event loop first if this turn has been serving hits for `TURN_MS`. */
   resolve<T>(result: T): Promise<T> {
     if (this.#lastReadAt - this.#firstReadAt < TURN_MS) return Promise.resolve(result)
     return new Promise((resolve) => this.#runtime.timers.endOfTurn(() => resolve(result)))

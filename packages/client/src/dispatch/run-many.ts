@@ -1,19 +1,19 @@
-// Runs the operations of `getMany`, `setMany` and `delMany`, without using up the room that the client has for other operations.
+// Runs the operations of `getMany`, `setMany` and `delMany`, while keeping part of the client's in-flight limit free for other operations.
 import { QuorateError } from '@quorate/protocol'
 import type { UserOperations } from './user-operations.ts'
 
 export interface ManyOperations<Item, Result> {
-  /** Starts the operation of one item before it returns. */
+  /** Starts the operation for one item synchronously. */
   readonly start: (item: Item) => Promise<Result>
   /** Returns the result of an item whose operation has failed. If it throws, the whole call rejects, and starts no more operations. */
   readonly recover: (error: unknown, item: Item) => Result
-  /** The operations carry values, and leave only as fast as their shards answer. */
+  /** True if the operations carry values and need backpressure: they are then sent only as fast as their shards answer. */
   readonly isQueued?: boolean
 }
 
 /**
- * Resolves with the results in the order of the items. All operations have one deadline. While the client is half full, the next operation
- * waits for the end of an earlier one.
+ * Resolves with the results in item order. All operations have the same deadline. While the client is at half its in-flight limit, the next
+ * operation waits for an earlier one to finish.
  */
 export function runMany<Item, Result>(
   operations: Pick<UserOperations, 'isHalfFull' | 'openBatch' | 'inBatch' | 'closeBatch'>,
@@ -43,7 +43,7 @@ export function runMany<Item, Result>(
     }
     const startMore = (): void => {
       if (hasFailed) return
-      // One operation always runs, because only its end would start the next.
+      // Always keep at least one operation running, because only a completion starts the next operation.
       while (results.length < items.length && (running === 0 || !operations.isHalfFull)) {
         const index = results.push(undefined as Result) - 1
         running += 1
@@ -59,7 +59,7 @@ export function runMany<Item, Result>(
   }).finally(() => operations.closeBatch())
 }
 
-/** Returns the error as the result of its key. Any other exception is a mistake of the program, and rejects the whole call. */
+/** Returns a `QuorateError` as the result for its key. Any other exception is a programming error, and rejects the whole call. */
 export function failureOfKey(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error
   throw error

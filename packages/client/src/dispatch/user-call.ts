@@ -1,4 +1,4 @@
-// A user's operation under way: the call, and the promise that its end settles.
+// A user's operation in flight: a call, together with the promise that it settles.
 import { asError } from '@quorate/runtime'
 import type { GroupId, Outcome } from '@quorate/protocol'
 import type { OperationOptions } from '../api/options.ts'
@@ -10,15 +10,15 @@ import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
 import type { BatchQueue } from './batch-queue.ts'
 
-/** Is told of a call's end before its promise settles. */
+/** Notified when a call ends, before the call's promise settles. */
 export interface CallOwner {
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void
   failed(call: UserCall, failure: Failure, outcome: Outcome): void
 }
 
 /**
- * Turns an answer into the result that the user waits for. If the function throws, the operation rejects with that. One function serves all
- * operations of a kind. With `cached` the answer is a remembered one, whose value the function gets from `cached` and must not pass on.
+ * Converts an answer to the user's result. If the mapper throws, the operation rejects with that error. All operations of a kind use the
+ * same mapper. For a near cache hit, the mapper must get the value from `cached`, and must not expose the answer's own value.
  */
 export type AnswerMapper<T> = (answer: AppliedAnswer, age: Age, cached?: CachedValue) => T
 
@@ -82,7 +82,8 @@ interface Captured {
 }
 
 /**
- * `capture` puts the functions of the newest promise here. A promise runs its executor at once, so one executor serves all promises.
+ * Receives the resolvers of the most recently created promise. A promise runs its executor synchronously, so all promises can use the
+ * single executor `capture`.
  */
 const captured: Captured = { resolve: () => undefined, reject: () => undefined }
 

@@ -1,4 +1,4 @@
-// Starts users' operations within the client's bounds, and tells observers of their ends.
+// Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import {
   ABORT_IF_REFUSED,
   describeOverload,
@@ -40,11 +40,11 @@ export interface UserOperationsDeps {
 
 /** The operations of one `getMany`, `setMany` or `delMany`. */
 export interface Batch {
-  /** The moment from which the deadline of all operations counts, monotonic ms. */
+  /** The monotonic time in ms from which the timeout of all operations is measured. */
   startedAt: number
-  /** Null if each operation leaves at once. */
+  /** Backpressure queues by shard; null if every operation is sent immediately. */
   readonly queues: Map<GroupId, BatchQueue<UserCall>> | null
-  /** True until its first operation has begun. */
+  /** True until the batch's first operation has started. */
   isNew: boolean
 }
 
@@ -56,17 +56,17 @@ export class UserOperations implements CallOwner {
   readonly #timeoutMs: number
   readonly #memory: NearCacheReader | null
   readonly #observer: ((event: OperationEvent) => void) | undefined
-  /** Size of the keys and values of all operations under way. */
+  /** Total size of the keys and values of all operations in flight. */
   #bytes = 0
-  /** How many operations are under way. */
+  /** The number of operations in flight. */
   #count = 0
-  /** Batches that have not ended. A batch is under way also between two of its operations. */
+  /** The number of unfinished batches. A batch keeps the client busy even between two of its operations. */
   #openBatches = 0
   #closed = false
-  /** Is called when the last operation under way has ended. */
+  /** Called when the last operation in flight has ended. */
   onIdle: (() => void) | null = null
   #batch: Batch | null = null
-  /** The batches that began in this turn. */
+  /** The batches that started in this event loop turn. */
   #newBatches: Batch[] = []
 
   constructor(options: UserOperationsDeps) {
@@ -88,18 +88,20 @@ export class UserOperations implements CallOwner {
     return this.#count === 0 && this.#openBatches === 0
   }
 
-  /** Counts an operation that has ended. */
   #operationEnded(): void {
     this.#count -= 1
     if (this.#count === 0) this.onIdle?.()
   }
 
-  /** True if half of the operations or bytes that a client allows are under way. */
+  /** True if the operations or bytes in flight have reached half of the client's limit. */
   get isHalfFull(): boolean {
     return 2 * this.#count >= OUTSTANDING_OPERATIONS_MAX || 2 * this.#bytes >= OUTSTANDING_BYTES_MAX
   }
 
-  /** Returns a batch whose deadline counts from now; `closeBatch` has to follow. The operations of a queued batch leave as fast as their shards answer. */
+  /**
+   * Opens a batch whose timeout starts now. Must be paired with `closeBatch`. With `isQueued`, operations are sent only as fast as their
+   * shards answer.
+   */
   openBatch(isQueued: boolean): Batch {
     this.#openBatches += 1
     return { startedAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true }
@@ -110,7 +112,7 @@ export class UserOperations implements CallOwner {
     if (this.isIdle) this.onIdle?.()
   }
 
-  /** Runs `start`. The operations that it starts before it returns belong to the batch. */
+  /** Runs `start`, and adds every operation that it starts synchronously to the batch. */
   inBatch(batch: Batch, start: () => void): void {
     const outer = this.#batch
     this.#batch = batch
@@ -122,7 +124,7 @@ export class UserOperations implements CallOwner {
   }
 
   /**
-   * Runs one operation. Resolves with what `map` makes of its answer, or rejects with a `QuorateError`, by the deadline.
+   * Runs one operation. By the deadline, it either resolves with the answer as converted by `map`, or rejects with a `QuorateError`.
    * @throws QuorateError `KEY_INVALID`, `ARGUMENT_INVALID`, `not-done`.
    */
   run<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
@@ -134,7 +136,8 @@ export class UserOperations implements CallOwner {
   }
 
   /**
-   * Answers a read from the near cache. Returns null if it cannot: then `run` asks a node, or says what is wrong with the call.
+   * Serves a read from the near cache, or returns null. The caller then falls back to `run`, which queries a node or reports why the call
+   * is invalid.
    * @throws QuorateError `ARGUMENT_INVALID`, `VALUE_INVALID`, `not-done`.
    */
   fromNearCache<T>(
@@ -185,7 +188,7 @@ export class UserOperations implements CallOwner {
     return age === undefined ? map(answer, age, cached) : map(answer, age)
   }
 
-  /** Does the same as `run`, but also while the client is being closed: to clean up what it would leave behind. */
+  /** Like `run`, but also allowed while the client is closing, so that the client can clean up after itself. */
   runCleanup<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
     return this.#start(key, body, options, map, true)
   }
@@ -200,7 +203,7 @@ export class UserOperations implements CallOwner {
     const timeoutMs = checkedTimeout(options.timeout, this.#timeoutMs)
     const { signal } = options
     const isAborted = signal?.aborted === true
-    // The next key may overwrite these bytes: no code of the user may run until they have been copied into the draft.
+    // These bytes may be in a scratch buffer that the next key overwrites, so no user code may run until `#drafts.write` has copied them.
     const key = borrowKeyBytes(given)
     const bytes = key.byteLength + valueBytesOf(body)
     const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isCleanup)
@@ -214,7 +217,7 @@ export class UserOperations implements CallOwner {
     const call = new UserCall(body.op, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
-    // A node that does not know a command refuses the whole section.
+    // Send newer commands alone, because a node that does not support one command refuses the whole request.
     call.isUnbatched = call.needsLevel
     call.pins = body.op === 'set' && body.evict === false
     if ('before' in body) call.before = body.before
@@ -228,7 +231,7 @@ export class UserOperations implements CallOwner {
     else this.#enter(call, group, batch)
     if (signal !== undefined && !call.done)
       call.stopListening = onAbort(signal, () => this.#abort(call, signal))
-    // The promise settles with what `map` returns, which is a `T`.
+    // The cast is safe because the promise resolves with the return value of `map`.
     return call.promise as Promise<T>
   }
 
@@ -254,7 +257,10 @@ export class UserOperations implements CallOwner {
     queue.enter(call)
   }
 
-  /** Gives the operations of a batch that have not begun as much more time as those that have begun. */
+  /**
+   * After an event loop stall, extends the deadlines of a batch's unstarted operations by the same amount as those of its started
+   * operations.
+   */
   #endTurn(delayMs: number): void {
     if (this.#newBatches.length === 0) return
     const batches = this.#newBatches
@@ -297,7 +303,7 @@ export class UserOperations implements CallOwner {
     call.queue?.leave(call)
   }
 
-  /** Asks for one page of a scan. Ends as `run` does. */
+  /** Fetches one page of a scan, with the same deadline and error handling as `run`. */
   page(request: ScanPageRequest, options: OperationOptions): Promise<FetchedPage> {
     if (!commandChannel.hasSubscribers) return this.#page(request, options)
     return traced(request.prefix, 'scan', options, (_prefix, tracedOptions) =>
@@ -368,7 +374,7 @@ export class UserOperations implements CallOwner {
     return this.#observer !== undefined || options.observer !== undefined
   }
 
-  /** Calls the observers. What one throws is caught: it must not keep this operation, or others of the same frame, from settling. */
+  /** Calls the observers. Their exceptions are caught, so that this operation and the others in the same frame still settle. */
   #notifyObservers(options: OperationOptions, event: OperationEvent): void {
     for (const observer of [this.#observer, options.observer]) {
       try {

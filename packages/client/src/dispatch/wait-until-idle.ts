@@ -1,13 +1,16 @@
-// Waits until nothing is under way in a client, for programs that end.
+// Waits until a client has no work in flight, for a graceful shutdown.
 import type { ClientRuntime } from '../runtime.ts'
 
-/** A part of the client in which something may be under way. */
+/** A client component that can have work in flight. */
 export interface IdleSource {
   readonly isIdle: boolean
   onIdle: (() => void) | null
 }
 
-/** Resolves when all parts are idle at once, or after `maxMs`. An `update` is under way also between two of its operations. */
+/**
+ * Resolves when all components are idle at the same time, or after `maxMs`. An `update` keeps the client busy even between two of its
+ * operations.
+ */
 export function waitUntilIdle(
   components: readonly IdleSource[],
   timers: ClientRuntime['timers'],

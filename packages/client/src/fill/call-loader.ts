@@ -2,7 +2,7 @@
 import type { Loader } from '../api/get-or-set-options.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 
-/** Settles as the loader does, or rejects with the reason of the signal once that is aborted, whatever the loader does. */
+/** Settles as the loader does, but rejects with the signal's reason as soon as the signal aborts, even if the loader ignores it. */
 export function callLoader<V>(loader: Loader<V>, signal: AbortSignal): Promise<V> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error)
@@ -12,7 +12,7 @@ export function callLoader<V>(loader: Loader<V>, signal: AbortSignal): Promise<V
   })
 }
 
-/** Also makes a rejection of what the loader throws at once. */
+/** Declared `async` so that a synchronous exception from the loader becomes a rejection. */
 async function called<V>(loader: Loader<V>, signal: AbortSignal): Promise<V> {
   return loader({ signal })
 }

@@ -1,5 +1,5 @@
-// Lets one loader run for a key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is written only if
-// that entry still has its version (H9, H10). The reasons are in decision 20.
+// Ensures that only one loader runs per key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is
+// written only if that entry's version is unchanged (H9, H10). The reasons are in decision 20.
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
 import { isUnavailable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
@@ -18,14 +18,14 @@ export interface Fill<V> {
   readonly access: KeyHandle<V>
   readonly loader: Loader<V>
   readonly times: FillTimes
-  /** Is called for a value in its stale part, and may load the next one in the background. */
+  /** Called when the value is in its stale-while-revalidate window. May start a background reload. */
   readonly stale: (seen: KeyState<V>) => void
 }
 
 /**
- * Returns the value of the key, or loads it. Every caller reads for itself, linearizably, also after waiting: so none gets a value that was
- * loaded before a deletion which ended before the call. Deleting or writing the key replaces the lease, and a value that was loaded before
- * is then not kept (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
+ * Returns the key's value, loading it on a miss. Every caller does its own linearizable read, even after waiting, so a call that starts
+ * after a deletion never gets a value loaded before that deletion. Deleting or writing the key replaces the lease, so a load that is
+ * already running does not store its value (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
  */
 export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<V> {
   const { key, waiters, access, times } = fill
@@ -46,7 +46,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       const missed = waiter.sharedOutcomeSince(knownLoads)
       if (missed !== null) return missed() as V
       const leaseUntil = seen === null ? 0 : leaseUntilOf(seen)
-      // Both times are of the log clock. No client's clock decides when a lease is over.
+      // `leaseUntil` and `seen.t` are both log clock times, so lease expiry never depends on a client's clock.
       const isFree = seen === null ? !waiter.isLoading : leaseUntil <= seen.t && waiter.isFreeSince(readAt)
       if (isFree) {
         const load = new Load({ ...fill, waiter, isAborted: () => scope.isAborted })
@@ -63,7 +63,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       if (end !== null) return end() as V
     }
   } catch (error) {
-    // The value itself is good: only writing it takes too long.
+    // If the value was loaded and only its write is taking too long, return the value anyway.
     const loaded = scope.isAborted ? null : waiter?.loadedSince(knownLoads)
     if (loaded) return loaded.value as V
     failure = error
@@ -73,7 +73,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   }
 }
 
-/** Reads the key. Resolves with null if the cluster does not answer in time, and the caller may do without it. */
+/** Reads the key. Resolves with null if the cluster is unavailable and the options allow loading without it. */
 async function tryRead<V>(
   access: KeyHandle<V>,
   times: FillTimes,
@@ -87,7 +87,7 @@ async function tryRead<V>(
   }
 }
 
-/** Whether the value is past its `ttl` and only still served while the next one loads. */
+/** Whether the value is past its `ttl` and inside its stale-while-revalidate window. */
 export function isStale({ expiresAt, t }: KeyState, { staleMs }: FillTimes): boolean {
   return staleMs > 0 && expiresAt > 0 && t >= expiresAt - staleMs
 }

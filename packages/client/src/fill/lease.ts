@@ -6,17 +6,20 @@ import { FILL_RENEWALS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { leaseUntilIn, UNCACHEABLE } from '../values/placeholder.ts'
 
-/** The entry that a load replaces by its value. While the entry is there nobody has deleted or written the key. */
+/** The entry that a load replaces with its value. As long as this entry exists, the key has not been deleted or overwritten. */
 export interface Fence {
-  /** Resolves with the version of the entry. It does not change any more. */
+  /** Stops any renewals, and resolves with the entry's final version. */
   end(): Promise<Pick<KeyState, 'version'>>
   /** Deletes the entry. Never rejects. */
   release(): Promise<void>
-  /** Deletes the entry if it has another version because somebody gave it another deadline, with `touch` or `persist`. Never rejects. */
+  /** Deletes the entry if its version changed only because of a `touch` or `persist`. Never rejects. */
   releaseTouched(): Promise<void>
 }
 
-/** The note that what was loaded last could not be kept. It belongs to nobody, and several clients may load behind it. */
+/**
+ * A marker entry which records that the last loaded value could not be stored. Unlike a lease it has no owner, so several clients may load
+ * concurrently.
+ */
 export class UncacheableMarker implements Fence {
   readonly #access: KeyHandle
   readonly #version: number
@@ -35,7 +38,7 @@ export class UncacheableMarker implements Fence {
   }
 
   async releaseTouched(): Promise<void> {
-    // Nobody waits for a note to go.
+    // Nothing to do, because a marker does not block other callers.
   }
 }
 
@@ -43,12 +46,15 @@ export class FillLease implements Fence {
   readonly #access: KeyHandle
   readonly #times: FillTimes
   readonly #timers: ClientRuntime['timers']
-  /** Version of the lease's entry; nothing else may be replaced under this lease. */
+  /** The version of the lease's entry. Writes under this lease may replace only this version. */
   #version: number
-  /** When the lease ends, as its entry says, log time, ms; two if nobody knows whether the last renewal was carried out. */
+  /**
+   * The expiry time stored in the lease's entry, in ms on the log clock. Holds two candidates while the outcome of the last renewal is
+   * unknown.
+   */
   #expiryTimes: readonly number[]
   #timer: Timer | null = null
-  /** The renewal under way; null if there is none. */
+  /** The renewal in flight, or null. */
   #renewal: Promise<void> | null = null
   #isOver = false
 
@@ -66,7 +72,7 @@ export class FillLease implements Fence {
     if (times.isRenewed) this.#scheduleRenewal()
   }
 
-  /** Renews the lease no more. Resolves with the version of its entry, once that is known. */
+  /** Stops renewing the lease. Resolves with the version of its entry after any renewal in flight has finished. */
   async end(): Promise<Pick<KeyState, 'version'>> {
     this.#isOver = true
     this.#timer?.cancel()
@@ -74,14 +80,14 @@ export class FillLease implements Fence {
     return { version: this.#version }
   }
 
-  /** Gives the lease back. Never rejects: a lease that cannot be released ends by itself. */
+  /** Releases the lease. Never rejects, because a lease that cannot be released expires anyway. */
   async release(): Promise<void> {
     const { version } = await this.end()
     try {
       const removed = await this.#access.remove(version)
       if (!removed.applied && removed.version > 0) await this.releaseTouched()
     } catch {
-      // The lease ends by itself.
+      // Ignore the error, because the lease expires anyway.
     }
   }
 
@@ -90,7 +96,8 @@ export class FillLease implements Fence {
       const seen = await this.#access.read({})
       if (this.#isOwn(seen)) await this.#access.remove(seen.version)
     } catch {
-      // The lease ends by itself, unless it was made lasting: then the next caller finds that its time is over.
+      // Ignore the error, because the lease expires anyway. Even if `persist` removed its ttl, the next caller sees that the stored expiry
+      // time has passed.
     }
   }
 
@@ -103,13 +110,16 @@ export class FillLease implements Fence {
     })
   }
 
-  /** Never rejects. Reads first: the time of the log clock is in the answer, and no other clock says until when a lease holds. */
+  /**
+   * Renews the lease. Reads the key first to get the current log time, because lease expiry is measured only on the log clock. Never
+   * rejects.
+   */
   async #renew(): Promise<void> {
     const { leaseMs } = this.#times
     try {
-      // An answer that takes longer than the lease comes too late.
+      // Time out after the lease duration, because a later answer would be useless.
       const seen = await this.#access.read({ timeout: leaseMs })
-      // Somebody has deleted or written the key, or holds a lease of his own.
+      // Stop renewing if the key was deleted or overwritten, or another client now holds the lease.
       if (!this.#isOwn(seen)) return
       const known = leaseUntilOf(seen)
       const leaseUntil = seen.t + leaseMs + (known % 1)
@@ -119,7 +129,7 @@ export class FillLease implements Fence {
       this.#version = held.version
       this.#expiryTimes = [leaseUntil]
     } catch {
-      // The next try finds out whether this one was carried out after all.
+      // Ignore the error. The next renewal finds out whether this write was applied after all.
     }
     this.#scheduleRenewal()
   }
@@ -129,9 +139,9 @@ export class FillLease implements Fence {
   }
 }
 
-/** Whether the key says that what was loaded last could not be kept. */
+/** Whether the key holds the marker for a loaded value that could not be stored. */
 export const isMarkedUncacheable = (seen: KeyState): boolean => leaseUntilOf(seen) === UNCACHEABLE
 
-/** Returns when the lease ends that was found at the key, log time, ms; 0 if there is none. */
+/** Returns when the key's fill lease expires, in ms on the log clock; 0 if the key has no lease. */
 export const leaseUntilOf = ({ stored }: KeyState): number =>
   (stored === null ? null : leaseUntilIn(stored)) ?? 0

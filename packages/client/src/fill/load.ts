@@ -1,5 +1,5 @@
-// One run of a loader, for all callers of this client that wait for its key. It belongs to them together: the one whose loader it is may
-// give up, and the load goes on for the others.
+// One run of a loader, shared by all callers in this client that are waiting for the key. If the caller that supplied the loader gives up,
+// the load continues for the others.
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
@@ -22,20 +22,23 @@ export interface LoadDeps<V> {
   readonly access: KeyHandle<V>
   readonly loader: Loader<V>
   readonly times: FillTimes
-  /** Whether the caller whose loader this is has aborted. */
+  /** Whether the caller that supplied the loader has aborted. */
   readonly isAborted: () => boolean
 }
 
-/** `lost`: another client got the lease first. `late`: it was over when its answer came, so another client may be loading already. */
+/**
+ * `lost`: another client acquired the lease first. `late`: the lease had expired by the time it was confirmed, so another client may
+ * already be loading.
+ */
 export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
 
 export class Load<V> implements RunningLoad {
   heldAt: number = Number.POSITIVE_INFINITY
   readonly #deps: LoadDeps<V>
   readonly #controller = new AbortController()
-  /** Its place among the loads of this client. */
+  /** The sequence number of this load within the client. */
   #number = 0
-  /** Fires when the load, or the write behind it, may be taking too long. */
+  /** The timeout timer for the loader, and then for the write of its value. */
   #limit: Timer | null = null
 
   constructor(deps: LoadDeps<V>) {
@@ -47,15 +50,15 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Takes the lease of the key, which was free when it was `seen`, and loads. The lease counts from `readAt`, when that read began. Null as
-   * `seen`: the cluster does not answer, and the value will not be kept.
+   * Acquires the key's lease, which was free in `seen`, and runs the loader. The lease is measured from `readAt`, the start of that read.
+   * If `seen` is null, the cluster is unavailable and the value is not stored.
    */
   run(seen: KeyState<V> | null, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, waiter } = this.#deps
     const work = async (): Promise<LoadOutcome<V>> =>
       seen === null ? { value: await this.#load(null) } : this.#run(seen, readAt, timeoutMs)
     const end = waiters.held(waiter.trackLoad(this, work()))
-    // Nobody may be left to hear of a failure.
+    // Avoid an unhandled rejection, because all callers may have stopped waiting.
     end.catch(() => undefined)
     return end
   }
@@ -63,12 +66,13 @@ export class Load<V> implements RunningLoad {
   async #run(seen: KeyState<V>, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, access, times } = this.#deps
     const { clock, timers, random } = waiters.runtime
-    // Callers that waited for another client's load of such a value would have to load it themselves afterwards.
+    // Take no lease for an uncacheable value. Other clients would wait for this load, and then have to load the value themselves anyway.
     if (isMarkedUncacheable(seen))
       return { value: await this.#load(new UncacheableMarker(access, seen.version)) }
     const { leaseMs } = times
     const leaseUntil = seen.t + leaseMs + random.next()
-    // Not with the signal of the caller: a lease that was taken and not heard of would hold up all others.
+    // Do not pass the caller's signal. An aborted write could still acquire the lease, and that orphaned lease would block all other
+    // callers.
     const held = await access
       .writeLease(seen, { leaseMs, leaseUntil }, { timeout: timeoutMs })
       .catch((error: unknown) => {
@@ -86,7 +90,8 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Loads, writes the value in the place of the fence, and takes that away if there is none to write. Without a fence nothing is written.
+   * Runs the loader and replaces the fence entry with the value, or deletes that entry if there is no value. If `fence` is null, nothing is
+   * written.
    */
   async #load(fence: Fence | null): Promise<V> {
     const { waiters, waiter } = this.#deps
@@ -104,10 +109,14 @@ export class Load<V> implements RunningLoad {
     }
   }
 
-  /** Writes the value, and returns it, or the newer one that is there. Never rejects: the value itself is good. */
+  /**
+   * Writes the value and returns it, or returns the key's newer value if another write came first. Never rejects, because the loaded value
+   * is usable even if the write fails.
+   */
   async #store(fence: Fence, value: V): Promise<V> {
     const { waiters, waiter, times } = this.#deps
-    // A renewal of the lease may have to end first. The write goes on behind, and its condition tells whether it still may.
+    // Limit the wait, because a lease renewal may have to finish before the write. After the timeout the write continues in the background,
+    // still guarded by its version condition.
     const writeTimeout = new Promise<null>((resolve) => {
       this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve(null))
     })
@@ -120,7 +129,7 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Writes the value, if nobody has deleted or written the key meanwhile. Resolves with the value that is there then, or null if there is
+   * Writes the value unless the key was deleted or overwritten during the load. Resolves with the key's resulting value, or null if it has
    * none. Never rejects.
    */
   async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
@@ -137,14 +146,17 @@ export class Load<V> implements RunningLoad {
     return null
   }
 
-  /** Tells of a value that no cluster could keep, and leaves a note of it for the others. Never rejects. */
+  /** Emits an error for a value that can never be stored, and marks the key as uncacheable for other callers. Never rejects. */
   async #refused(fence: Fence, error: QuorateError): Promise<void> {
     const { key, access, events } = this.#deps
     events.emit('error', { error: notCachedError(key, error) })
     await markUncacheable(access, await fence.end())
   }
 
-  /** Calls the loader, and gives it up if it takes longer than all who wait for it would: it may hang, and nobody else loads meanwhile. */
+  /**
+   * Calls the loader, and aborts it once it exceeds both `FILL_LOAD_MS` and the waiters' longest timeout, because a hung loader would block
+   * all other loads of the key.
+   */
   async #runLoader(): Promise<V> {
     const { key, waiters, waiter, loader } = this.#deps
     const { clock, timers } = waiters.runtime
@@ -163,7 +175,10 @@ export class Load<V> implements RunningLoad {
     }
   }
 
-  /** Whether the other callers end with this error, too. They still want a value if only this caller aborted, with whatever signal. */
+  /**
+   * Whether the other waiting callers should fail with this error too. An abort, by any signal, is not propagated, because they still want
+   * the value.
+   */
   #isShared(error: unknown): boolean {
     return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)
   }

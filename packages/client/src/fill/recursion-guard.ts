@@ -1,13 +1,13 @@
-// Notices a loader that asks `getOrSet` for the key which it is loading: it would wait for itself until its deadline.
+// Detects a loader that calls `getOrSet` for the key that it is loading, which would deadlock until the timeout.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
 
-/** A loader under way. */
+/** A running loader. */
 interface Loading {
   readonly client: object
   readonly name: string
-  /** The loader that has asked for this key. */
+  /** The enclosing loader that requested this key, if any. */
   readonly outer: Loading | undefined
   isOver: boolean
 }
@@ -15,22 +15,22 @@ interface Loading {
 const storage = new AsyncLocalStorage<Loading>()
 let running = 0
 
-/** Runs the loader of a key, so that `checkNotRecursive` knows all that it calls. */
+/** Runs a key's loader in an async context, so that `checkNotRecursive` can recognize calls made from inside it. */
 export async function whileLoading<T>(client: object, key: Uint8Array, load: () => Promise<T>): Promise<T> {
   const loading = { client, name: keyName(key), outer: storage.getStore(), isOver: false }
   running += 1
   try {
     return await storage.run(loading, load)
   } finally {
-    // Work that the loader has started may go on, and may ask for the key.
+    // Background work that the loader started may outlive it, and is then allowed to request the key.
     loading.isOver = true
     running -= 1
-    // Before Node 24 a storage in use makes every promise of the process two to three times as slow.
+    // Before Node 24, an enabled `AsyncLocalStorage` makes every promise in the process two to three times slower.
     if (running === 0) storage.disable()
   }
 }
 
-/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if this is called by the loader of the same key, or by one that this waits for. */
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if called from the loader of the same key, directly or through nested loaders. */
 export function checkNotRecursive(client: object, key: Uint8Array): void {
   if (running === 0) return
   const name = keyName(key)

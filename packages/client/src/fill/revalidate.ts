@@ -1,4 +1,5 @@
-// Loads a value anew while the old one is still served. The fill lease is an entry beside the key, so that readers do not see it.
+// Reloads a value in the background while the old value is still served. The fill lease is stored under a separate key, so readers do not
+// see it.
 import { FILL_LEASE_PREFIX, limits, QuorateError } from '@quorate/protocol'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
@@ -13,7 +14,10 @@ import { loaderTimeout } from './timeout-errors.ts'
 import { markUncacheable, notCachedError } from './uncacheable.ts'
 import type { Waiters } from './waiters.ts'
 
-/** Returns the key of the lease; null if it would be too long. The value of such a key is only loaded anew when it is gone. */
+/**
+ * Returns the key under which the lease is stored, or null if that key would be too long. In that case the value is reloaded only after it
+ * expires.
+ */
 export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
   if (FILL_LEASE_PREFIX.byteLength + key.byteLength > limits.keyBytes) return null
   const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
@@ -25,7 +29,7 @@ export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
 export interface Revalidation<V> {
   readonly key: Uint8Array
   readonly access: KeyHandle<V>
-  /** Access to the key of the lease. */
+  /** The handle for the key that stores the lease. */
   readonly lease: KeyHandle
   readonly loader: Loader<V>
   readonly times: FillTimes
@@ -44,7 +48,7 @@ export class Revalidations {
     this.#waiters = waiters
   }
 
-  /** Begins to load the value anew, unless that is already going on. */
+  /** Starts a background reload, unless one is already running for the key. */
   start<V>(seen: KeyState<V>, revalidation: Revalidation<V>): void {
     const name = keyName(revalidation.key)
     if (this.#keys.has(name)) return
@@ -53,7 +57,7 @@ export class Revalidations {
     void this.#scopes
       .run({ timeoutMs, signal: undefined, isBackground: true }, async (scope) => {
         const isDone = await this.#waiters.held(this.#attempt(seen, revalidation, scope))
-        // Another client loads, or the load failed: without a pause every read would try again at once.
+        // Another client is loading, or the load failed. Pause, because otherwise every read would retry immediately.
         if (!isDone) await scope.pause(REVALIDATE_PAUSE_MS, REVALIDATE_PAUSE_MS)
       })
       .catch(() => undefined)
@@ -79,18 +83,18 @@ export class Revalidations {
       )
       if (!taken.applied) return false
       lease = new FillLease(revalidation.lease, { version: taken.version, leaseUntil }, times, timers)
-      // Another client may have loaded the value between the read that found it stale and the lease.
+      // Read again, because another client may have reloaded the value before this client acquired the lease.
       const now = await access.read(scope.callOptions())
       if (now.version !== seen.version) return true
-      // The answers took so long that the lease is over, and another client may have it.
+      // Give up if the lease expired during these requests, because another client may hold it now.
       if (scope.now - heldAt >= leaseMs) return false
       const value = await loadWithin(scope, loader, times)
-      // Written only if the entry still has the version that was read: a deletion or another write since then wins.
+      // Both writes are conditional on the version that was read, so a concurrent deletion or write wins.
       if (value === undefined) await access.remove(seen.version)
       else await this.#replace(seen, value, revalidation, scope)
       return true
     } catch (error) {
-      // No event if the client was closed: that is no failure.
+      // Closing the client is not a failure, so emit no event for it.
       if (!(error instanceof QuorateError && error.code === 'CLOSED')) this.#events.emit('error', { error })
       return false
     } finally {
@@ -98,7 +102,7 @@ export class Revalidations {
     }
   }
 
-  /** Writes the new value. If no cluster can keep it, the old one goes all the same: it would be served until its end. */
+  /** Writes the new value. If it is uncacheable, the old value is still removed, because it would otherwise be served until it expires. */
   async #replace<V>(
     seen: KeyState<V>,
     value: V,
@@ -116,7 +120,10 @@ export class Revalidations {
   }
 }
 
-/** Loads until the span ends. Nobody waits for the value, so its deadline is the only end of a loader that hangs. */
+/**
+ * Runs the loader, and aborts it when the scope ends. No caller waits for a background load, so only the scope's deadline can stop a hung
+ * loader.
+ */
 async function loadWithin<V>(scope: DeadlineScope, loader: Loader<V>, { timeoutMs }: FillTimes): Promise<V> {
   scope.check()
   const controller = new AbortController()

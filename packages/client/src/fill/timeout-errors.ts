@@ -1,15 +1,15 @@
-// The errors of a `getOrSet` that timed out. They name the loader: users would look for the cause in the cluster.
+// The timeout errors of `getOrSet`. They mention the loader, because users would otherwise blame the cluster.
 import { QuorateError } from '@quorate/protocol'
 
 const HINT =
   'the timeout covers the loader: give getOrSet a timeout that is longer than its loader takes, up to 60,000 ms'
 
-/** The caller's own loader did not end in time. */
+/** Returns the error for a caller whose own loader timed out. */
 export function loaderTimeout(timeoutMs: number): QuorateError {
   return timeoutError('the loader', timeoutMs)
 }
 
-/** Another caller's loader did not end in time. */
+/** Returns the error for a caller that timed out waiting for another caller's loader. */
 export function waiterTimeout(timeoutMs: number): QuorateError {
   return timeoutError('another caller’s loader', timeoutMs)
 }

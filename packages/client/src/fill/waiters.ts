@@ -1,18 +1,18 @@
-// The keys that callers of one client wait for: when to read them again, and what a load left that is not in the cluster.
+// Tracks the `getOrSet` callers that are waiting for a key. Schedules their polling, and passes on load results that were not stored in the
+// cluster.
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '../api/key.ts'
 import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
-/** Repeats the end of a load that left nothing in the cluster: throws what the loader threw, or returns what it brought. */
+/** Replays the outcome of a load that stored nothing: throws the loader's error, or returns its value. */
 export type SharedOutcome = () => unknown
 
 /** A load that this client runs for the callers of a key. */
 export interface RunningLoad {
-  /** When this client knew that it has the fill lease, monotonic ms; infinite before that, and for a load without a lease. */
+  /** When the fill lease was confirmed, in monotonic ms. Infinity until then, and for a load without a lease. */
   readonly heldAt: number
-  /** Ends the load, for this reason. */
   abort(reason: unknown): void
 }
 
@@ -20,33 +20,33 @@ export interface RunningLoad {
 interface WaitedKey {
   readonly name: string
   callers: number
-  /** The longest `timeout` of all callers so far, ms. */
+  /** The longest `timeout` of any caller so far, in ms. */
   maxMs: number
-  /** One, or several if somebody deleted the key or a lease ended meanwhile. */
+  /** The running loads. There can be several if the key was deleted or a lease expired during a load. */
   readonly loads: Set<RunningLoad>
-  /** The newest load of this client that left nothing in the cluster. */
+  /** The outcome of this client's latest load that stored nothing in the cluster. */
   sharedOutcome: { readonly load: number; readonly end: SharedOutcome } | null
-  /** What the newest load has brought, while it is being written. */
+  /** The value from the latest load, while it is being written. */
   loaded: { readonly load: number; readonly value: unknown } | null
-  /** Resolve the promises of callers that wait to read again. */
+  /** The promise resolvers of the callers that are waiting to read again. */
   waiting: (() => void)[]
-  /** Fires when they are to read again; null if none waits. */
+  /** Fires when the waiting callers should read again; null if no caller is waiting. */
   timer: Timer | null
 }
 
 /**
- * Says when to read again; each caller then reads for itself, and reads of one turn travel together. A value that was kept is in the
- * cluster. A load that failed, found nothing or brought what cannot be kept leaves nothing there, so its end is shared here: otherwise a
- * thousand callers would load one after the other.
+ * Decides when waiting callers read again. Each caller does its own read, and reads in the same event loop turn are batched. A load that
+ * fails, finds nothing or returns an uncacheable value stores nothing for them to read, so its outcome is shared through this class.
+ * Otherwise a thousand callers would run their loaders one after another.
  */
 export class Waiters {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   readonly #keys = new Map<string, WaitedKey>()
-  /** How many loads this client has begun. A call that was made when there were fewer may share the end of the newest. */
+  /** The number of loads that this client has started. A call may use the outcome of a load only if that load started after the call. */
   #loads = 0
-  /** How many pieces of work hold a fill lease, or are taking or releasing one. */
+  /** The number of tasks that hold, are acquiring or are releasing a fill lease. */
   #held = 0
-  /** Is called when there are none any more. */
+  /** Called when `#held` drops to 0. */
   #freed: () => void = () => undefined
 
   constructor(runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>) {
@@ -57,13 +57,13 @@ export class Waiters {
     return this.#loads
   }
 
-  /** Counts a load that begins. Returns its number. */
+  /** Returns the number for a load that is starting. */
   nextLoadNumber(): number {
     this.#loads += 1
     return this.#loads
   }
 
-  /** Runs work that may hold a fill lease until it ends. A client that is being closed waits for such work. */
+  /** Tracks work that may hold a fill lease, so that closing the client can wait for it. */
   async held<T>(work: Promise<T>): Promise<T> {
     this.#held += 1
     try {
@@ -86,7 +86,7 @@ export class Waiters {
     })
   }
 
-  /** Adds a caller that missed the key, until it leaves. `timeoutMs` is its whole deadline. */
+  /** Registers a caller that had a miss on the key, until it calls `leave`. `timeoutMs` is the caller's total timeout. */
   join(key: Uint8Array, timeoutMs: number): Waiter {
     const name = keyName(key)
     const waited = this.#keys.get(name) ?? {
@@ -105,7 +105,7 @@ export class Waiters {
     return new Waiter(this, waited)
   }
 
-  /** Lets a caller go. With the last one, for this reason, all loads for the key end: nobody waits for them any more. */
+  /** Unregisters a caller. If it was the last, all loads of the key are aborted with `reason`, because no caller needs them any more. */
   leave(waited: WaitedKey, reason: unknown): void {
     waited.callers -= 1
     if (waited.callers > 0) return
@@ -114,7 +114,7 @@ export class Waiters {
     for (const load of waited.loads) load.abort(reason ?? abandonedError())
   }
 
-  /** Lets the callers read again soon. `waitedMs` is how long one of them has waited for the present loader. */
+  /** Schedules the callers' next read. `waitedMs` is how long a caller has already waited for the current loader. */
   schedulePoll(waited: WaitedKey, waitedMs: number): void {
     const { timers, random } = this.runtime
     // The pause is random, so that waiting clients do not all read at the same moments.
@@ -123,7 +123,7 @@ export class Waiters {
     waited.timer ??= timers.after(pauseMs, () => wakeAll(waited))
   }
 
-  /** Lets the callers that wait for the key read again at once. */
+  /** Wakes the key's waiting callers so that they read again immediately. */
   wake(name: string): void {
     const waited = this.#keys.get(name)
     if (waited !== undefined) wakeAll(waited)
@@ -140,7 +140,7 @@ export class Waiter {
     this.#waited = waited
   }
 
-  /** How long a load for this key may take, as far as its callers are concerned, ms. */
+  /** The longest `timeout` among this key's callers, in ms. */
   get maxMs(): number {
     return this.#waited.maxMs
   }
@@ -151,29 +151,29 @@ export class Waiter {
   }
 
   /**
-   * Resolves when it is time to read again. `waitedMs` is how long the caller has waited for the present loader; null to wait for the end
-   * of a load of this client, as reading makes no sense.
+   * Resolves when the caller should read again. `waitedMs` is how long it has waited for the current loader. Pass null when polling is
+   * pointless, to wait until this client's own load ends.
    */
   next(waitedMs: number | null): Promise<void> {
     if (waitedMs !== null) this.#waiters.schedulePoll(this.#waited, waitedMs)
     return new Promise((resolve) => void this.#waited.waiting.push(resolve))
   }
 
-  /** Lets all callers that wait for the key read again at once. */
+  /** Wakes all callers waiting for the key, so that they read again immediately. */
   wake(): void {
     this.#waiters.wake(this.#waited.name)
   }
 
   /**
-   * Whether a read that began at `readAt` and found the key free proves that nobody of this client loads it under a lease that still holds.
-   * A read from before the lease proves nothing.
+   * Whether a read that started at `readAt` and found no lease proves that this client holds no valid lease either. A read that started
+   * before a lease was confirmed may simply have missed it.
    */
   isFreeSince(readAt: number): boolean {
     for (const { heldAt } of this.#waited.loads) if (heldAt > readAt) return false
     return true
   }
 
-  /** Runs a load until its end, or until the last caller has left. */
+  /** Registers the load until `work` settles, so that it is aborted if the last caller stops waiting. */
   async trackLoad<T>(load: RunningLoad, work: Promise<T>): Promise<T> {
     this.#waited.loads.add(load)
     try {
@@ -183,21 +183,21 @@ export class Waiter {
     }
   }
 
-  /** Notes how a load ended that left nothing in the cluster. */
+  /** Records the outcome of a load that stored nothing in the cluster. */
   ended(load: number, end: SharedOutcome): void {
     this.#waited.sharedOutcome = { load, end }
   }
 
   /**
-   * Returns how the newest load that left nothing in the cluster ended, if it began after the call, when `loads` had begun; null if there
-   * is none. The end of an older load proves nothing: the source may have got another value since, and before the call.
+   * Returns the outcome of the latest load that stored nothing, or null unless that load started after the call. `loads` is the load count
+   * at the start of the call. An older load's outcome may be outdated, because the source may have changed between that load and the call.
    */
   sharedOutcomeSince(loads: number): SharedOutcome | null {
     const { sharedOutcome } = this.#waited
     return sharedOutcome !== null && sharedOutcome.load > loads ? sharedOutcome.end : null
   }
 
-  /** Notes what a load has brought, and runs the write of it. A caller whose time is over meanwhile has the value all the same. */
+  /** Exposes a loaded value while it is being written, so that a caller that times out during the write still gets the value. */
   async writing<T>(load: number, value: unknown, write: Promise<T>): Promise<T> {
     const loaded = { load, value }
     this.#waited.loaded = loaded
@@ -208,13 +208,16 @@ export class Waiter {
     }
   }
 
-  /** Returns the value that is just being written, if its load began after the call, when `loads` had begun; null if there is none. */
+  /**
+   * Returns the value that is being written, or null unless its load started after the call. `loads` is the load count at the start of the
+   * call.
+   */
   loadedSince(loads: number): { readonly value: unknown } | null {
     const { loaded } = this.#waited
     return loaded !== null && loaded.load > loads ? loaded : null
   }
 
-  /** `reason` is why the caller waits no more; undefined if it has its value. */
+  /** Stops waiting. `reason` is the caller's error, or undefined if it got its value. */
   leave(reason: unknown): void {
     this.#waiters.leave(this.#waited, reason)
   }

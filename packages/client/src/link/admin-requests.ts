@@ -1,4 +1,4 @@
-// Questions that a node answers with one JSON text: for its status document, and operations of administrators.
+// Requests that a node answers with a JSON document: status queries and admin operations.
 import { type ErrorCode, FEATURE_CLUSTER_PLAN, QuorateError, encodeClientFrame } from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
 
@@ -10,18 +10,18 @@ interface PendingRequest {
   isSent: boolean
 }
 
-/** The questions to one node that are not answered yet. They leave as soon as the node takes them. */
+/** The unanswered admin and status requests to one node. They are sent as soon as the handshake completes. */
 export class PendingAdminRequests {
   readonly #send: (frame: Uint8Array) => void
   readonly #pending = new Map<number, PendingRequest>()
-  /** The features that the node told; null while it takes no questions. */
+  /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
 
   constructor(send: (frame: Uint8Array) => void) {
     this.#send = send
   }
 
-  /** Returns a function after which the answer is no longer wanted. It returns whether the question had left. */
+  /** Returns a cancel function, which in turn returns whether the request had already been sent. */
   submit(requestId: number, request: JsonRequest, answered: PendingRequest['answered']): () => boolean {
     const pending = { request, answered, isSent: false }
     this.#pending.set(requestId, pending)
@@ -43,7 +43,7 @@ export class PendingAdminRequests {
     pending?.answered({ json, features: this.#features ?? 0 })
   }
 
-  /** Ends all questions. An operation that has left may still be carried out. */
+  /** Fails all pending requests. An admin operation that was already sent may still be executed. */
   closed(code: ErrorCode, message: string): void {
     const ended = [...this.#pending.values()]
     this.#pending.clear()

@@ -1,7 +1,11 @@
-// Grants of sessions: they come ahead of the answers that open them, and are shown to the other nodes (docs/internals/sessions.md).
+// Session grants prove that this client owns a session. A grant arrives before the answer that opens its session, and is then presented to
+// the other nodes (docs/internals/sessions.md).
 import { encodeClientFrame, GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 
-/** Keeps the grants of one node until the answers come. Those of calls that were given up are never asked for: the oldest are forgotten. */
+/**
+ * Buffers one node's grants until the matching answers arrive. The grants of abandoned calls are never collected, so the oldest are
+ * dropped.
+ */
 export class Grants {
   #grants: SessionGrant[] = []
 

@@ -1,4 +1,4 @@
-// The connections to the nodes, one each, and what they tell beside answers: maps, grants, and whether any node can be reached.
+// Manages one connection per node, and handles everything they report other than answers: shard maps, session grants and reachability.
 import { QuorateError, type SessionGrant, type ShardMap } from '@quorate/protocol'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
@@ -16,7 +16,7 @@ import { type AttemptEvents, type LinkEvents, NodeLink } from './node-link.ts'
 /** The part of `CallDispatcher` that links report to. */
 export interface LinksOwner extends AttemptEvents {
   readonly isClosed: boolean
-  /** The topology has taken a newer map. */
+  /** Called after the topology has adopted a newer shard map. */
   remapped(map: ShardMap): void
 }
 
@@ -32,16 +32,16 @@ export interface LinksDeps {
 
 export class Links implements LinkEvents {
   readonly refresh: MapRefresh
-  /** Why the last connection that ended did so. */
+  /** The most recent connection failure. */
   lastFailure: Failure | null = null
   readonly #deps: LinksDeps
   readonly #replacement: ReplacementDetector
   readonly #links = new Map<string, NodeLink>()
-  /** Nodes that have not let this client in since one last did, and when each first refused, monotonic ms. */
+  /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
-  /** By address: the holders of the last link that had some, until a new link has released them. */
+  /** The near cache holder ids of closed links, by address. They are kept until a new link to that node releases them. */
   readonly #formerHolders = new Map<string, readonly number[]>()
-  /** Connections that ended since a node was last ready. */
+  /** The number of connection failures since the last successful handshake. */
   #failures = 0
 
   constructor(deps: LinksDeps) {
@@ -50,25 +50,28 @@ export class Links implements LinkEvents {
     this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
   }
 
-  /** Client addresses of the nodes that take requests now. */
+  /** Client addresses of the nodes that are ready for requests. */
   get connected(): string[] {
     return [...this.#links.values()].flatMap(({ isReady, address }) => (isReady ? address : []))
   }
 
-  /** 0 while a node is ready; else how often each known one, on average, could not be reached since then: up to `OUTAGE_ROUNDS_MAX`. */
+  /**
+   * The average number of failed connections per known node since the last successful handshake, capped at `OUTAGE_ROUNDS_MAX`. 0 while any
+   * node is ready.
+   */
   get failedRounds(): number {
-    // The first to end may have been a good one.
+    // Ignore the first failure, which may be the end of a working connection.
     if (this.#failures < 2 || [...this.#links.values()].some(({ isReady }) => isReady)) return 0
     const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.allAddresses().length)
     return Math.min(rounds, OUTAGE_ROUNDS_MAX)
   }
 
-  /** Since when no node at all answers, monotonic ms; infinite if one may. */
+  /** The monotonic time in ms since which all nodes have been unreachable; Infinity if a node may be reachable. */
   get unreachableSince(): number {
     return this.connected.length > 0 ? Infinity : (this.refresh.failingSince ?? Infinity)
   }
 
-  /** Every known node refuses to let this client in. One that has not heard of a new token yet changes its mind a moment later. */
+  /** Whether every known node has been denying access for `TOKEN_PROPAGATION_MS`. The delay gives a new token time to reach the nodes. */
   get isAccessDenied(): boolean {
     const { topology, runtime } = this.#deps
     const since = topology.allAddresses().map((address) => this.#refusedBy.get(address) ?? Infinity)
@@ -89,20 +92,20 @@ export class Links implements LinkEvents {
     return link
   }
 
-  /** Lets claims that wait at other nodes follow a shard's new leader. */
+  /** Redirects lock waiters that are queued at other nodes to the shard's new leader. */
   followLeader(shard: number, address: string): void {
     for (const link of this.#links.values())
       if (link.address !== address) link.locks.redirectWaiters(shard, address)
   }
 
-  /** Shows grants to all nodes that take requests now. */
+  /** Sends the session grants to all ready nodes. */
   claim(grants: readonly SessionGrant[]): void {
     for (const link of this.#links.values()) if (link.isReady) link.claim(grants)
   }
 
   /**
-   * Closes the sessions, then the connections. Never rejects, and takes half a second at most: sessions whose end no node confirmed by then
-   * expire by themselves.
+   * Closes the sessions, then the connections. Never rejects, and takes at most half a second. Sessions that are not confirmed as closed by
+   * then simply expire.
    */
   close(): Promise<void> {
     this.refresh.stop()
@@ -120,7 +123,7 @@ export class Links implements LinkEvents {
     })
   }
 
-  /** Closes every session whose leader is connected. Calls `done` once these have answered. */
+  /** Closes every session whose leader is connected. Calls `done` once those leaders have responded. */
   #closeSessions(done: () => void): void {
     let waiting = 1
     const finish = (): void => {
@@ -149,7 +152,7 @@ export class Links implements LinkEvents {
     return this.#replacement.isSuspected
   }
 
-  // Reports of single links (`LinkEvents`).
+  // Callbacks from individual links (`LinkEvents`).
 
   map(map: ShardMap): void {
     const isNewer = this.#deps.topology.adopt(map)
@@ -179,7 +182,7 @@ export class Links implements LinkEvents {
     this.refresh.answered()
   }
 
-  /** Lets calls go to other nodes first, while the link stays and may still become ready. */
+  /** Routes calls to other nodes first. The link stays open and may still become ready. */
   handshakeDelayed({ address }: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
@@ -187,7 +190,7 @@ export class Links implements LinkEvents {
     this.#deps.events.emit('reconnecting', { address, ...failure })
   }
 
-  /** Forgets a link that has ended. Once the client is closed nobody is told of it. */
+  /** Removes a closed link. No events are emitted once the client itself is closed. */
   closed(link: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
@@ -202,7 +205,7 @@ export class Links implements LinkEvents {
     if (link.isUnresponsive) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })
     if (code === 'WRONG_CLUSTER') this.refresh.request()
-    // Connecting again does not help here: an operator has to look at the node, or the user at the address.
+    // Emit an error for failures that reconnecting cannot fix: an operator has to check the node, or the user has to check the address.
     if (
       code === 'BAD_FRAME' ||
       code === 'WRONG_CLUSTER' ||

@@ -1,4 +1,4 @@
-// Carries the questions about locks over one connection, and watches the node while claims wait there (docs/internals/locks.md).
+// Sends lock requests over one connection, and monitors the node's liveness while waiters are queued there (docs/internals/locks.md).
 import {
   encodeClientFrame,
   type ErrorCode,
@@ -16,30 +16,30 @@ import type { ClientRuntime } from '../runtime.ts'
 export interface LockWire {
   /** Sends a frame that the node has to answer. */
   sendRequest(frame: Uint8Array): void
-  /** Gives the node up if it has been silent since `sentAt`, monotonic ms. */
+  /** Closes the connection if the node has been silent since `sentAt`, a monotonic time in ms. */
   suspect(sentAt: number): void
 }
 
 interface PendingLockRequest {
   readonly group: GroupId
   readonly answered: (outcome: LockOutcome) => void
-  /** The node has said `queued`, and says nothing more until the claim's turn. */
+  /** True once the node has answered `queued`. It sends no further answer until it is this waiter's turn. */
   isQueued: boolean
 }
 
 export class LockChannel {
-  /** When the node last said something about locks, monotonic ms. */
+  /** When the last lock frame arrived from the node, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
   readonly #wire: LockWire
-  /** By number: the questions whose answer is wanted, and those of them that have not left yet. */
+  /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
-  /** The features that the node told; null while it takes no questions. */
+  /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
   #isFlushDue = false
   #livenessTimer: Timer | null = null
-  /** When the unanswered request for a sign of life left, monotonic ms. */
+  /** When the outstanding ping was sent, in monotonic ms. */
   #pingedAt: number | null = null
 
   constructor(runtime: ClientRuntime, wire: LockWire) {
@@ -47,7 +47,7 @@ export class LockChannel {
     this.#wire = wire
   }
 
-  /** Sends the question at the end of the turn, together with all others. `answered` is never called before this returns. */
+  /** Queues the request, to be sent in a batch at the end of the event loop turn. `answered` is never called synchronously. */
   submit(request: LockRequest, answered: PendingLockRequest['answered']): void {
     this.#open.set(request.number, { group: request.group, answered, isQueued: false })
     this.#unsent.set(request.number, request)
@@ -70,7 +70,7 @@ export class LockChannel {
     for (const answer of answers) this.#answer(answer.number, answer)
   }
 
-  /** Sends the waiters of a shard to another node, which has answered as the shard's leader. */
+  /** Redirects a shard's queued waiters to another node that has responded as the shard's leader. */
   redirectWaiters(shard: GroupId, leader: string): void {
     for (const [number, { group }] of this.#queued())
       if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
@@ -125,7 +125,7 @@ export class LockChannel {
     })
   }
 
-  /** A leader that stands still tells its waiters nothing, so they have to find out. The requests also keep the connection from idling. */
+  /** Pings the node, because a stalled leader cannot notify its waiters. The pings also keep the connection from going idle. */
   #checkLiveness(): void {
     const now = this.#runtime.clock.monotonicMs()
     if (this.#pingedAt === null) {
@@ -134,7 +134,8 @@ export class LockChannel {
       return this.#send([])
     }
     if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.suspect(this.#pingedAt)
-    // One waiter of each shard looks for a new leader, and the others follow it. Thousands of questions would only slow a busy node further.
+    // Only one waiter per shard searches for a new leader, and the others follow it. Thousands of retries would only slow down a busy node
+    // further.
     const probedGroups = new Set<GroupId>()
     for (const [number, { group }] of this.#queued()) {
       if (probedGroups.has(group)) continue

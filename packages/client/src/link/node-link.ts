@@ -1,4 +1,4 @@
-// A client's connection to one node: opens with a hello, sends one frame per turn, and matches replies to requests.
+// A client's connection to one node. It performs the handshake, sends one frame per event loop turn, and matches replies to requests.
 import {
   type Answer,
   type ClientReply,
@@ -42,11 +42,14 @@ import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
 
-/** The reports of a link on attempts. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
+/**
+ * The callbacks through which a link reports the results of attempts. Each enqueued call is reported once, unless it has already ended or
+ * been rerouted.
+ */
 export interface AttemptEvents {
-  /** The leader answered. Comes before the answers. */
+  /** The leader replied. Called before the `answered` callbacks for that reply. */
   leaderReplied(request: Request, time: LogTime): void
-  /** Any replica answered stale reads. Comes before the answers. */
+  /** A replica, not necessarily the leader, replied to stale reads. Called before the `answered` callbacks for that reply. */
   staleReadReplied(address: string, roundTripMs: number): void
   /** One call was answered. `age` is given for stale reads only. */
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void
@@ -58,25 +61,25 @@ export interface AttemptEvents {
     leader: string | null,
     time: LogTime | null,
   ): void
-  /** One call may still take effect: the node said so, or the connection closed after the frame had left. */
+  /** The attempt may still take effect: either the node reported an unknown outcome, or the connection closed after the frame was sent. */
   indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void
-  /** One call did not leave before the connection ended: this attempt has no effect. */
+  /** The connection ended before the call was sent, so this attempt has no effect. */
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
 }
 
-/** The reports of a link on itself and on the cluster. */
+/** The callbacks through which a link reports its own state and cluster updates. */
 export interface LinkEvents {
   /** The node sent its shard map. */
   map(map: ShardMap): void
-  /** The node answered by a map of this epoch. */
+  /** A reply showed that the node's shard map has this epoch. */
   mapEpoch(epoch: number): void
-  /** The node sent the grant of a session. Returns false if the answer that opens the session is still to come. */
+  /** The node sent a session grant. Returns false if the session is not known yet, because the answer that opens it has not arrived. */
   granted(grant: SessionGrant): boolean
-  /** The node takes requests from now on. */
+  /** The handshake has completed, and the node accepts requests. */
   welcomed(link: NodeLink): void
-  /** The node has not let this client in yet, and may still do so. Comes before the reports on the calls that waited for that. */
+  /** The handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
   handshakeDelayed(link: NodeLink, failure: Failure): void
-  /** The link takes no more calls. Comes before the reports on the calls that were under way. */
+  /** The link accepts no more calls. Called before the calls in flight are reported. */
   closed(link: NodeLink, failure: Failure): void
 }
 
@@ -110,28 +113,28 @@ export class NodeLink implements Destination {
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #near: NearLink | null
-  /** The holders that this link had when it ended. The next link to the node releases them. */
+  /** The link's near cache holder ids at the time it closed. The next link to the node releases them. */
   formerHolders: readonly number[] = []
-  /** The node was given up because it did not answer, or calls do not wait for it for that reason. */
+  /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
   isUnresponsive = false
   supportsMoves = false
   #supportsTokens = false
   #supportsNearCache = false
   #state: 'opening' | 'ready' | 'closing' | 'closed' = 'opening'
   #flushArmed = false
-  /** When the first of the calls that leave next was made, monotonic ms. */
+  /** When the pending flush was scheduled, in monotonic ms. */
   #armedAt = 0
-  /** When this process last had a chance to read from the connection, monotonic ms. */
+  /** When this process last had a chance to read from the connection, in monotonic ms. */
   #readAt = Number.NEGATIVE_INFINITY
-  /** Whether calls that were about to leave waited for one more turn, so that it could read first. They leave at its end. */
+  /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
   #lastRequestId = 0
-  /** Whether the node serves lease and stale reads. If not, they travel as linearizable reads. */
+  /** Whether the node supports lease and stale reads. If not, they are sent as linearizable reads. */
   #relaxedReads = false
-  /** Whether the node serves scans. If not, they do not leave. */
+  /** Whether the node supports scans. If not, scans are not sent to it. */
   #scans = false
   #lastContactAt = Number.NEGATIVE_INFINITY
-  /** When the first request left since the node was last heard, monotonic ms; null if none has. */
+  /** The send time of the first request since the last frame arrived from the node, in monotonic ms; null if there is none. */
   #waitingSince: number | null = null
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
   #closeReason = ''
@@ -166,8 +169,8 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Lets the call leave at the end of the turn, or as soon as the node takes requests. Returns the request that it leaves in. `settles` is as
-   * in `Request`.
+   * Queues the call, to be sent at the end of the event loop turn or after the handshake. Returns the request that will carry it. See
+   * `Request` for `settles`.
    */
   enqueue(call: Call, group: GroupId, settles: boolean): Request {
     const request = this.#batcher.add(call, group, settles)
@@ -175,7 +178,7 @@ export class NodeLink implements Destination {
     return request
   }
 
-  /** Asks the node. Returns a function after which the answer is no longer wanted; it returns whether the question had left. */
+  /** Sends an admin or status request. Returns a cancel function, which in turn returns whether the request had already been sent. */
   requestAdmin(request: JsonRequest, answered: (answer: NodeAnswer) => void): () => boolean {
     if (this.isUnresponsive && this.#state === 'opening') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
@@ -207,18 +210,18 @@ export class NodeLink implements Destination {
     return this.#grants.take(session)
   }
 
-  /** Shows the node to whom sessions belong, ahead of all requests that leave from now on. */
+  /** Sends session grants to the node as proof of ownership, ahead of all later requests. */
   claim(grants: readonly SessionGrant[]): void {
     if (!this.#supportsTokens) return
     for (const frame of claimFrames(grants)) this.#connection.send(frame)
   }
 
-  /** Tells the node that the near cache has given up these holders, so that writes need not wait for them. */
+  /** Notifies the node that the near cache has dropped the leases with these holder ids, so that writes need not wait for them. */
   release(holders: readonly number[]): void {
     if (this.#supportsNearCache) this.#near?.release(holders)
   }
 
-  /** Ends a request that is over, or that no call waits for any more. Returns the calls that were in it. */
+  /** Ends a request that has completed or was abandoned by all its calls, and returns its calls. */
   end(request: Request): readonly Call[] {
     this.#pending.delete(request.id)
     this.#deadlines.cancel(request)
@@ -226,8 +229,8 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Is told that an attempt which left at `sentAt` has waited long enough. Gives the node up if it has been silent since, and for
-   * `SILENCE_MS_MIN` at least: closing loses the answers that all other calls wait for, so one impatient operation is not enough.
+   * Called when an attempt sent at `sentAt` times out. Closes the link if the node has been silent since then, and for at least
+   * `SILENCE_MS_MIN`. Closing loses the answers to all other calls, so a single operation with a short timeout must not trigger it.
    */
   suspect(sentAt: number): void {
     if (this.#state !== 'ready' || this.#lastContactAt >= sentAt || this.#waitingSince === null) return
@@ -242,7 +245,7 @@ export class NodeLink implements Destination {
     this.#closeReason = reason
     this.formerHolders = this.#near?.close() ?? []
     this.release(this.formerHolders)
-    // A node refuses a whole connection as `OVERLOADED` for only one reason.
+    // A node refuses a whole connection with `OVERLOADED` only when it is at its connection limit.
     const overload = code === 'OVERLOADED' ? { reason: 'connection_limit' as const } : {}
     this.#links.closed(this, { code, ...overload, message: `${this.address}: ${reason}` })
     this.locks.closed(code)
@@ -252,7 +255,7 @@ export class NodeLink implements Destination {
 
   #handshakeDelayed(): void {
     if (this.#state !== 'opening') return
-    // A client without a map dials anew: behind the same name there may be other nodes.
+    // A client without a map redials instead of waiting, because the same host name may resolve to other nodes.
     const mayStay = this.#connection.isReached === true && this.#topology.map !== null
     if (this.isUnresponsive || !mayStay) return this.#giveUp('CANNOT_CONNECT', UNANSWERED)
     this.isUnresponsive = true
@@ -303,11 +306,12 @@ export class NodeLink implements Destination {
       case 'map':
         return this.#links.map(frame.map)
       case 'hints':
-        // The node tells where slots went that it will now refuse.
+        // Hints give the new shards of moved slots, which the node is about to refuse.
         for (const hint of frame.hints) this.#topology.follow(hint)
         return
       case 'grants':
-        // A node that hears of this client's token later grants sessions that are in use already.
+        // Buffer only the grants of sessions that are not open yet. A node that learns of this client's token late also grants sessions
+        // that are already in use.
         return this.#grants.add(frame.grants.filter((grant) => !this.#links.granted(grant)))
       case 'locks':
         return this.locks.receive(frame.answers)
@@ -321,7 +325,7 @@ export class NodeLink implements Destination {
         return this.watches.notice(frame)
       case 'admin':
       case 'copied':
-        // This client sends no requests that are answered so.
+        // This client never sends the requests that these frames answer.
         return
       case 'replies':
         for (const reply of frame.replies)
@@ -351,9 +355,9 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Sends what was collected. If nothing was read here for long, one more turn reads first: the node may have closed the connection, and
-   * calls that are written to a closed connection count as open. Never two turns in a row: where every turn is long, nothing would ever
-   * leave.
+   * Flushes the queued calls. If the connection has not been read for a long time, the flush is deferred by one event loop turn to read
+   * first: the node may have closed the connection, and calls written to it would have an unknown outcome. The flush is never deferred
+   * twice in a row, or a process whose turns are all long would never send anything.
    */
   readonly #endOfTurn = (): void => {
     const { clock, timers } = this.#runtime
@@ -371,7 +375,10 @@ export class NodeLink implements Destination {
     else this.#flush()
   }
 
-  /** A busy program may compute between the call and the end of the turn. To read first would then only double the time of the call. */
+  /**
+   * Whether to read before flushing. A stall after the call was queued has a higher threshold, because a busy program often computes at
+   * that point, and an extra turn would only double the call's latency.
+   */
   #isUnread(now: number): boolean {
     return this.#armedAt - this.#readAt >= STALL_THRESHOLD_MS || now - this.#readAt >= UNREAD_MS_MAX
   }
@@ -395,7 +402,7 @@ export class NodeLink implements Destination {
     }
   }
 
-  /** Reports scans as unsent, since this node's version knows none. Another node may be newer already. Returns the other requests. */
+  /** Reports scans as unsent, because this node is too old for them but another node may be newer. Returns the remaining requests. */
   #withoutScans(wanted: readonly Request[]): Request[] {
     return wanted.filter((request) => {
       if (request.calls[0]?.op !== 'scan') return true
@@ -405,7 +412,10 @@ export class NodeLink implements Destination {
     })
   }
 
-  /** Takes one reply. A reply that no request waits for is late or repeated, and changes nothing: it could answer another call (E5). */
+  /**
+   * Handles one reply. A reply without a pending request is late or a duplicate, and is ignored so that it cannot be mistaken for another
+   * call's answer (E5).
+   */
   #reply(reply: ClientReply): void {
     this.#closingSessions.get(reply.requestId)?.()
     this.#closingSessions.delete(reply.requestId)
@@ -429,7 +439,7 @@ export class NodeLink implements Destination {
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#lastContactAt }
     if (stale) this.#calls.staleReadReplied(this.address, this.#lastContactAt - sentAt)
     else this.#calls.leaderReplied(request, time)
-    // Nothing is remembered over a link that is closing, as no recall would be read.
+    // Accept no near cache grant on a closing link, because its invalidations would never be read.
     const near = this.isReady ? this.#near : null
     const nearLease = near?.granted(reply, request) ?? null
     let index = -1
@@ -447,7 +457,7 @@ export class NodeLink implements Destination {
     }
   }
 
-  /** Ends the requests that have not left, and returns them with the calls that were in them. */
+  /** Ends the unsent requests, and returns each with its calls. */
   #endQueued(): readonly (readonly [Request, readonly Call[]])[] {
     return this.#batcher.take().map((request) => [request, this.end(request)] as const)
   }
@@ -468,7 +478,7 @@ export class NodeLink implements Destination {
     this.#welcomeTimer.cancel()
     this.#closeReason ||= reason
     this.#links.closed(this, { code: this.#closeCode, message: `${this.address}: ${this.#closeReason}` })
-    // All requests end before any is reported: a call that hears of its end may begin its next attempt at once.
+    // End all requests before reporting any, because a notified call may start its next attempt synchronously.
     const sent = [...this.#pending.values()].map((request) => [request, this.end(request)] as const)
     const queued = this.#endQueued()
     for (const [request, calls] of sent)

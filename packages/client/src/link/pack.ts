@@ -1,4 +1,4 @@
-// Packs the requests of one turn to one node into as few frames as possible.
+// Packs the requests queued for one node into as few frames as possible.
 import {
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
@@ -13,7 +13,7 @@ import type { Topology } from '../route/topology.ts'
 import { PageCall } from '../scan/page-call.ts'
 import { notAfterOf } from '../time/not-after.ts'
 
-/** Groups the requests: each group becomes one frame. */
+/** Splits the requests into lists that each fit in one frame. */
 export function packFrames(requests: readonly Request[]): Request[][] {
   const frames: Request[][] = []
   let frame: Request[] = []
@@ -49,7 +49,7 @@ function bytesMaxOf({ calls, draftBytes, near }: Request): number {
 function writeRequest(frame: RequestsWriter, request: Request, topology: Topology): void {
   const { id: requestId, group, session, how, calls, draftBytes, sentAt, isMarked } = request
   const time = topology.timeOf(group) ?? session?.time ?? null
-  // Only the command that opens the first session knows no log time yet. The leader refuses it as `LATE`, and says what time it is.
+  // The log time is unknown only when the first session is opened. The leader then refuses the command as `LATE`, and returns its log time.
   const notAfter = ({ deadlineAt }: { readonly deadlineAt: number }): number =>
     time === null ? 0 : notAfterOf(time, sentAt, deadlineAt)
   const [first] = calls

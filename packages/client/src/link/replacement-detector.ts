@@ -1,29 +1,33 @@
-// Decides when another cluster has taken the place of this client's own, as after a lost cluster was built again. The client never follows:
-// versions and fencing tokens may have begun again there, or it may be somebody else's cluster (docs/guide/client.md, "When the cluster is replaced").
+// Detects that another cluster has replaced this client's cluster, for example after a lost cluster was rebuilt. The client never switches
+// over, because versions and fencing tokens may have restarted there, or the cluster may be unrelated (docs/guide/client.md, "When the
+// cluster is replaced").
 import type { Failure } from '../calls/outcome.ts'
 import { REPLACED_MS_MIN } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 
 export class ReplacementDetector {
-  /** Null unless the cluster counts as replaced. */
+  /** Null unless the cluster is considered replaced. */
   failure: Failure | null = null
   readonly #topology: Pick<Topology, 'seeds' | 'map'>
-  /** Since when each round through all addresses has found only the other cluster, monotonic ms. */
+  /** The monotonic time in ms since which every round through all addresses has found only another cluster. */
   #since: number | null = null
 
   constructor(topology: Pick<Topology, 'seeds' | 'map'>) {
     this.#topology = topology
   }
 
-  /** True while the last round found only another cluster, so that a further round has to confirm or correct it. */
+  /** True if the last round found only another cluster, so that a further round is needed to confirm or clear the suspicion. */
   get isSuspected(): boolean {
     return this.#since !== null
   }
 
-  /** Notes a round in which no node of the client's own cluster answered. Nodes of another cluster answered at the `foreign` addresses. */
+  /**
+   * Records a round in which no node of the client's own cluster responded. `foreign` has the addresses at which another cluster responded.
+   */
   roundFailed(foreign: ReadonlySet<string>, now: number): void {
     const { seeds, map } = this.#topology
-    // Another cluster may get the former address of a single node, and the user's list may still have it. In an outage that proves nothing.
+    // Require a majority. Another cluster may reuse one node's old address that is still among the seeds, which must not turn an outage
+    // into a replacement.
     const foreignSeeds = seeds.filter((seed) => foreign.has(seed))
     const isConclusive = 2 * foreignSeeds.length > seeds.length || 2 * foreign.size > (map?.nodes.length ?? 0)
     if (!isConclusive) return this.reset()

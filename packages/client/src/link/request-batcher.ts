@@ -1,4 +1,4 @@
-// Collects the requests to one node, until the turn ends or the node takes requests.
+// Batches calls to one node into requests, until the event loop turn ends or the handshake completes.
 import type { GroupId, RelaxedRead } from '@quorate/protocol'
 import { type Call, type Destination, Request } from '../calls/call.ts'
 import type { Session } from '../calls/session.ts'
@@ -6,7 +6,10 @@ import type { Session } from '../calls/session.ts'
 export class RequestBatcher {
   readonly #destination: Destination
   #requests: Request[] = []
-  /** The newest request of each kind: commands by session and whether they settle, reads by group and consistency. */
+  /**
+   * The latest request for each batching key (see `kindOf`). Writes are batched by session and `settles`, and reads by group and
+   * consistency.
+   */
   readonly #newest = new Map<Session | GroupId | string, Request>()
 
   constructor(destination: Destination) {
@@ -29,13 +32,13 @@ export class RequestBatcher {
     const request = new Request(this.#destination, group, call, settles)
     request.join(call)
     this.#requests.push(request)
-    // What comes later is not sent before it.
+    // After an unbatched call, start a new batch, so that later calls cannot overtake it.
     if (isAlone) this.#newest.delete(kind)
     else this.#newest.set(kind, request)
     return request
   }
 
-  /** Takes all requests in which a call still waits. */
+  /** Empties the batcher, and returns the requests that still contain calls. */
   take(): Request[] {
     const requests = this.#requests.filter(({ calls }) => calls.length > 0)
     this.#requests = []
@@ -44,12 +47,13 @@ export class RequestBatcher {
   }
 }
 
-/** Returns the same for calls that can travel in one request. */
+/** Returns the batching key. Calls with equal keys can be sent in one request. */
 function kindOf(call: Call, group: GroupId, settles: boolean): Session | GroupId | string {
   const { session, how, near } = call
   if (session !== null) {
     if (settles) return `${session.id.group}.${session.id.version} settles`
-    // A shard without room for pinned entries refuses their whole request. Other writes must not share that fate on every retry.
+    // A shard whose quota for pinned entries is full refuses the whole request. Batch the unpinned writes separately on retry, so that they
+    // are not refused again.
     return call.overloadCount > 0 && !call.pins
       ? `${session.id.group}.${session.id.version} unpinned`
       : session

@@ -1,11 +1,11 @@
-// Judges whether answers can belong to the request that they name.
+// Checks that a reply's answers are consistent with its request.
 import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
 import { commandForms } from '@quorate/protocol'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { Call, Request } from '../calls/call.ts'
 import { isConditional } from '../calls/operation-body.ts'
 
-/** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
+/** Returns why the reply does not match the request, or null if it does. A single mismatch invalidates all answers in the reply. */
 export function validateReply(
   { answers: given, age, grant }: Extract<ClientReply, { type: 'answers' }>,
   { calls, commands, group, near }: Request,
@@ -26,7 +26,7 @@ export function validateReply(
   return null
 }
 
-/** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
+/** Whether the result is a possible answer to this call. Any other result comes from a faulty node and cannot be trusted. */
 function answers(
   call: Pick<Call, 'op' | 'form' | 'isConditional' | 'near'>,
   result: Result,
@@ -41,7 +41,10 @@ function answers(
   return type === 'sessionOpened' && op === 'open' && result.session.group === group
 }
 
-/** Whether all commands of a series were executed, or none: a correct shard never executes only some. `last` is the index of the last answer. */
+/**
+ * Whether either all or none of the commands in a sequence were executed, as a correct shard guarantees. `last` is the index of the last
+ * answer.
+ */
 function isSequenceConsistent(
   { commands }: PrecedingCommands,
   given: readonly Answer[],

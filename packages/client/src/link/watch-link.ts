@@ -1,4 +1,4 @@
-// The streams of watches on one connection (docs/internals/watch.md, "In the client").
+// The watch streams on one connection (docs/internals/watch.md, "In the client").
 import {
   encodeClientFrame,
   type ErrorCode,
@@ -13,12 +13,15 @@ import {
 import type { Timer } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
 
-/** A node is given up when so many of its signs of life in a row are missing. Counted in timers, so that a stall here blames no node. */
+/**
+ * A node is considered dead after this many consecutive missed progress messages. Counting timer firings instead of elapsed time avoids
+ * blaming the node for a local stall.
+ */
 const MISSED_MAX = 3
 
 export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
 
-/** Hears of one stream. Nothing follows `ended`. */
+/** Receives the events of one stream. `ended` is always the last call. */
 export interface StreamListener {
   begun(head: WatchProgress, served: Uint8Array | null): void
   changes(notice: Extract<WatchNotice, { type: 'changes' }>): void
@@ -28,7 +31,7 @@ export interface StreamListener {
 
 export interface WatchLinkOwner {
   send(frame: Uint8Array): void
-  /** The node has streams of this client, and says nothing. */
+  /** Called when the node has stopped sending although this client has open streams there. */
   silent(): void
 }
 
@@ -43,7 +46,7 @@ export class WatchLink {
   readonly #owner: WatchLinkOwner
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
-  /** Null while the node takes no requests. */
+  /** Null while the connection is not ready. */
   #supportsWatches: boolean | null = null
   #timer: Timer | null = null
   #missed = 0
@@ -53,7 +56,10 @@ export class WatchLink {
     this.#owner = owner
   }
 
-  /** Asks for a stream, as soon as the node takes requests. Returns a function that ends it; the listener then hears no more. */
+  /**
+   * Requests a stream as soon as the connection is ready. Returns a function that closes the stream, after which the listener is not called
+   * again.
+   */
   open(spec: StreamSpec, listener: StreamListener): () => void {
     this.#lastStream += 1
     const stream = this.#lastStream
@@ -82,7 +88,7 @@ export class WatchLink {
     opened.listener.begun(notice.head, notice.served)
   }
 
-  /** Ends all streams, as the connection has ended. */
+  /** Ends all streams because the connection has closed. */
   closed(code: ErrorCode): void {
     this.#supportsWatches = null
     for (const stream of Array.from(this.#streams.keys()))
@@ -91,7 +97,7 @@ export class WatchLink {
 
   #sendWatch(stream: number, spec: StreamSpec): void {
     if (this.#supportsWatches === false) {
-      // Never before `open` has returned.
+      // Defer the callback, because the listener must not be called before `open` has returned.
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
     }
@@ -120,7 +126,7 @@ export class WatchLink {
     this.#timer ??= this.#timers.after(limits.watchProgressMs, () => {
       this.#timer = null
       this.#missed += 1
-      // The streams look for another node, while this connection may still open.
+      // If the handshake is still pending, end the streams so that they try another node. The connection itself may still open.
       if (this.#supportsWatches === null) this.closed('CANNOT_CONNECT')
       else if (this.#missed >= MISSED_MAX) this.#owner.silent()
       else this.#arm()

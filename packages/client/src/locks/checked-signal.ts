@@ -1,6 +1,7 @@
-// An `AbortSignal` that is right at each use. After a pause the program runs before its timers do, so a timer alone would abort too late.
+// An `AbortSignal` that re-evaluates its state on every access. After a process pause, user code can run before overdue timers fire, so a
+// timer alone would abort too late.
 
-/** Returns the controller's signal, which calls `check` before it tells whether it is aborted. `check` may abort it. */
+/** Returns the controller's signal, patched to call `check` before it reports whether it is aborted. `check` may abort the signal. */
 export function checkedSignal({ signal }: AbortController, check: () => void): AbortSignal {
   const checked = (name: 'aborted' | 'reason'): PropertyDescriptor => ({
     get: (): unknown => {

@@ -1,4 +1,4 @@
-// The time in which a claim holds its lock: renews the lock, and aborts the holder's signal before anybody else can get it.
+// A lock that this client holds. Renews the lock, and aborts the holder's signal before another client can acquire it.
 import { type LockRequestBody, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
@@ -14,7 +14,7 @@ import {
 import type { RenewalScheduler } from './renewal-scheduler.ts'
 import { ageOf, validityMsOf } from './validity.ts'
 
-/** A renewal goes to another node after this part of the trusted time, so that a few attempts fit. */
+/** A renewal is retried at another node after this fraction of the validity period, so that several attempts fit. */
 const ATTEMPT_TIMEOUT_FRACTION = 1 / 6
 
 export interface HeldLockDeps extends LockRequesterDeps {
@@ -25,7 +25,7 @@ export interface Granted {
   readonly key: Uint8Array
   readonly ttl: number
   readonly token: number
-  /** The question that the leader answered with the grant. */
+  /** The send time of the request that the leader granted. */
   readonly sent: SendTime
 }
 
@@ -41,10 +41,13 @@ export class HeldLock implements LockRequestOwner {
   readonly #requester: LockRequester
   readonly #validityMs: number
   readonly #stopRenewing: () => void
-  /** The newest question that a leader has confirmed. The time counts from its sending, as the answer may have travelled for any time. */
+  /**
+   * The send time of the latest request that a leader confirmed. Validity is measured from sending, because the response may be delayed
+   * arbitrarily.
+   */
   #confirmed: SendTime
   #timer: Timer | null = null
-  /** The caller's signal. It may be the signal of another lock, which a look aborts before any timer does. */
+  /** The caller's signal. It is polled, because it may be another lock's signal, which can abort on access before any timer fires. */
   #outer: AbortSignal | null = null
   #isOver = false
   #loss: QuorateError | null = null
@@ -91,7 +94,10 @@ export class HeldLock implements LockRequestOwner {
       )
   }
 
-  /** Aborts the signal when `outer` is aborted, and keeps the lock while the holder stops its work. Returns the function that undoes this. */
+  /**
+   * Propagates an abort of `outer` to this lock's signal, but keeps the lock while the holder winds down. Returns a function that stops the
+   * propagation.
+   */
   follow(outer: AbortSignal): () => void {
     this.#outer = outer
     const stopListening = onAbort(outer, () => this.#checkOuter())
@@ -107,7 +113,7 @@ export class HeldLock implements LockRequestOwner {
     this.#end(this.#loss)
   }
 
-  /** Ends the tenure, before the lock is given back. */
+  /** Stops renewing and aborts the signal. Called before the release request is sent. */
   release(): void {
     this.#check()
     if (!this.#isOver) this.#end(new QuorateError('ABORTED', 'not-done', 'the lock was released'))
@@ -122,7 +128,10 @@ export class HeldLock implements LockRequestOwner {
     this.#controller.abort(reason)
   }
 
-  /** A slow answer has used up much of its time, and the next regular renewal may be almost a whole interval away. */
+  /**
+   * Renews immediately if a slow response has used up much of the validity period, because the next scheduled renewal may be almost a full
+   * interval away.
+   */
   #renewIfLate(): void {
     if (this.#validityMs - this.#remainingMs > this.#validityMs / LOCK_RENEWALS / 2) this.#requester.send()
   }

@@ -1,4 +1,4 @@
-// One wish to hold one lock once: it waits, holds, and gives back (docs/internals/locks.md).
+// A single acquisition of a lock, from waiting for it to holding and releasing it (docs/internals/locks.md).
 import { type LockRequestBody, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { LockSettings } from '../api/lock.ts'
@@ -12,18 +12,20 @@ import { HeldLock, type HeldLockDeps } from './held-lock.ts'
 import { ageOf, validityMsOf } from './validity.ts'
 
 const ID_BYTES = 16
-/** After so many confirmations that came too late the claim gives up. It would otherwise keep a lock that it can never use. */
+/**
+ * The acquisition fails after this many grants that arrived too late to use. Otherwise it would keep holding a lock that it can never use.
+ */
 const LATE_GRANTS_MAX = 5
 
 const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held by another caller' }
 export const waitAborted: Failure = { code: 'ABORTED', message: 'the wait for the lock was aborted' }
 
 export interface LockAcquisitionDeps extends HeldLockDeps {
-  /** The client's `timeout`: bounds a release, and an attempt that does not wait. */
+  /** The client's `timeout`. It bounds a release, and an acquisition with `timeout: 0`. */
   readonly timeoutMs: number
-  /** The claims that `close` has to end, or to wait for. */
+  /** The active acquisitions, which `close` has to end or wait for. */
   readonly acquisitions: Set<LockAcquisition>
-  /** Nothing may be asked any more. */
+  /** True once no more lock requests may be sent. */
   readonly isClosed: boolean
 }
 
@@ -39,7 +41,7 @@ export class LockAcquisition implements LockRequestOwner {
   readonly #stopListening: (() => void) | null
   #resolve: (heldLock: HeldLock) => void = () => {}
   #reject: (error: QuorateError) => void = () => {}
-  /** The place in the queue; 0 until a leader has named one. */
+  /** The position in the wait queue; 0 until a leader has assigned one. */
   #place = 0
   #lateGrants = 0
   #heldLock: HeldLock | null = null
@@ -68,7 +70,10 @@ export class LockAcquisition implements LockRequestOwner {
     this.#requester.send()
   }
 
-  /** A waiter has to find a new leader before that leader hands the lock over. A first question can wait, and a busy node needs no repeats. */
+  /**
+   * A queued waiter uses a short timeout, because it must find a new leader before that leader hands the lock on. The first request is less
+   * urgent, and retries would only add load to a busy node.
+   */
   get attemptTimeoutMs(): number {
     return this.#place > 0 ? LOCK_SILENCE_MS : this.#deps.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
@@ -83,14 +88,14 @@ export class LockAcquisition implements LockRequestOwner {
     else if (verdict.type === 'held') this.#confirmed(verdict.token, sent)
     else if (verdict.type === 'failed') this.#giveUp(verdict)
     else {
-      // The leader has said that the claim neither holds nor waits, so there is nothing to give back.
+      // The leader confirmed that this acquisition neither holds the lock nor is queued, so there is nothing to release.
       this.#released = Promise.resolve()
       this.#deps.acquisitions.delete(this)
       this.#giveUp(heldByAnother)
     }
   }
 
-  /** Gives the lock back, or leaves the queue. Resolves when the leader has confirmed it, or after the client's `timeout`. */
+  /** Releases the lock, or withdraws from the wait queue. Resolves when the leader confirms, or after the client's `timeout`. */
   release(): Promise<void> {
     this.#heldLock?.release()
     if (this.#deps.isClosed) return this.#released ?? Promise.resolve()
@@ -117,27 +122,29 @@ export class LockAcquisition implements LockRequestOwner {
     return this.#released
   }
 
-  /** Ends the claim because the client closes. Resolves as `release` does. */
+  /** Ends the acquisition because the client is closing. Resolves as `release` does. */
   close(): Promise<void> {
     if (this.#heldLock === null) this.#giveUp(clientClosed)
     else this.#heldLock.lose(clientClosed.message)
     return this.release()
   }
 
-  /** Ends the wait, or aborts the holder's signal: the other cluster knows nothing of this claim, and may grant the lock at any time. */
+  /**
+   * Ends the wait or aborts the holder's signal, because the new cluster does not know this acquisition and may grant the lock at any time.
+   */
   clusterReplaced(failure: Failure): void {
     if (this.#heldLock === null) this.#giveUp(failure)
     else this.#heldLock.lose(failure.message)
   }
 
-  /** Stops asking for the release. The lock will expire. */
+  /** Stops retrying the release, and lets the lock expire. */
   abandon(): void {
     this.#abandonRelease()
   }
 
   #confirmed(token: number, sent: SendTime): void {
     const { ttl } = this.#settings
-    // The program gets the lock only with enough time left for the first renewal. Asking again renews.
+    // Hand over the lock only if enough validity remains for the first renewal. Otherwise repeat the request, which also renews the lock.
     if (ageOf(sent, this.#deps.runtime.clock) > validityMsOf(ttl) / 2) {
       this.#lateGrants += 1
       if (this.#lateGrants < LATE_GRANTS_MAX) return this.#requester.send()
@@ -148,7 +155,7 @@ export class LockAcquisition implements LockRequestOwner {
     }
     this.#stopWaiting()
     this.#heldLock = new HeldLock(this.#deps, { key: this.key, ttl, token, sent })
-    // A lost lock is not given back before the program releases it: the time until it expires is the program's to stop its work.
+    // A lost lock is not released until the program calls `release`, because the program may need the time until expiry to stop its work.
     void this.#heldLock.ended.then(() => this.#released === null && this.#deps.acquisitions.delete(this))
     this.#resolve(this.#heldLock)
   }
@@ -160,7 +167,7 @@ export class LockAcquisition implements LockRequestOwner {
     )
   }
 
-  /** The release also gives back a grant that is on its way. */
+  /** Rejects `granted`. Also sends a release, in case a grant is already in flight. */
   #giveUp({ code, message, cause }: Failure): void {
     this.#stopWaiting()
     const hint = code === 'WRONG_CLUSTER' ? REPLACED_HINT : undefined

@@ -1,4 +1,4 @@
-// Puts one question about a lock to the leader of its shard, wherever that is, until the leader answers.
+// Sends a lock request to the leader of the key's shard, and retries across nodes until the leader responds.
 import {
   type CodeWithReason,
   type GroupId,
@@ -18,11 +18,11 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { overloadCause } from '../calls/failures.ts'
 
-/** Earlier attempts stay open up to this number, so that a slow answer counts. */
+/** The maximum number of attempts that await an answer at once. Earlier attempts are kept so that a slow answer can still be used. */
 const OPEN_ATTEMPTS_MAX = 4
-/** A node that answers other questions gets so many times the usual patience. */
+/** A node that is still answering other lock requests gets up to this many times the normal timeout. */
 const TIMEOUT_ROUNDS = 4
-/** The backoff of a waiter doubles after so many backoffs: thousands of waiters must not keep a cluster from electing a leader. */
+/** A waiter's backoff doubles after this many backoffs, so that thousands of waiters do not keep the cluster from electing a leader. */
 const BACKOFFS_PER_ROUND = 4
 
 export interface LockRequesterDeps {
@@ -30,7 +30,7 @@ export interface LockRequesterDeps {
   readonly topology: Topology
   readonly links: Links
   readonly events: Events
-  /** Returns a number above that of all earlier questions of this client. */
+  /** Returns the next request number, which is higher than all earlier ones from this client. */
   nextNumber(): number
 }
 
@@ -38,10 +38,13 @@ export type LockResult = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
 
 export interface LockRequestOwner {
   readonly key: Uint8Array
-  /** The question is repeated at another node if its node has been silent for this long, ms. */
+  /** How long the node may be silent before the request is retried at another node, in ms. */
   readonly attemptTimeoutMs: number
   buildRequest(): LockRequestBody
-  /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
+  /**
+   * `sent` is the send time of the answered request, or slightly earlier. After any result except `queued`, the requester is idle until the
+   * next `send`.
+   */
   answered(result: LockResult, sent: SendTime): void
 }
 
@@ -53,13 +56,13 @@ interface Attempt extends SendTime {
 }
 
 export class LockRequester {
-  /** Why the last attempt brought no verdict; null after a verdict. */
+  /** Why the last attempt failed; null once the leader has responded. */
   lastFailure: Failure | null = null
   readonly #deps: LockRequesterDeps
   readonly #owner: LockRequestOwner
-  /** The newest is last. */
+  /** The attempts that await an answer, oldest first. */
   readonly #attempts: Attempt[] = []
-  /** The attempt whose end begins the next one; null during a backoff and at rest. */
+  /** The only attempt whose failure triggers a retry; null during a backoff and while idle. */
   #newest: Attempt | null = null
   #timer: Timer | null = null
   #immediateRetries = 0
@@ -120,7 +123,8 @@ export class LockRequester {
   }
 
   #answered(attempt: Attempt, outcome: LockOutcome): void {
-    // A leader keeps only the newest question of a waiter. But a lock that it has confirmed is held, whichever question it answered.
+    // Ignore answers to older attempts, because a leader keeps only a waiter's latest request. The exception is `held`, which is valid for
+    // any attempt.
     if (attempt !== this.#newest && outcome.type !== 'held') return
     if (outcome.type === 'refused') return this.#refused(attempt, outcome, outcome.leader)
     const { topology, events } = this.#deps
@@ -135,7 +139,7 @@ export class LockRequester {
     } else this.stop()
     const isNewLeader = outcome.type !== 'failed' && topology.recordLeader(group, address)
     this.#owner.answered(outcome, attempt)
-    // Last, as a listener may do anything.
+    // Emit last, because listeners run arbitrary user code.
     if (isNewLeader) events.emit('leader', { shard: group, address })
   }
 
@@ -174,7 +178,7 @@ export class LockRequester {
     this.#newest = null
     this.#immediateRetries = 0
     this.#backoffs += 1
-    // A holder has no time to lose.
+    // Renewals are urgent, so their backoff does not grow with repeated refusals.
     const overloadCount =
       this.#owner.buildRequest().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
     this.#after(backoffMs({ overloadCount }, links.failedRounds, runtime.random.next()), () => this.send())

@@ -1,4 +1,4 @@
-// The locks of one client: `lock` in its two forms, `lead`, and their end when the client closes.
+// The locks of one client: both forms of `lock`, `lead`, and cleanup when the client closes.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyBytes } from '../api/key.ts'
@@ -22,16 +22,16 @@ import { LockAcquisition, type LockAcquisitionDeps, waitAborted } from './lock-a
 import { RenewalScheduler } from './renewal-scheduler.ts'
 import type { HeldLock } from './held-lock.ts'
 
-/** `lead` asks again after this pause if the cluster could not grant the lock for a temporary reason, ms. */
+/** How long `lead` waits before retrying after a temporary failure to acquire the lock, in ms. */
 const LEAD_PAUSE_MS = 1_000
-/** The cluster was too slow, its disks were full, or it had no room for another lock or waiter. */
+/** Failures that `lead` retries: the cluster was too slow, its disks were full, or it had reached its limit of locks or waiters. */
 const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'DISK_FULL', 'OVERLOADED'])
 
 export interface LocksDeps extends Pick<
   LockAcquisitionDeps,
   'runtime' | 'topology' | 'links' | 'events' | 'timeoutMs'
 > {
-  /** The name of this program, for locks whose caller gives none. */
+  /** The default holder name, which identifies this process. */
   readonly holder: string
 }
 
@@ -67,7 +67,7 @@ export class Locks implements LockAcquisitionDeps {
     return this.#lastNumber
   }
 
-  /** Takes the arguments of all forms of `Cache.lock`. */
+  /** Implements all overloads of `Cache.lock`. */
   async lock(
     name: Key,
     second?: LockOptions | LockedWork<unknown>,
@@ -107,7 +107,7 @@ export class Locks implements LockAcquisitionDeps {
     }
   }
 
-  /** Aborts the signals of all holders and gives their locks back. Never rejects; locks whose release is not confirmed in time expire. */
+  /** Aborts all holders' signals and releases their locks. Never rejects; a lock whose release is not confirmed in time expires. */
   async close(): Promise<void> {
     this.#closing.abort()
     if (this.acquisitions.size > 0) {
@@ -151,7 +151,7 @@ function checkWork(work: unknown): void {
     throw argumentInvalid(`the lock callback must be a function, got ${typeof work}`)
 }
 
-/** Calls the work, unless its signal is aborted already. Passes an abort by the caller on to the work. */
+/** Calls `work` unless the lock's signal is already aborted. Forwards an abort of the caller's signal to `work`. */
 async function callWork<Result>(
   heldLock: HeldLock,
   { signal }: LockSettings,
@@ -166,7 +166,10 @@ async function callWork<Result>(
   }
 }
 
-/** Runs the work of `lock`. A result that was made without the lock must not look like a success. */
+/**
+ * Runs the callback of `lock`. Rejects if the lock was lost meanwhile, because a result computed without the lock must not be reported as a
+ * success.
+ */
 async function run<Result>(
   acquisition: LockAcquisition,
   heldLock: HeldLock,
@@ -187,7 +190,7 @@ async function run<Result>(
   }
 }
 
-/** Runs one term of `lead`. An error after the signal was aborted is how most work stops. */
+/** Runs `work` for one period of leadership. Errors after the signal has aborted are ignored, because most callbacks stop by throwing. */
 async function lead(
   acquisition: LockAcquisition,
   heldLock: HeldLock,

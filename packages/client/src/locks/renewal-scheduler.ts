@@ -1,4 +1,4 @@
-// One timer for all locks with the same `ttl`, so that their renewals leave in one frame for each node.
+// Uses one timer for all locks with the same `ttl`, so that their renewals are batched into one frame per node.
 import type { Timer, Timers } from '@quorate/runtime'
 
 interface RenewalGroup {
@@ -8,7 +8,7 @@ interface RenewalGroup {
 
 export class RenewalScheduler {
   readonly #timers: Timers
-  /** By the time between two renewals. */
+  /** Keyed by renewal interval in ms. */
   readonly #groups = new Map<number, RenewalGroup>()
 
   constructor(timers: Timers) {

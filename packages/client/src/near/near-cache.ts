@@ -1,5 +1,6 @@
-// What this client keeps of the answers to its reads (docs/internals/near-cache.md). A kept answer serves three ways: a `lease` read takes it
-// while its holding is trusted, a `stale` read while it is young enough, and every other read tells the node its version.
+// The client's in-process cache of read results (docs/internals/near-cache.md). A cached answer has three uses: it serves `lease` reads
+// while its lease is valid, it serves `stale` reads while it is recent enough, and all other reads send its version so that the node can
+// omit an unchanged value.
 import { isUtf8 } from 'node:buffer'
 import { type GroupId, isPlaceholder, ownedCopy } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
@@ -10,57 +11,60 @@ import { HeapSizeEstimator } from '../values/heap-size.ts'
 import { CachedValue } from '../values/cached-value.ts'
 import type { NearLease } from './near-lease.ts'
 
-/** Memory that an entry takes beside its key and value: its place in the map, its objects, and rounding up by the allocator. */
+/** An entry's memory overhead beyond its key and value: the map slot, its objects, and allocator rounding. */
 const OVERHEAD_BYTES = 512
-/** A smaller value is not kept merely for its version: to leave it out of an answer saves less than keeping it costs. */
+/**
+ * The minimum size of a value that is cached only so that the node can omit it when unchanged. For smaller values, caching costs more than
+ * it saves.
+ */
 const KNOWN_BYTES_MIN = 512
 /**
- * A recall costs about as much as four reads at a node. A key that was read less often than that between its grant and its recall is not
- * asked for again for a while, which doubles each time. So a counter that all programs write is hardly ever remembered.
+ * An invalidation costs about as much as four reads at a node. If a key had fewer hits than that before it was invalidated, the client
+ * stops requesting tracking for it, for a period that doubles each time. A counter that every client writes is therefore rarely tracked.
  */
 const WORTHWHILE_READS = 4
 const PAUSE_MS_MIN = 50
 const PAUSE_MS_MAX = 2_000
-/** Begins the name of a key that is not UTF-8. No valid text begins with this half of a surrogate pair. */
+/** The prefix for the names of keys that are not UTF-8. It is a lone surrogate, so no valid string key starts with it. */
 const BINARY = '\uDC00'
 
-/** Returns the name under which a key is kept. A text is its own name, so that a read from memory need not encode it. */
+/** Returns the string under which a key is cached. A string key is used as is, so a cache hit does not have to encode it. */
 export function nearName(key: Key): string {
   if (typeof key === 'string') return key[0] === BINARY ? '' : key
   const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength)
   return isUtf8(bytes) ? bytes.toString('utf8') : BINARY + bytes.toString('latin1')
 }
 
-/** An answer as it has come from a node. */
+/** An answer received from a node. */
 export interface FetchedAnswer {
   readonly answer: AppliedAnswer
   readonly group: GroupId
-  /** The answer was current at this moment or later, monotonic ms; minus infinity if nobody can tell. */
+  /** The answer was current at this monotonic time in ms, or later; -Infinity if its age is unknown. */
   readonly currentAt: number
-  /** The same moment by the wall clock. */
+  /** `currentAt` on the wall clock. */
   readonly currentAtWall: number
   readonly isStale: boolean
-  /** Null unless the leader has allowed this client to remember the answer. */
+  /** The lease under which the leader tracks this key for the client; null if the leader did not grant tracking. */
   readonly nearLease: NearLease | null
 }
 
 export class NearCacheEntry extends CachedValue {
-  /** The bytes of its value are never given to a user, who might write into them. */
+  /** The value's bytes are never exposed to the user, who might modify them. */
   readonly answer: AppliedAnswer
   readonly group: GroupId
-  /** The entry's memory without its decoded value. */
+  /** The entry's size in memory, excluding its decoded value. */
   readonly encodedBytes: number
-  /** What the entry counts towards the limit. Invariant: 0 once the entry has left the cache. */
+  /** The size charged against the cache's limit. Invariant: 0 once the entry has been removed from the cache. */
   bytes: number
   currentAt: number
   currentAtWall: number
-  /** Invariant: not null only from a grant of this very answer until the recall of the key. */
+  /** Invariant: non-null only between the leader's grant for this exact answer and the invalidation of the key. */
   nearLease: NearLease | null
-  /** Reads from memory since the grant. */
+  /** The number of hits since the leader's grant. */
   reads = 0
-  /** It was read since the last search for entries to drop. */
+  /** Whether the entry was read since the last eviction pass. */
   isUsed = false
-  /** For how long, and until when, the client does not ask to remember the key; ms, and monotonic ms. */
+  /** The backoff during which the client does not request tracking for this key: its length in ms, and its end in monotonic ms. */
   pauseMs = 0
   pausedUntil: number = -Infinity
   readonly #cache: NearCache
@@ -72,7 +76,7 @@ export class NearCacheEntry extends CachedValue {
   ) {
     super()
     this.#cache = cache
-    // A piece of Node's pool would keep the pool's whole slab of 8 KiB alive.
+    // Allocate outside Node's Buffer pool, because a pooled slice would keep its whole 8 KiB slab alive.
     this.answer = copyOf(answer, (value) => new Uint8Array(value))
     this.group = group
     this.encodedBytes = bytes
@@ -88,7 +92,7 @@ export class NearCacheEntry extends CachedValue {
 }
 
 export class NearCache {
-  /** By name. The first entries are the next to be dropped, unless they were used. */
+  /** Keyed by `nearName`, in eviction order: the first entries are evicted next unless they were recently used. */
   readonly #cached = new Map<string, NearCacheEntry>()
   readonly #clock: ClientRuntime['clock']
   readonly #bytesMax: number
@@ -105,7 +109,7 @@ export class NearCache {
     return this.#cached.get(name)
   }
 
-  /** Returns what a read that goes to a node tells it. */
+  /** Returns the near cache information to send with a read request. */
   readOptions(name: string, isLease: boolean, now: number): NearReadOptions {
     const cached = this.#cached.get(name)
     if (cached === undefined) return { name, known: null, remembers: isLease }
@@ -114,11 +118,12 @@ export class NearCache {
     return { name, known, remembers: isLease && now >= cached.pausedUntil }
   }
 
-  /** Keeps an answer, also a miss, if a later read can use it. Drops entries that were not used lately if memory is short. */
+  /** Caches an answer, including a miss, if a later read can use it. Evicts entries that were not recently used to make space. */
   store(name: string, fetched: FetchedAnswer): void {
     const { answer, currentAt, isStale } = fetched
     const before = this.#cached.get(name)
-    // A placeholder stands for a load that is under way, and its readers have to see the log time of the shard.
+    // Never serve a fill lease placeholder under a near cache lease. It marks a running load, and its readers need the shard's current log
+    // time.
     const nearLease = isLoading(answer) ? null : fetched.nearLease
     if (before !== undefined && nearLease === null) {
       if (versionOf(before.answer) === versionOf(answer)) {
@@ -127,7 +132,7 @@ export class NearCache {
         before.currentAtWall = fetched.currentAtWall
         return
       }
-      // A replica may be behind the leader.
+      // A stale read may come from a lagging replica, so it must not replace a newer or still leased entry.
       if (isStale && (before.currentAt >= currentAt || before.nearLease?.isValid(this.#clock) === true))
         return
     }
@@ -145,7 +150,10 @@ export class NearCache {
     this.#bytes += bytes
   }
 
-  /** Counts the entry's decoded value, which its first read from memory makes. Returns false if the two exceed the limit by themselves. */
+  /**
+   * Charges the entry for its decoded value, which is created on the first hit. Returns false if the entry alone would then exceed the
+   * cache's limit.
+   */
   reserve(cached: NearCacheEntry, decoded: unknown): boolean {
     if (cached.bytes === 0) return false
     const wanted = cached.encodedBytes + this.#heapSizes.of(decoded)
@@ -155,7 +163,7 @@ export class NearCache {
     return fits
   }
 
-  /** Takes back what this holding got for the key. The answer stays, as its version may still be the newest. */
+  /** Revokes the key's grant under this lease. The answer stays cached, because its version may still be the latest. */
   invalidate(name: string, nearLease: NearLease): void {
     const cached = this.#cached.get(name)
     if (cached?.nearLease !== nearLease) return
@@ -165,7 +173,10 @@ export class NearCache {
     cached.pausedUntil = this.#clock.monotonicMs() + cached.pauseMs
   }
 
-  /** An entry that was used since it last stood first goes to the end once more, so that a read from memory only has to set a flag. */
+  /**
+   * Second-chance eviction: an entry that was used since its last pass moves to the back instead of being evicted, so a hit only has to set
+   * a flag.
+   */
   #evictFor(bytes: number): void {
     for (const [name, oldest] of this.#cached) {
       if (this.#bytes + bytes <= this.#bytesMax) return
@@ -200,7 +211,7 @@ function isLoading(answer: AppliedAnswer): boolean {
   return bytes !== null && isPlaceholder(bytes)
 }
 
-/** Copies the value's bytes: users may write into what they get. */
+/** Copies the value's bytes, because users may modify the arrays that they receive. */
 export function copyOf(
   answer: AppliedAnswer,
   copy: (bytes: Uint8Array) => Uint8Array = ownedCopy,

@@ -1,10 +1,10 @@
-// The client's side of a holder: for how long it may answer from what one leader has granted over one connection.
+// The client side of a near cache lease. Tracks how long the client may serve the keys that one leader granted over one connection.
 import { type GroupId, limits } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 
-/** When a question left, by both clocks. */
+/** When a request was sent, on both the monotonic clock and the wall clock. */
 export interface SendTime {
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly sentAt: number
   readonly sentAtWall: number
 }
@@ -12,11 +12,11 @@ export interface SendTime {
 export class NearLease {
   readonly id: number
   readonly group: GroupId
-  /** Reads from memory since the last renewal was asked for. */
+  /** The number of near cache hits since the last renewal request. */
   reads = 0
-  /** L when the newest question was answered. */
+  /** The leader's log time in the latest grant or renewal. */
   leaderTime = 0
-  /** When that question left. The time counts from there, and not from its answer, which may have been on its way for any time. */
+  /** The send time of the latest confirmed request. The lease is measured from sending, because the response may be delayed arbitrarily. */
   #sentAt = -Infinity
   #sentAtWall = -Infinity
   #hasEnded = false
@@ -27,8 +27,8 @@ export class NearLease {
   }
 
   /**
-   * Notes a grant or a renewal. It also revives a holding whose time has run out: the connection has brought every recall of the meantime
-   * before it.
+   * Records a grant or renewal. This also revives an expired lease, which is safe because the connection has already delivered all earlier
+   * invalidations.
    */
   renew({ sentAt, sentAtWall }: SendTime, leaderTime: number): void {
     if (this.#hasEnded || sentAt <= this.#sentAt) return
@@ -43,8 +43,8 @@ export class NearLease {
   }
 
   /**
-   * Returns the ms since the newest question that the leader confirmed; infinite after the end. The clock that has run further counts: the
-   * monotonic clock stands still while a machine sleeps, and the wall clock can be set back.
+   * Returns the time in ms since the latest confirmed request was sent, or Infinity once the lease has ended. Uses the clock that has
+   * advanced more, because the monotonic clock stops while the machine sleeps and the wall clock can be set back.
    */
   ageAt(now: number, wallMs: number): number {
     return Math.max(now - this.#sentAt, wallMs - this.#sentAtWall)

@@ -1,4 +1,4 @@
-// The near cache's part in one connection: it takes grants and recalls in the order in which they come, and renews its holdings.
+// The near cache protocol on one connection: processes grants and invalidations in arrival order, and renews the leases.
 import {
   type Answer,
   type ClientReply,
@@ -16,9 +16,9 @@ import type { ClientRuntime } from '../runtime.ts'
 import { NearLease, type SendTime } from './near-lease.ts'
 import { copyOf, type NearCache, nearName } from './near-cache.ts'
 
-/** Half of the time for which a renewal holds. The other half is for its way to the leader and back. */
+/** Renew after half of the lease duration. The other half allows for the round trip to the leader. */
 const RENEW_MS = limits.nearTrustMs / 2
-/** Renewals end when nothing was read from memory, and nothing granted, for so long. The next read then goes to the node once. */
+/** Renewals stop after this long without a hit or a grant. The next read then needs one round trip to the node. */
 const UNUSED_MS = 10_000
 
 type Answers = Extract<ClientReply, { type: 'answers' }>
@@ -27,14 +27,14 @@ export class NearLink {
   readonly #runtime: ClientRuntime
   readonly #cache: NearCache
   readonly #connection: { send(frame: Uint8Array): void }
-  /** By the number of the holder. Invariant: at most one for each shard, and none that has ended. */
+  /** Keyed by holder id. Invariant: contains at most one lease per shard, and no ended leases. */
   readonly #nearLeases = new Map<number, NearLease>()
-  /** Renewals whose answers would still count, by their numbers. */
+  /** The send times of the renewals that are recent enough to extend a lease, by renewal number. */
   readonly #renewals = new Map<number, SendTime>()
   #lastRenewal = 0
   #lastInvalidation = 0
   #ackedInvalidation = 0
-  /** When a holding was last granted something or read, monotonic ms. */
+  /** When any lease last had a grant or a hit, in monotonic ms. */
   #usedAt = -Infinity
   #timer: Timer | null = null
 
@@ -44,7 +44,7 @@ export class NearLink {
     this.#connection = connection
   }
 
-  /** Takes the grant of a reply, which also renews its holding. Returns null for a reply without one. */
+  /** Processes a reply's grant, which also renews the lease. Returns the lease, or null if the reply has no grant. */
   granted({ grant, leaderTime }: Answers, request: Request): NearLease | null {
     if (grant === undefined) return null
     const nearLease = this.#nearLeases.get(grant.holder) ?? this.#begin(grant.holder, request.group)
@@ -61,7 +61,10 @@ export class NearLink {
     return nearLease
   }
 
-  /** Keeps the answer to one read, and returns it with the value that the node has left out. `nearLease` is null unless this key was granted. */
+  /**
+   * Caches the answer to one read and returns it, filling in the value if the node omitted it as unchanged. `nearLease` is null unless the
+   * leader tracks this key.
+   */
   answered(
     { name, known }: NearReadOptions,
     given: Answer,
@@ -72,7 +75,8 @@ export class NearLink {
     if (given.type === 'refused') return given
     const answer =
       given.result.type === 'unchanged' && known !== null ? copyOf({ ...given, result: known }) : given
-    // The age counts back from the arrival of the request. An answer without one is linearizable.
+    // The node measures `age` back from the request's arrival, so using the send time is conservative. An answer without an age is
+    // linearizable.
     const currentAt = age === null ? -Infinity : request.sentAt - (age ?? 0)
     const currentAtWall = request.sentAtWall - (request.sentAt - currentAt)
     const isStale = isStaleRead(request.how)
@@ -80,7 +84,7 @@ export class NearLink {
     return answer
   }
 
-  /** @throws QuorateError `BAD_FRAME` if a recall is missing: then nothing that came over this connection can be trusted. */
+  /** @throws QuorateError `BAD_FRAME` if an invalidation was skipped, because nothing cached from this connection can be trusted then. */
   notice(notice: NearNotice): void {
     const nearLease = this.#nearLeases.get(notice.holder)
     if (notice.type === 'renewed') {
@@ -100,14 +104,17 @@ export class NearLink {
     else this.#cache.invalidate(nearName(notice.key), nearLease)
   }
 
-  /** Confirms the recalls that have come. It does not wait for the end of the turn, as other programs wait for this. */
+  /**
+   * Acknowledges the invalidations received so far. Sends immediately instead of at the end of the event loop turn, because other clients
+   * are waiting on this acknowledgement.
+   */
   ackInvalidations(): void {
     if (this.#ackedInvalidation === this.#lastInvalidation) return
     this.#ackedInvalidation = this.#lastInvalidation
     this.#send({ type: 'invalidationAck', upTo: this.#lastInvalidation })
   }
 
-  /** Ends all holdings, as recalls can no longer arrive. Returns the numbers of their holders. */
+  /** Ends all leases, because invalidations can no longer arrive. Returns their holder ids. */
   close(): number[] {
     const holders = [...this.#nearLeases.keys()]
     for (const nearLease of this.#nearLeases.values()) this.#end(nearLease)
@@ -115,7 +122,7 @@ export class NearLink {
     return holders
   }
 
-  /** Tells the node that it need not wait for these holders, whose holdings have ended. */
+  /** Notifies the node that the leases with these holder ids have ended, so that it need not wait for them. */
   release(holders: readonly number[]): void {
     if (holders.length > 0) this.#send({ type: 'release', holders: holders.slice(0, limits.releasedHolders) })
   }

@@ -1,14 +1,17 @@
-// Tells listeners and `node:diagnostics_channel` what happens to a client's connections and its map.
+// Emits a client's connection and shard map events to listeners and to `node:diagnostics_channel`.
 import type { ClientEvents, Listener } from '../api/cluster.ts'
 import { connectChannel, leaderChannel, topologyChannel } from './tracing.ts'
 
-/** The listeners of one client. A listener that throws harms neither the client nor the others: its error is an `error` event. */
+/**
+ * The listeners of one client. An exception from a listener is emitted as an `error` event, and affects neither the client nor other
+ * listeners.
+ */
 export class Events {
   readonly #listeners = new Map<keyof ClientEvents, Set<(event: never) => void>>()
 
   /** Adds a listener. Returns a function that removes it. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void {
-    // A function of its own for each registration: the same listener may be added twice, and each removed by itself.
+    // Wrap the listener, so that the same function can be added twice and each registration removed separately.
     const registered = (event: ClientEvents[Type]): void => listener(event)
     const listeners = this.#listeners.get(type) ?? new Set()
     this.#listeners.set(type, listeners)
@@ -24,7 +27,7 @@ export class Events {
       try {
         ;(listener as Listener<Type>)(event)
       } catch (error) {
-        // Nobody is left to hear what a listener for errors throws.
+        // Drop exceptions from `error` listeners, because there is nowhere left to report them.
         if (type !== 'error') this.emit('error', { error })
       }
     }

@@ -1,4 +1,4 @@
-// Judges from the reports of its nodes whether the cluster serves.
+// Derives the cluster's health from the status reports of its nodes.
 import { assessGroups, META_GROUP, type ReplicaStatus } from '@quorate/protocol'
 import type { Health, NodeReport, ShardHealth } from '../api/cluster.ts'
 import type { Topology } from '../route/topology.ts'
@@ -26,7 +26,7 @@ function statusOf(nodes: Health['nodes'], shards: readonly ShardHealth[]): Healt
   return isFullyReplicated && nodes.every(({ error }) => error === null) ? 'ok' : 'degraded'
 }
 
-/** Returns the replicas in a node's status document. The document comes from another process: parts of the wrong form are left out. */
+/** Returns the replicas in a node's status document. The document comes from another process, so malformed items are skipped. */
 function replicasIn({ status }: NodeReport): ReplicaStatus[] {
   const shards: unknown = status?.['shards']
   if (!Array.isArray(shards)) return []

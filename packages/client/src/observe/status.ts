@@ -1,4 +1,4 @@
-// Asks every node of the shard map for its status document.
+// Fetches the status document of every node in the shard map.
 import { QuorateError } from '@quorate/protocol'
 import type { NodeReport } from '../api/cluster.ts'
 import { type OperationOptions, checkedTimeout } from '../api/options.ts'
@@ -6,12 +6,12 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 
-/** The JSON text that a node answers with and the features that it told, or why there is no answer. */
+/** A node's JSON response and feature bits, or the reason why it did not respond. */
 export type NodeAnswer =
   | { readonly json: string; readonly features: number }
   | { readonly failure: QuorateError }
 
-/** Asks one node. Returns a function after which the answer is no longer wanted. */
+/** Requests one node's status. Returns a function that cancels the request. */
 export type RequestStatus = (address: string, answered: (answer: NodeAnswer) => void) => () => void
 
 export interface StatusContext {
@@ -21,7 +21,7 @@ export interface StatusContext {
   readonly timeoutMs: number
 }
 
-/** Resolves with one report for each node, in the map's order. The report of a node that is silent until the deadline says so. */
+/** Resolves with one report per node, in shard map order. A node that does not respond in time gets a report with a `TIMEOUT` error. */
 export async function queryAllNodes(
   context: StatusContext,
   options: OperationOptions,
@@ -69,7 +69,7 @@ function reportOf(name: string, clientAddress: string, answer: NodeAnswer): Node
       return { name, clientAddress, status: status as Record<string, unknown>, error: null, features }
     }
   } catch {
-    // The answer is no JSON: it is reported below, as is JSON that is no object.
+    // Invalid JSON falls through to the error below, as does JSON that is not an object.
   }
   const error = new QuorateError('BAD_FRAME', 'not-done', `${clientAddress} sent an invalid status document`)
   return { name, clientAddress, status: null, error, features }

@@ -3,7 +3,7 @@ import { type GroupId, META_GROUP } from '@quorate/protocol'
 import type { TopologyView } from '../api/cluster.ts'
 import type { Topology } from '../route/topology.ts'
 
-/** Returns a copy of what is known now, without the meta group, which holds no keys. */
+/** Returns a snapshot of the known topology. It omits the meta group, which holds no keys. */
 export function topologyView(topology: Topology): TopologyView {
   const { map } = topology
   if (map === null) return { clusterId: '', epoch: 0, nodes: [], shards: [] }

@@ -1,4 +1,4 @@
-// The messages to tracers. The channels are in another file, so that programs without Node's types can import these types.
+// The message types for tracers. The channels are in another file, so that these types can be imported without Node's type declarations.
 import type { OperationEvent } from '../api/options.ts'
 
 /**

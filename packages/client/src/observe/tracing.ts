@@ -1,18 +1,18 @@
-// The channels of `node:diagnostics_channel` that tracers subscribe to. Without a subscriber an operation pays one check.
+// The `node:diagnostics_channel` channels that tracers subscribe to. Without a subscriber, tracing costs one check per operation.
 import { channel, type Channel, tracingChannel, type TracingChannel } from 'node:diagnostics_channel'
 import { type ErrorCode, slotOf } from '@quorate/protocol'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
 import type { CommandTrace } from './traces.ts'
 
-/** Every operation: `tracing:quorate:command:start` and its siblings. */
+/** Traces every operation, on `tracing:quorate:command:start` and the related channels. */
 export const commandChannel: TracingChannel<string, CommandTrace> = tracingChannel('quorate:command')
-/** The events `ready` and `reconnecting`. */
+/** Publishes the `ready` and `reconnecting` events. */
 export const connectChannel: Channel = channel('quorate:connect')
 const retryChannel: Channel = channel('quorate:retry')
 export const topologyChannel: Channel = channel('quorate:topology')
 export const leaderChannel: Channel = channel('quorate:leader')
 
-/** Tells why another attempt of a call begins. */
+/** Publishes a retry and the error code that caused it. */
 export function traceRetry(
   call: { readonly op: string; readonly attempts: number },
   code: ErrorCode | null,
@@ -20,7 +20,7 @@ export function traceRetry(
   if (retryChannel.hasSubscribers) retryChannel.publish({ op: call.op, attempts: call.attempts, code })
 }
 
-/** Runs an operation and traces it. `key` must be a copy that nobody else changes. */
+/** Runs an operation and traces it. `key` must be a private copy that no other code modifies. */
 export function traced<T, Options extends OperationOptions>(
   key: Uint8Array,
   op: OperationEvent['op'],

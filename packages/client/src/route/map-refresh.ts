@@ -1,4 +1,4 @@
-// Fetches a newer shard map, once for all operations that found theirs to be old.
+// Fetches a newer shard map. One refresh serves all operations that found the map outdated.
 import { decodeServerFrame, type ShardMap } from '@quorate/protocol'
 import type { Connection, Timer } from '@quorate/runtime'
 import { CONNECT_STAGGER_MS, MAP_REFRESH_MS_MAX, MAP_REFRESH_MS_MIN, WELCOME_TIMEOUT_MS } from '../limits.ts'
@@ -7,33 +7,33 @@ import { encodeHello } from './hello.ts'
 import type { Topology } from './topology.ts'
 
 export interface MapRefreshOwner {
-  /** Takes the map that a node sent. Throws if it is of another cluster. */
+  /** Receives the map that a node sent. Throws if the map belongs to another cluster. */
   map(map: ShardMap): void
   /** No node has sent a map; nodes of another cluster have answered at the `foreign` addresses. Returns true if another refresh is needed. */
   refreshFailed(foreign: ReadonlySet<string>): boolean
 }
 
 /**
- * A node sends its map when a client connects and when the map changes, never on request. So the refresh makes a connection only for the
- * map that comes with the welcome. It asks one node after the other, at most one each 100 ms however many replies say that the map is old,
- * until one has answered. It does not wait for a silent node before it asks the next: most nodes may be gone from their addresses.
+ * A node sends its map on connect and on every change, but never on request, so a refresh opens a connection just to get the map from the
+ * handshake. It tries the nodes in turn until one responds, at most one every 100 ms regardless of how many replies report an outdated map.
+ * It does not wait for an unresponsive node before trying the next, because most addresses may be obsolete.
  */
 export class MapRefresh {
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #owner: MapRefreshOwner
   readonly #connections = new Set<Connection>()
-  /** The addresses at which this refresh has met another cluster. */
+  /** The addresses at which this refresh found another cluster. */
   readonly #foreign = new Set<string>()
-  /** How many nodes this refresh may still ask. */
+  /** The number of nodes that this refresh has yet to try. */
   #remainingNodes = 0
   #next = 0
-  /** Fires when the next node is to be asked, or when the last one is given up. */
+  /** Fires when the next node should be tried, or when the last node times out. */
   #timer: Timer | null = null
   #lastStart = Number.NEGATIVE_INFINITY
-  /** When the first refresh began since a node last answered, if it has asked all nodes in vain; monotonic ms, else null. */
+  /** The start of the first refresh that failed at every node since a node last responded, in monotonic ms; null if there is none. */
   #failingSince: number | null = null
-  /** From one start to the next at least. It grows while no node answers. */
+  /** The minimum interval between the starts of two refreshes. It grows while no node responds. */
   #pauseMs = MAP_REFRESH_MS_MIN
   #stopped = false
 
@@ -47,7 +47,7 @@ export class MapRefresh {
     return this.#failingSince
   }
 
-  /** Is told that a node answers. */
+  /** Called when any node responds. */
   answered(): void {
     this.#failingSince = null
   }
@@ -107,7 +107,7 @@ export class MapRefresh {
       }
       if (frame.type === 'unwelcome' && frame.code === 'WRONG_CLUSTER') this.#foreign.add(address)
     } catch {
-      // The node is confused, or belongs to another cluster: the next one is asked.
+      // The node sent an invalid frame or belongs to another cluster, so try the next node.
     }
     connection.close()
     this.#failed(connection)

@@ -1,29 +1,32 @@
-// The client's knowledge of the cluster: the shard map, what is newer than the map, the last known leader of each group, and the time of
-// its log clock.
+// The client's view of the cluster: the shard map, slot move hints that are newer than the map, and each group's last known leader and log
+// time.
 import { type ClusterId, type GroupId, type ShardMap, type SlotHint, QuorateError } from '@quorate/protocol'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 
-/** How many groups that the map no longer has are remembered: as many as a cluster has at most. */
+/** How many groups are remembered after their removal from the map. Equals the maximum number of groups in a cluster. */
 const FORMER_GROUPS_MAX = 1_024
 
 interface Route {
-  /** Client address of the leader that a node named or that answered as one; null if none is known: then the candidate is asked. */
+  /** The leader's client address, from a leader hint or from its own answer. While this is null, requests are sent to `candidate`. */
   leader: string | null
-  /** The leader that last answered as one. */
+  /** The address of the last node that answered as the leader. */
   announced: string | null
-  /** Which replica is asked while no leader is known. All calls ask the same one, so that their order is kept. */
+  /** The index of the replica to try while no leader is known. All calls use the same replica, which preserves their order. */
   candidate: number
   time: LogTime | null
-  /** When its leader last answered anything, monotonic ms. */
+  /** When the group's leader last responded, in monotonic ms. */
   answeredAt: number
 }
 
 export class Topology {
   readonly seeds: readonly string[]
   #map: ShardMap | null = null
-  /** Client addresses of the hosts of each group, also of groups that the map no longer has: an open attempt is settled there. */
+  /**
+   * The client addresses of each group's hosts. Includes groups that were removed from the map, because writes with an unknown outcome must
+   * be resolved there.
+   */
   #addresses = new Map<GroupId, readonly string[]>()
-  /** Slots that have left the shard that the map names, and where they went. */
+  /** The new shard of each slot that has moved since the map was issued. */
   readonly #hints = new Map<number, GroupId>()
   readonly #routes = new Map<GroupId, Route>()
 
@@ -44,8 +47,8 @@ export class Topology {
   }
 
   /**
-   * Takes the map if it is newer. Returns whether it was.
-   * @throws QuorateError `WRONG_CLUSTER` for the map of another cluster: a node of that one now has an address that was known here.
+   * Adopts the map if it is newer, and returns whether it was.
+   * @throws QuorateError `WRONG_CLUSTER` if the map belongs to another cluster, one of whose nodes has taken over a known address.
    */
   adopt(map: ShardMap): boolean {
     if (this.#map !== null && map.clusterId !== this.#map.clusterId) {
@@ -68,7 +71,7 @@ export class Topology {
           [group, replicas.flatMap((replica) => clientAddress.get(replica.node) ?? [])] as const,
       ),
     ])
-    // A leader that no longer hosts its group does not lead it. If it stayed here, every attempt would go to it and be refused.
+    // Forget leaders that no longer host their group. Otherwise every attempt would be sent to them and be refused.
     for (const [group, route] of this.#routes)
       if (route.leader !== null && this.#addresses.get(group)?.includes(route.leader) === false)
         route.leader = null
@@ -82,12 +85,12 @@ export class Topology {
   }
 
   /**
-   * Follows a hint for the slots that this client believes to be where they were refused: for any other slot it has newer news. Hints count
-   * until the next map, which may not have them yet: then they are given once more.
+   * Applies a move hint to the slots that this client still routes to `from`; for the other slots, the client has newer information. Hints
+   * last until the next map. If that map does not include the move yet, the node sends the hint again.
    */
   follow({ from, to, leader, slots }: SlotHint): void {
     const isMapped = this.#map?.groups.some(({ group }) => group === to) === true
-    // Only hints know a shard that is newer than the map, and an earlier one may name a leader that has died since.
+    // A shard that is not in the map yet is known only from hints. Use the latest hint's leader, because an earlier leader may have died.
     if (!isMapped && leader !== null) this.#addresses.set(to, [leader])
     if (!this.#addresses.has(to)) return
     for (const slot of slots) if (this.groupOf(slot) === from) this.#hints.set(slot, to)
@@ -99,7 +102,7 @@ export class Topology {
     return [...new Set([...known, ...this.seeds])]
   }
 
-  /** Returns where the next attempt for a group goes; null if the map names no replica. */
+  /** Returns the address for the next attempt at a group; null if the map lists no replica. */
   addressFor(group: GroupId): string | null {
     const { leader, candidate } = this.#route(group)
     if (leader !== null) return leader
@@ -117,7 +120,7 @@ export class Topology {
     return this.#route(group).leader
   }
 
-  /** Notes that the node at `address` answered as the group's leader. Returns true if another one did so last, or none. */
+  /** Records that the node at `address` answered as the group's leader. Returns true if this is a new leader. */
   recordLeader(group: GroupId, address: string): boolean {
     const route = this.#route(group)
     route.leader = address
@@ -126,35 +129,36 @@ export class Topology {
     return true
   }
 
-  /** Notes that the node at `address` said that it does not lead. `hint` is the client address of the leader that it named, if any. */
+  /** Records that the node at `address` is not the leader. `hint` is the leader's client address according to that node, if any. */
   recordNotLeader(group: GroupId, address: string, hint: string | null): void {
     this.avoid(group, address)
     if (hint !== null && hint !== address) this.#route(group).leader = hint
   }
 
-  /** Sends the next attempt elsewhere, as `address` failed to answer. A later answer from there makes it the leader again. */
+  /**
+   * Routes the group's next attempt away from `address`, which failed to answer. A later answer from that node restores it as the leader.
+   */
   avoid(group: GroupId, address: string): void {
     const route = this.#route(group)
     const addresses = this.#addresses.get(group) ?? []
     if (route.leader === address) route.leader = null
     if (addresses[route.candidate % addresses.length] !== address) return
     route.candidate += 1
-    // All hosts have been asked in vain: the slots may have gone back, and nobody here would say so.
+    // Once all hosts have failed, drop the hints to this group. The slots may have moved back, and these hosts would never report that.
     if (route.candidate % addresses.length === group % addresses.length) this.#dropHintsTo(group)
   }
 
-  /** Whether a hint leads to the group, so that a slot may still be on its way there. */
+  /** Whether any move hint points to the group, in which case a slot may still be arriving there. */
   isHintTarget(group: GroupId): boolean {
     for (const to of this.#hints.values()) if (to === group) return true
     return false
   }
 
-  /** Forgets the hints that lead to a group. */
   #dropHintsTo(group: GroupId): void {
     for (const [slot, to] of this.#hints) if (to === group) this.#hints.delete(slot)
   }
 
-  /** The same for all groups, as the node is silent. Each that it led would else wait for a whole attempt before it finds out. */
+  /** Avoids an unresponsive node for all groups. Otherwise each group that it led would have to wait for its own attempt to time out. */
   avoidEverywhere(address: string): void {
     for (const group of this.#addresses.keys()) this.avoid(group, address)
   }

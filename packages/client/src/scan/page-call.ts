@@ -1,15 +1,15 @@
-// One page of a scan on its way: a read that travels alone, to the shard that has the slot at which the scan goes on.
+// The call that fetches one page of a scan: an unbatched read, sent to the shard that owns the slot at which the scan resumes.
 import { type GroupId, type Outcome, quotedKey, type ScanSection } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
 
-/** Which page is wanted. */
+/** Specifies the page to fetch. */
 export interface ScanPageRequest {
   readonly prefix: Uint8Array
-  /** The slot at which the scan goes on. */
+  /** The slot at which the scan resumes. */
   readonly slot: number
-  /** Returns the request for this page, as one group can answer it. */
+  /** Builds the request for this page, limited to the slots of the given group. */
   readonly sectionFor: (group: GroupId) => ScanSection
 }
 
@@ -32,7 +32,7 @@ export class PageCall extends Call {
     })
   }
 
-  /** Returns the same request for all attempts at one group: any of them may be answered, and the answer must fit what is known here. */
+  /** Memoizes the request per group. Any of the attempts may be the one that is answered, so all must request the same slots. */
   sectionFor(group: GroupId): ScanSection {
     const section = this.#sections.get(group) ?? this.#request.sectionFor(group)
     this.#sections.set(group, section)

@@ -1,15 +1,15 @@
-// How far a scan has come: the slots that no page has shown yet, and the place at which it goes on.
+// Tracks a scan's progress: the slots that remain, and the position at which to resume.
 import { type GroupId, limits, QuorateError, type ScanCursor, slotOfPrefix } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 
-/** The first and the last slot of some in a row. */
+/** An inclusive range of slots. */
 export type SlotRange = readonly [first: number, last: number]
 
 const ALL_SLOTS: SlotRange = [0, limits.slots - 1]
 
 /**
- * Each slot is asked for until a page has gone past it, from whichever shard has the slot by then. So an entry that does not change
- * comes exactly once, even if its slot moves to another shard during the scan.
+ * Each slot is requested from its current shard until a page has moved past it. An unchanged entry therefore appears exactly once, even if
+ * its slot moves to another shard during the scan.
  */
 export class ScanProgress {
   readonly #slots: Uint8Array = new Uint8Array(limits.slots / 8)
@@ -23,25 +23,25 @@ export class ScanProgress {
     this.#position = this.#first()
   }
 
-  /** The place at which the scan goes on; null if everything has been shown. */
+  /** The position at which the scan resumes; null once the scan is complete. */
   get position(): ScanCursor | null {
     return this.#position
   }
 
-  /** Returns the group's slots that are still to be shown, from the place on, as a bitmap. */
+  /** Returns a bitmap of the group's remaining slots, starting at the current position. */
   of(group: GroupId, topology: Topology): Uint8Array {
     const from = this.#position?.slot ?? 0
     const slots = new Uint8Array(limits.slots / 8)
     for (let slot = from; slot < limits.slots; slot += 1)
-      // The first slot is always included: the map assigned it to this group, and if that has changed the shard says so.
+      // Always include the first slot. The request was routed by that slot, and the shard refuses it if it has moved since.
       if (hasSlot(this.#slots, slot) && (slot === from || topology.groupOf(slot) === group))
         slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
     return slots
   }
 
   /**
-   * Marks the slots that a page asked for as shown, up to `next`; null marks all of them.
-   * @throws QuorateError `BAD_FRAME` if the page leads back: the scan could show entries twice, or never end.
+   * Marks the requested slots as scanned up to `next`, or all of them if `next` is null.
+   * @throws QuorateError `BAD_FRAME` if the cursor does not advance, because the scan could then repeat entries or never end.
    */
   advance(requested: Uint8Array, next: ScanCursor | null): void {
     if (next !== null && !this.#isAhead(requested, next))
@@ -57,7 +57,7 @@ export class ScanProgress {
     this.#position = next ?? this.#first()
   }
 
-  /** Whether `next` lies in the slots asked for, and behind the present place. */
+  /** Whether the cursor is within the requested slots and after the current position. */
   #isAhead(requested: Uint8Array, { slot, after }: ScanCursor): boolean {
     const position = this.#position
     if (position === null || !hasSlot(requested, slot)) return false

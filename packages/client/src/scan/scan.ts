@@ -1,4 +1,4 @@
-// Goes through all entries whose keys begin with a prefix, page by page.
+// Iterates page by page over all entries whose keys begin with a prefix.
 import { limits, type Page, type Result, type ScannedEntry, type ScanSection } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import type { ScanPageRequest } from './page-call.ts'
@@ -8,25 +8,25 @@ import { type SlotRange, ScanProgress } from './scan-progress.ts'
 export interface FetchedPage {
   readonly page: Page
   readonly section: ScanSection
-  /** Time of the log clock when the page was read, ms. */
+  /** The log clock time at which the page was read, in ms. */
   readonly t: number
-  /** The shard's version counter at that moment. */
+  /** The shard's version counter when the page was read. */
   readonly version: number
 }
 
 export interface ScanSpec<Item> {
   readonly prefix: Uint8Array
-  /** Missing: all slots. */
+  /** Default: all slots. */
   readonly slots?: SlotRange | undefined
-  /** How many entries to show at most. */
+  /** The maximum number of entries to yield. */
   readonly limit: number
   readonly topology: Topology
   readonly fetchPage: (request: ScanPageRequest) => Promise<FetchedPage>
-  /** Returns what the user sees of an entry that was read at `t`; undefined if it is not one of the user's entries. */
+  /** Converts an entry read at log time `t` to the item for the user. Returns undefined to skip the entry. */
   readonly toItem: (entry: ScannedEntry, t: number) => Item | undefined
 }
 
-/** Shows the entries. The next page is asked for when the entries of the last one have been taken, so a user who stops causes no more. */
+/** Yields the entries. A page is fetched only after the previous page has been consumed, so stopping early causes no extra requests. */
 export async function* scanEntries<Item>({
   prefix,
   slots,
@@ -54,7 +54,7 @@ export async function* scanEntries<Item>({
   }
 }
 
-/** Returns the page that a scan was answered with. The link lets no other result through. */
+/** Narrows a scan's result to a page. The link has already rejected any other result type. */
 export function pageIn(result: Result): Page {
   if (result.type === 'page') return result
   throw new Error(`expected a scan page, got ${result.type}`)

@@ -1,13 +1,13 @@
-// Adds one listener to each signal, however many operations it ends: at the eleventh listener Node warns of a leak.
+// Adds a single listener per abort signal, however many operations use the signal, because Node warns of a leak at eleven listeners.
 interface Listener {
-  /** The callbacks of the operations that the signal ends. */
+  /** The abort callbacks of the operations that use the signal. */
   readonly callbacks: Set<() => void>
   readonly abort: () => void
 }
 
 const listeners = new WeakMap<AbortSignal, Listener>()
 
-/** Calls `heard` when the signal is aborted, unless the returned function was called before. */
+/** Calls `callback` when the signal aborts. Returns a function that unsubscribes. */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   const { callbacks: all, abort } = listeners.get(signal) ?? listen(signal)
   all.add(callback)

@@ -3,19 +3,19 @@ import { limits } from '@quorate/protocol'
 
 /** A reading of a group's log clock that came with a reply. */
 export interface LogTime {
-  /** The leader's time L when it answered, ms. */
+  /** The leader's log time (L) when it answered, in ms. */
   readonly leaderTime: number
-  /** When the request of this very reply left, monotonic ms: L may have been read right then. */
+  /** When the request for this reply was sent, in monotonic ms. This is the earliest moment at which `leaderTime` can have been read. */
   readonly sentAt: number
-  /** When the reply arrived, monotonic ms. */
+  /** When the reply arrived, in monotonic ms. */
   readonly receivedAt: number
 }
 
 /**
- * Returns the L of a reply plus the client's own monotonic time from the request of that reply to the deadline. L was read somewhere
- * between the request and the reply. Counting from the request, `notAfter` is never before the deadline. Counting from the reply never
- * overstates L, so the bound `allowed` stays within the 60 s ahead of L that a leader accepts. No wall clock is involved. After a stall
- * past the deadline the result lies in the past: a command that leaves only then must not take effect any more.
+ * Converts a monotonic deadline to log time, without using a wall clock. The leader read `leaderTime` at some point between `sentAt` and
+ * `receivedAt`. Measuring from `sentAt` ensures that `wanted` is never before the deadline. Measuring from `receivedAt` never overestimates
+ * the leader's time, so `allowed` stays within the 60 s lead that a leader accepts. After a stall past the deadline the result is in the
+ * past, because a command that is sent so late must not take effect.
  */
 export function notAfterOf(time: LogTime, now: number, deadlineAt: number): number {
   const wanted = time.leaderTime + (deadlineAt - time.sentAt)
@@ -24,9 +24,10 @@ export function notAfterOf(time: LogTime, now: number, deadlineAt: number): numb
 }
 
 /**
- * Returns the reply that bounds L better from now on. L minus the client's own time lies between `leaderTime - receivedAt` and
- * `leaderTime - sentAt`. A reply that came late, as from a stalled leader, leaves this range wide, and a command could take effect after
- * its deadline by as much. So the smaller upper bound wins, until a reply refutes it: L was moved forward, or another leader's L is ahead.
+ * Returns the reading that bounds the leader's log time more tightly. The offset between that time and the client's clock lies between
+ * `leaderTime - receivedAt` and `leaderTime - sentAt`. A slow reply, for example from a stalled leader, makes this range wide, and a
+ * command could take effect that much after its deadline. The smaller upper bound therefore wins, until a reply contradicts it because the
+ * log time jumped forward or a new leader's time is ahead.
  */
 export function tighterTime(known: LogTime | null, received: LogTime): LogTime {
   if (known === null) return received

@@ -1,17 +1,17 @@
-// Timers that let this process read its sockets before a late timer judges anybody for silence.
+// Timers that let the process read its sockets after a stall, before an overdue timeout blames a node for not responding.
 import { limits } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 
 /**
- * A timer that fires later than this shows that nothing ran here meanwhile, ms: the program computed, or was stopped. Nodes use the same
- * bound.
+ * A timer that fires this many ms late indicates a stall: the event loop was blocked, or the process was paused. Nodes use the same
+ * threshold.
  */
 export const STALL_THRESHOLD_MS: number = limits.heartbeatMs
 
 /**
- * Returns timers whose late callbacks run one turn of the event loop later, after the sockets have been read (docs/internals/time.md,
- * "Stalls"): the answer that a callback would miss may have been waiting there for long. If there is none, the callback is only that one
- * turn later.
+ * Returns timers whose overdue callbacks are deferred by one event loop turn, until the sockets have been read (docs/internals/time.md,
+ * "Stalls"). The response that a timeout is waiting for may already be in a socket buffer. If it is not, the timeout fires only one turn
+ * later.
  */
 export function stallTolerantTimers({
   clock,

@@ -1,16 +1,16 @@
-// The alarms of all operations of a client, over one armed timer. Setting and cancelling an alarm allocates nothing.
+// Multiplexes the alarms of all of a client's operations onto one timer. Setting or cancelling an alarm allocates nothing.
 import type { Clock, Timer, Timers } from '@quorate/runtime'
 import { WHEEL_STEP_MS } from '../limits.ts'
 
-/** More than a delay added to a clock can lose to rounding. */
+/** An upper bound on the floating-point error of adding a delay to a clock reading. */
 const ROUNDING_MS = 0.001
 
 /**
- * An object that the wheel can wake. The object itself is the node in the list of its step, so that nothing else is allocated. Only the
+ * An object that the wheel can wake. It is an intrusive node in its step's linked list, so scheduling it needs no allocation. Only the
  * wheel writes these fields.
  */
 export interface Alarm<Owner> {
-  /** The step at which the alarm rings; null while it is not set. */
+  /** The wheel step at which the alarm fires; null while the alarm is not set. */
   step: AlarmStep<Owner> | null
   previous: Owner | null
   next: Owner | null
@@ -28,11 +28,13 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
   readonly #timers: Timers
   readonly #fire: (alarm: Owner) => void
   readonly #steps = new Map<number, AlarmStep<Owner>>()
-  /** The step whose alarms ring right now. It is no longer in `#steps`, since an alarm may set itself or others to the same step again. */
+  /**
+   * The step whose alarms are firing. It is removed from `#steps` first, because a callback may schedule alarms for the same step again.
+   */
   #firing: AlarmStep<Owner> | null = null
   #timer: Timer | null = null
   #armedStep = Number.POSITIVE_INFINITY
-  /** The end of this turn will look whether the timer is still needed. */
+  /** Whether `#stopIfEmpty` is scheduled for the end of this event loop turn. */
   #isIdleCheckScheduled = false
 
   constructor(clock: Clock, timers: Timers, fire: (alarm: Owner) => void) {
@@ -41,7 +43,7 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
     this.#fire = fire
   }
 
-  /** Sets or moves the alarm: it rings not before `atMs` of the monotonic clock, and at most one step later. */
+  /** Sets or moves the alarm. It fires no earlier than the monotonic time `atMs`, and at most one step later. */
   set(alarm: Owner, atMs: number): void {
     const at = Math.ceil(atMs / WHEEL_STEP_MS)
     if (alarm.step?.step === at) return
@@ -68,15 +70,15 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
   }
 
   /**
-   * An armed timer without an alarm would keep the process alive for nothing. It stays until the end of the turn: whoever calls one
-   * operation after the other sets the next alarm by then, and to arm a timer costs more than the alarm.
+   * Cancels the timer if no alarms remain, so that it does not keep the process alive. This is deferred to the end of the event loop turn,
+   * because a caller that runs operations back to back sets the next alarm by then, and re-arming a timer costs more than setting an alarm.
    */
   readonly #stopIfEmpty = (): void => {
     this.#isIdleCheckScheduled = false
     if (this.#steps.size === 0) this.stop()
   }
 
-  /** Returns every alarm that is set, also those that are about to ring in this turn. */
+  /** Returns every alarm that is set, including alarms that are about to fire in this turn. */
   alarms(): Owner[] {
     const alarms: Owner[] = []
     const steps = this.#firing === null ? this.#steps.values() : [this.#firing, ...this.#steps.values()]
@@ -102,7 +104,7 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
   #tick(): void {
     this.#timer = null
     this.#armedStep = Number.POSITIVE_INFINITY
-    // The clock has fractions of a ms, and the timer that was armed for a step must find that step due.
+    // Allow for rounding errors in fractional ms, so that a timer armed for a step always finds that step due.
     const now = Math.floor((this.#clock.monotonicMs() + ROUNDING_MS) / WHEEL_STEP_MS)
     const due = [...this.#steps.keys()].filter((step) => step <= now).toSorted((one, other) => one - other)
     for (const step of due) this.#fireAll(step)
@@ -113,7 +115,7 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
 
   #fireAll(at: number): void {
     const step = this.#steps.get(at)
-    // An alarm of an earlier step may have cancelled all of this one.
+    // A callback from an earlier step may have cancelled all alarms of this step.
     if (step === undefined) return
     this.#steps.delete(at)
     this.#firing = step
@@ -133,7 +135,7 @@ function append<Owner extends Alarm<Owner>>(step: AlarmStep<Owner>, alarm: Owner
   step.last = alarm
 }
 
-/** Takes the alarm out of its step. It keeps no reference to its neighbours: a finished operation would keep live ones in memory. */
+/** Unlinks the alarm and clears its pointers, so that a finished operation does not keep other operations in memory. */
 function remove<Owner extends Alarm<Owner>>(step: AlarmStep<Owner>, alarm: Owner): void {
   const { previous, next } = alarm
   if (previous === null) step.first = next

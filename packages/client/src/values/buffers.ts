@@ -1,4 +1,4 @@
-// Bytes in values as `Buffer`, for programs that ask for it.
+// Returns binary data in values as `Buffer`, for programs that opt in.
 import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype } from './realm.ts'
@@ -17,15 +17,15 @@ export function checkedBytes(bytes: BytesAs | undefined, otherwise: BytesAs): By
   )
 }
 
-/** Returns the codec, made to bring bytes back as `Buffer`. */
+/** Wraps the codec so that it decodes binary data as `Buffer`. */
 export const withBuffers = (codec: Codec): Codec => ({
   encode: (value) => codec.encode(value),
   decode: (bytes) => buffersIn(codec.decode(bytes)),
 })
 
 /**
- * Returns the decoded value with a `Buffer` over the memory of each byte array. Everything else that a codec of the user may bring stays as
- * it is.
+ * Replaces each byte array in the decoded value with a `Buffer` view of the same memory. Other types that a custom codec may return are
+ * left untouched.
  */
 function buffersIn(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value

@@ -1,27 +1,32 @@
-// A value that is read from the near cache again and again. It is decoded once, and each reader gets it in the cheapest way that lets no
-// reader change what another one sees.
+// A value in the near cache. It is decoded once, and then handed to each reader in the cheapest way that keeps readers from seeing each
+// other's modifications.
 import { ownedCopy, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isArrayPrototype, isObjectPrototype } from './realm.ts'
 import { decodeUserValue } from './value.ts'
 
-/** No codec of this package writes deeper values. */
+/** The built-in codecs never write values that are nested deeper than this. */
 const DEPTH_MAX = 100
 
 /** How the readers of one cache or keyspace get their values. */
 export interface DecodePolicy {
   readonly codec: Codec
-  /** What they get of a value that consists of arrays, plain objects and primitives: the same frozen one, a clone, or one decoded anew. */
+  /**
+   * How a reader receives plain data (arrays, plain objects and primitives): as one shared frozen value, as a clone, or freshly decoded.
+   */
   readonly data: 'share' | 'clone' | 'decode'
 }
 
 export abstract class CachedValue {
-  /** The reading that `#decoded` and `#strategy` belong to. */
+  /** The policy for which `#decoded` and `#strategy` were computed. */
   #policy: DecodePolicy | null = null
   #decoded: unknown
   #strategy: DecodePolicy['data'] = 'decode'
 
-  /** Accounts for the decoded value in place of the last one; undefined stands for none. Returns false if there is no room to keep it. */
+  /**
+   * Reserves cache memory for the decoded value, replacing any earlier reservation; undefined reserves nothing. Returns false if the value
+   * does not fit.
+   */
   protected abstract reserve(decoded: unknown): boolean
 
   /** Returns the value for one reader. `stored` is the same in every call. */
@@ -39,7 +44,7 @@ export abstract class CachedValue {
   }
 }
 
-/** Returns the codec, made to freeze the arrays and plain objects in what it decodes. Bytes cannot be frozen. */
+/** Wraps the codec so that it freezes decoded arrays and plain objects. Byte arrays cannot be frozen. */
 export const withFrozen = (codec: Codec): Codec => ({
   encode: (value) => codec.encode(value),
   decode: (bytes) => freezeAll(codec.decode(bytes), new Set()),
@@ -66,7 +71,7 @@ function isData(value: unknown, depth: number): boolean {
   return depth >= 0 && isPlain(value) && Object.values(value).every((part) => isData(part, depth - 1))
 }
 
-/** Copies each level in one step and then replaces the nested objects, which takes half the time of copying part by part. */
+/** Shallow-copies each level and then replaces the nested objects, which is twice as fast as copying property by property. */
 function cloneOf(value: unknown): unknown {
   if (Array.isArray(value)) {
     const items: unknown[] = value.slice()
@@ -80,7 +85,7 @@ function cloneOf(value: unknown): unknown {
   return clone
 }
 
-/** `seen` ends the cycles that a user's codec may bring. */
+/** `seen` guards against cycles, which a custom codec may produce. */
 function freezeAll(value: unknown, seen: Set<object>): unknown {
   if (!isObject(value) || !isPlain(value) || seen.has(value)) return value
   seen.add(value)

@@ -1,7 +1,7 @@
-// How values become bytes: the interface that users may implement too.
+// The interface for serializing values, which users may also implement.
 import { QuorateError } from '@quorate/protocol'
 
-/** Turns values into bytes and back. Safe integers never reach a codec: they travel as integers, so that `incr` works on them. */
+/** Turns values into bytes and back. Safe integers bypass the codec and are sent as integers, so that `incr` works on them. */
 export interface Codec {
   /** Returns the value's bytes. Throw for a value that `decode` would not restore exactly; the write then fails with `VALUE_INVALID`. */
   encode(value: unknown): Uint8Array
@@ -9,7 +9,10 @@ export interface Codec {
   decode(bytes: Uint8Array): unknown
 }
 
-/** Returns the error for a value that is refused before anything is sent. `path` says where in the value, as `.user.tags[3]`. */
+/**
+ * Returns the error for a value that is refused before anything is sent. `path` locates the problem within the value, for example
+ * `.user.tags[3]`.
+ */
 export function valueInvalid(what: string, path = ''): QuorateError {
   const where = path === '' ? '' : ` at value${path}`
   return new QuorateError(

@@ -1,17 +1,17 @@
-// Estimates the memory of decoded data, as V8 lays it out on a 64-bit machine. The encoded size says little: an empty object is one byte of
-// MessagePack, and 64 bytes in its array.
+// Estimates the heap size of decoded data, based on V8's 64-bit layout. The encoded size is a poor guide: an empty object is one byte of
+// MessagePack, but 64 bytes as an array element on the heap.
 
 const SLOT_BYTES = 8
 const ARRAY_BYTES = 48
-/** An object has room for four properties from the start. */
+/** The base size of an object, which includes four inline property slots. */
 const OBJECT_BYTES = 56
 const INLINE_PROPERTIES = 4
-/** An object with more properties is a hash table, in which each takes three slots, and up to as many stay free. */
+/** An object with more properties than this becomes a hash table, which uses three slots per property and may be half empty. */
 const FAST_PROPERTIES_MAX = 16
 const HASHED_PROPERTY_BYTES = 64
-/** A property name that no other object has needs a hidden class of its own, and a place in the table of strings. */
+/** The cost of a property name that no other object has: a new hidden class and a string table entry. */
 const NEW_NAME_BYTES = 160
-/** A string that is a slice of the decoder's text has a head of 32 bytes. */
+/** The header size of a sliced string, which is the kind that the decoder produces. */
 const STRING_BYTES = 32
 const BOXED_NUMBER_BYTES = 16
 const BIGINT_BYTES = 24
@@ -24,10 +24,10 @@ const WIDE_CHARACTER = /[\u0100-\uffff]/
 const ARRAY_INDEX = /^(?:0|[1-9]\d{0,9})$/
 
 export class HeapSizeEstimator {
-  /** Property names of recent values. Objects share names and hidden classes, so only the first object with a name counts them. */
+  /** Recently seen property names. Objects share names and hidden classes, so only the first object with a name is charged for it. */
   readonly #knownNames = new Set<string>()
 
-  /** Returns the bytes of a primitive, or of a tree of arrays and plain objects. */
+  /** Returns the estimated size in bytes of a primitive, or of a tree of arrays and plain objects. */
   of(value: unknown): number {
     if (typeof value === 'string') return stringBytes(value)
     if (typeof value === 'number') return (value | 0) === value ? 0 : BOXED_NUMBER_BYTES
@@ -71,7 +71,7 @@ function propertyBytes(count: number): number {
   return (count > FAST_PROPERTIES_MAX ? HASHED_PROPERTY_BYTES : SLOT_BYTES) * count
 }
 
-/** Follows the growth of the array that holds these keys: `{ 1000: true }` takes 12 kB. */
+/** Models how V8 grows the backing array for integer keys. For example, `{ 1000: true }` takes 12 kB. */
 function indexBytes(indexes: readonly number[]): number {
   let capacity = 0
   for (const index of indexes) {

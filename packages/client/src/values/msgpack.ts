@@ -7,7 +7,7 @@ const supportedTypes = { bytes: true, nonFinite: true, bigInt: true } as const
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
 export function createMsgpackCodec(): Codec {
-  // `copyBuffers`: byte arrays inside a value get memory of their own. As views they would share it, and keep all of it alive.
+  // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
   const packr = new Packr({ useRecords: false, copyBuffers: true })
   return {
     encode: (value) => packr.pack(plainData(value, supportedTypes)),
@@ -16,9 +16,9 @@ export function createMsgpackCodec(): Codec {
 }
 
 /**
- * Returns bytes from which msgpackr decodes strings with their byte order marks. Without its native part msgpackr passes strings of more
- * than 64 bytes, and nothing else, to a `TextDecoder`, as sub-arrays of what it reads. The decoder drops one byte order mark at the
- * beginning, so the sub-array begins with one more.
+ * Wraps the input so that msgpackr preserves a string's leading byte order mark (BOM). Without its native addon, msgpackr passes strings
+ * over 64 bytes, and nothing else, to a `TextDecoder` as subarrays of the input. That decoder strips one leading BOM, so the wrapper's
+ * `subarray` prepends another.
  */
 function preserveBom(bytes: Uint8Array): Uint8Array {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(BYTE_ORDER_MARK)
@@ -26,9 +26,9 @@ function preserveBom(bytes: Uint8Array): Uint8Array {
     : bytes
 }
 
-/** Bytes whose sub-arrays begin with a second byte order mark if they begin with one. */
+/** A byte array whose `subarray` doubles a leading byte order mark. */
 class BomPreservingBytes extends Uint8Array {
-  /** Copies are plain arrays: they become bytes of the decoded value. */
+  /** Copies must be plain `Uint8Array`s, because they end up in the decoded value. */
   static get [Symbol.species](): typeof Uint8Array {
     return Uint8Array
   }

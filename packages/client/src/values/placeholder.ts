@@ -2,12 +2,12 @@
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, type Value } from '@quorate/protocol'
 
 /**
- * Stands in the place of a lease's end where a loaded value could not be kept: whoever misses the key loads for itself, and does not wait
- * for others. Clients that do not know this take it for a lease that is over.
+ * A special lease expiry time, which marks a key whose loaded value could not be stored. A caller that finds it runs its own loader without
+ * waiting for others. Older clients treat it as an expired lease.
  */
 export const UNCACHEABLE = -1
 
-/** Returns the placeholder of a fill lease that ends at `leaseUntil`, log time, ms. */
+/** Returns the placeholder of a fill lease that expires at `leaseUntil`, in ms on the log clock. */
 export function placeholder(leaseUntil: number): Value {
   const bytes = new Uint8Array(PLACEHOLDER_BYTES)
   bytes.set(PLACEHOLDER_MARK)
@@ -15,7 +15,7 @@ export function placeholder(leaseUntil: number): Value {
   return { type: 'bytes', bytes }
 }
 
-/** Returns when the fill lease of a placeholder ends, log time, ms; null if the value is a user's. */
+/** Returns when a placeholder's fill lease expires, in ms on the log clock; null if the value is not a placeholder. */
 export function leaseUntilIn(value: Value): number | null {
   if (value.type !== 'bytes' || !isPlaceholder(value.bytes)) return null
   const { buffer, byteOffset } = value.bytes

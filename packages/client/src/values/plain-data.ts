@@ -1,24 +1,24 @@
-// Refuses values that would not come back equal, before anything is sent.
+// Rejects values that would not survive a round trip through the codec, before anything is sent.
 import { QuorateError, limits } from '@quorate/protocol'
 import { valueInvalid } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype, copyIntoRealm } from './realm.ts'
 
-/** The kinds of data that a codec can carry and JSON cannot. */
+/** Which types a codec supports beyond those of JSON. */
 export interface SupportedTypes {
   readonly bytes: boolean
   readonly nonFinite: boolean
   readonly bigInt: boolean
 }
 
-/** Deeper data could overflow the stack of an encoder or decoder, here or in another client. */
+/** Deeper nesting could overflow the stack of an encoder or decoder, in this client or another. */
 const DEPTH_MAX = 100
 const INT64_MIN = -(2n ** 63n)
 const UINT64_MAX = 2n ** 64n - 1n
 
 /**
- * Returns the value if the codec will bring it back with the same data. Data of another realm, and objects without a prototype, are copied
- * into ordinary ones of this realm, as encoders recognise objects and bytes by this realm's constructors.
- * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the value has more parts than it may have bytes; `not-done`.
+ * Returns the value if it survives a round trip through the codec. Objects from another realm or without a prototype are copied into
+ * ordinary objects, because encoders recognise objects and bytes by this realm's constructors.
+ * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the number of elements alone exceeds the byte limit; `not-done`.
  */
 export function plainData(value: unknown, supported: SupportedTypes): unknown {
   const check = new PlainDataCheck(supported)
@@ -29,9 +29,12 @@ export function plainData(value: unknown, supported: SupportedTypes): unknown {
 class PlainDataCheck {
   readonly #supported: SupportedTypes
   readonly #ancestors: object[] = []
-  /** The path to the part that is being checked. Only a refusal turns it into text. */
+  /** The path to the element being checked. It is formatted only if the check fails. */
   readonly #path: (string | number)[] = []
-  /** How many parts were checked. Each takes a byte at least, and an object that occurs several times is encoded as often. */
+  /**
+   * The number of elements checked. This is a lower bound on the encoded size, because each takes at least one byte and a repeated object
+   * is encoded every time.
+   */
   #elementCount = 0
   /** Whether a part of the value belongs to another realm, or has no prototype. */
   needsCopy = false
@@ -123,8 +126,8 @@ class PlainDataCheck {
 }
 
 /**
- * Whether an object with this prototype is nothing but data, as results of GraphQL and the groups of a regular expression are. An
- * object of `querystring` has an empty prototype, which has none of its own.
+ * Whether the prototype is null or empty, so that the object is pure data. GraphQL results and regular expression groups have a null
+ * prototype. A `querystring` result has an empty prototype whose own prototype is null.
  */
 function isBare(prototype: unknown): boolean {
   if (prototype === null) return true

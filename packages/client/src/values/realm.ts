@@ -1,10 +1,10 @@
-// Recognises data of other realms, such as the `vm` contexts in which Jest runs tests, where `Object` and `Uint8Array` are other objects.
+// Recognises data from other realms, such as Jest's `vm` contexts, which have their own `Object` and `Uint8Array` constructors.
 import { types } from 'node:util'
 
 /** Whether the value is a `Uint8Array` of any realm. */
 export const isBytes = (value: unknown): value is Uint8Array => types.isUint8Array(value)
 
-/** Whether this is the `Object.prototype` of any realm: only that has no prototype, and these methods of its own. */
+/** Whether this is the `Object.prototype` of any realm, recognised by its null prototype and two of its own methods. */
 export function isObjectPrototype(prototype: unknown): boolean {
   if (prototype === Object.prototype) return true
   if (typeof prototype !== 'object' || prototype === null || Object.getPrototypeOf(prototype) !== null)
@@ -12,7 +12,7 @@ export function isObjectPrototype(prototype: unknown): boolean {
   return Object.hasOwn(prototype, 'isPrototypeOf') && Object.hasOwn(prototype, 'toLocaleString')
 }
 
-/** Whether this is the `Array.prototype` of any realm. That is an array itself; the prototype of a subclass is not. */
+/** Whether this is the `Array.prototype` of any realm. Unlike the prototype of a subclass, `Array.prototype` is itself an array. */
 export function isArrayPrototype(prototype: unknown): boolean {
   if (prototype === Array.prototype) return true
   return (

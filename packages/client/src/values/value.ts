@@ -1,4 +1,4 @@
-// Turns a user's value into what travels, and back.
+// Converts a user's value to its wire format and back.
 import { messageOf } from '@quorate/runtime'
 import { isPlaceholder, limits, decodeLockValue, QuorateError, VACANT, type Value } from '@quorate/protocol'
 import { type Codec, valueInvalid } from './codec.ts'
@@ -20,7 +20,7 @@ const jsonCodec: Codec = {
   decode: (bytes) => JSON.parse(decoder.decode(bytes)) as unknown,
 }
 
-/** Bytes as they are. */
+/** Passes bytes through unchanged. */
 const rawCodec: Codec = {
   encode: (value) => {
     if (!isBytes(value)) throw valueInvalid('a value other than bytes or a safe integer with the raw codec')
@@ -41,7 +41,10 @@ export function resolveCodec(codec: CodecName | Codec | undefined): Codec {
 
 const builtIn = new WeakSet<Codec>()
 
-/** Returns true for a codec of this package. It decodes nothing that a clone would lose, such as two references to one object. */
+/**
+ * Whether the codec is built in. Its results are safe to clone, because they contain nothing that a clone would lose, such as two
+ * references to one object.
+ */
 export const isBuiltIn = (codec: Codec): boolean => builtIn.has(codec)
 
 function codecOf(codec: CodecName | Codec | undefined): Codec {
@@ -64,7 +67,7 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
 }
 
 /**
- * Encodes a value. With every codec a safe integer travels as an integer, so that `incr` works after `set(key, 5)`.
+ * Encodes a value. A safe integer bypasses the codec and is sent as an integer, so that `incr` works after `set(key, 5)`.
  * @throws QuorateError `VALUE_INVALID` or `VALUE_TOO_LARGE`, `not-done`.
  */
 export function encodeUserValue(value: unknown, codec: Codec): Value {
@@ -86,11 +89,11 @@ export function encodeUserValue(value: unknown, codec: Codec): Value {
       'not-done',
       'this byte sequence is reserved for getOrSet placeholders',
     )
-  // These may be the caller's own bytes. The draft copies them before the operation returns to the caller.
+  // `encoded` may be the caller's own array. That is safe, because the operation copies it before returning to the caller.
   return { type: 'bytes', bytes: encoded }
 }
 
-/** Encodes with the codec. A proxy, a getter or a user's codec may throw: that becomes `VALUE_INVALID`. */
+/** Encodes with the codec, and converts exceptions from a proxy, a getter or a custom codec to `VALUE_INVALID`. */
 function encodedBy(codec: Codec, value: unknown): Uint8Array {
   try {
     const encoded: unknown = codec.encode(value)
@@ -109,7 +112,8 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
   try {
     return codec.decode(value.bytes)
   } catch (error) {
-    // The cluster writes a lock's value, so no codec has to know it. A scan or a watch would otherwise end at the first lock.
+    // The value may be a lock, which the cluster writes in a format that codecs need not know. Without this fallback, a scan or watch would
+    // fail at the first lock.
     const claim = decodeLockValue(value.bytes)
     if (claim !== null) return { quorateLock: claim.id, ttl: claim.ttl, holder: claim.holder }
     throw new QuorateError(

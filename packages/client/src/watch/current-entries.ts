@@ -1,4 +1,5 @@
-// The scan of a watch with `current`, and which changes it makes needless (docs/internals/watch.md, "Current entries").
+// Tracks the initial scan of a watch with `current`, and decides which changes that scan makes redundant (docs/internals/watch.md, "Current
+// entries").
 import {
   type GroupId,
   limits,
@@ -18,11 +19,11 @@ export class CurrentEntries {
   readonly shards: Set<GroupId> = new Set()
   readonly #filter: WatchFilter
   readonly #progress: ScanProgress
-  /** For each slot the version of the page that finished it; infinite until one has. */
+  /** For each slot, the version of the page that completed it; Infinity until then. */
   readonly #finishedAt: Float64Array
-  /** For a slot in which pages ended: the last key and the version of each of these pages, in order. */
+  /** The page boundaries that fall inside a slot: the last key and the version of each such page, in order. */
   readonly #ends = new Map<number, { readonly last: Uint8Array; readonly version: number }[]>()
-  /** The entries of the newest page that have not been told, the last one first. */
+  /** The entries of the latest page that have not been emitted yet, in reverse order. */
   #entries: ScannedEntry[] = []
   #t = 0
   #isDone = false
@@ -34,12 +35,12 @@ export class CurrentEntries {
     this.#finishedAt = new Float64Array(slot === null ? limits.slots : 1).fill(Infinity)
   }
 
-  /** Returns the page to ask for; null if all have come. */
+  /** Returns the request for the next page, or null if the scan is complete. */
   nextPageRequest(topology: Topology): ScanPageRequest | null {
     const { position } = this.#progress
     if (position === null || this.#isDone) return null
     const { key: prefix, isPrefix } = this.#filter
-    // A key is the first of all keys that begin with it.
+    // One entry is enough for a single key, because a key sorts before all longer keys that begin with it.
     const limit = isPrefix ? limits.scanEntries : 1
     return {
       prefix,
@@ -80,7 +81,10 @@ export class CurrentEntries {
     return entry === undefined ? null : { entry, t: this.#t }
   }
 
-  /** Whether the change is newer than the page that has passed its key. A later page shows every change that is taken before it is asked for. */
+  /**
+   * Whether the change is newer than the page that covered its key. False if the scan has not reached the key yet, because a later page
+   * will include the change.
+   */
   isNewerThanScan({ key, version }: WatchedChange): boolean {
     const slot = slotOf(key)
     const end = this.#ends.get(slot)?.find(({ last }) => Buffer.compare(key, last) <= 0)

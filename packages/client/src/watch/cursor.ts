@@ -1,11 +1,11 @@
-// The cursor of a watch: where the stream of each shard goes on. Its text is made only when a program asks for it.
+// The cursor of a watch: the position at which each shard's stream resumes. It is serialized lazily, when the program reads it.
 import { crc32 } from 'node:zlib'
 import type { ClusterId, GroupId, WatchFilter, WatchOrigin } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 
 export interface ShardCursor {
   readonly group: GroupId
-  /** Every map from this epoch on has the shard, unless it is retired. */
+  /** The shard is in every map with this epoch or later, until it is retired. */
   readonly knownAt: number
   readonly origin: WatchOrigin
 }
@@ -13,7 +13,7 @@ export interface ShardCursor {
 export interface Cursor {
   /** A hash of the cluster's id. */
   readonly cluster: number
-  /** Empty if a watch cannot go on from here without a gap. */
+  /** Empty if resuming from this cursor has to emit a `gap`. */
   readonly shards: readonly ShardCursor[]
 }
 
@@ -23,7 +23,10 @@ const RADIX = 36
 export const clusterHash = (clusterId: ClusterId | null): number => crc32(clusterId ?? '')
 const filterHash = ({ key, isPrefix }: WatchFilter): string => crc32(key, Number(isPrefix)).toString(RADIX)
 
-/** Returns `w1_CLUSTER_FILTER_SHARD…_CHECKSUM`. A shard is its group, `knownAt`, and a position, a move, or nothing for its birth. */
+/**
+ * Returns `w1_CLUSTER_FILTER_SHARD…_CHECKSUM`. Each SHARD has the group, `knownAt`, and then a position, a move number, or nothing if the
+ * stream starts at the shard's creation.
+ */
 export function cursorText({ cluster, shards }: Cursor, filter: WatchFilter): string {
   const fields = shards.map(({ group, knownAt, origin }) => {
     const place = origin.type === 'after' ? [origin.version, origin.index] : []
@@ -34,7 +37,7 @@ export function cursorText({ cluster, shards }: Cursor, filter: WatchFilter): st
   return `${text}_${crc32(text).toString(RADIX)}`
 }
 
-/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, for a text that no watch of this key or prefix has made. */
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless the cursor came from a watch of the same key or prefix. */
 export function parseCursor(text: unknown, filter: WatchFilter): Cursor {
   const fields = typeof text === 'string' ? text.split('_') : []
   const checksum = fields.pop()
@@ -63,9 +66,11 @@ function numberIn(text: string): number {
 const HINT = 'pass an unmodified cursor from a watch of the same key or prefix, or watch without one'
 const invalidCursor = (): Error => argumentInvalid('not a valid watch cursor', HINT)
 
-/** The cursors of a watch, one after the other. They share their memory, so that a change costs the same with any number of shards. */
+/** The successive cursors of a watch. They share one append-only list, so the cost per change does not depend on the number of shards. */
 export class CursorLog {
-  /** The cursors of all shards, then newer ones of single shards. Invariant: a list is only appended to. */
+  /**
+   * A cursor for every shard, followed by updates for individual shards. Invariant: an array is only appended to or replaced as a whole.
+   */
   #steps: ShardCursor[] = []
   #shards = 0
 
@@ -79,7 +84,7 @@ export class CursorLog {
     this.#steps.push(shard)
   }
 
-  /** Returns a function that lists the shards as they are now, whenever it is called. */
+  /** Returns a function that lazily computes the shard cursors as of this call. */
   snapshot(): () => ShardCursor[] {
     const steps = this.#steps
     const { length } = steps

@@ -1,4 +1,4 @@
-// The streams of one watch as one sequence, in which the changes of each key keep their order while its slot moves (rule 29;
+// Merges the shard streams of one watch into a single sequence, which preserves the order of each key's changes across slot moves (rule 29;
 // docs/internals/watch.md, "Moves of slots").
 import {
   type GroupId,
@@ -12,7 +12,7 @@ import { ShardStream, type StreamOwner, type StreamDeps } from './shard-stream.t
 
 export interface MergedRecord {
   readonly record: WatchedChange | WatchedMove
-  /** The log time at which it was sent. */
+  /** The log time at which the record was sent. */
   readonly t: number
 }
 
@@ -20,18 +20,18 @@ export class MergedStreams {
   readonly cursorLog: CursorLog = new CursorLog()
   readonly #deps: StreamDeps
   readonly #owner: StreamOwner
-  /** A watch of one slot follows the slot; any other has a stream from every shard. */
+  /** The slot of a single-slot watch, which follows that slot from shard to shard. Null if the watch has a stream from every shard. */
   readonly #slot: number | null
   readonly #streams = new Map<GroupId, ShardStream>()
-  /** The streams that have something to take, in the order of their turns. */
+  /** The streams with buffered batches, in round-robin order. */
   readonly #due = new Set<ShardStream>()
-  /** The stream of the last record. Its batch is finished first, so that nothing comes between the changes of a `transact`. */
+  /** The stream that supplied the last record. Its batch is drained first, so that the changes of a `transact` stay together. */
   #activeStream: ShardStream | null = null
   #batchesTaken = 0
-  /** The map that the streams fit; null if they may not. */
+  /** The shard map that the set of streams is known to match; null if `follow` has to check again. */
   #followed: ShardMap | null = null
   readonly #retired = new Set<GroupId>()
-  /** Streams have come or gone since the trail was last reset. */
+  /** Whether streams were added or removed since `cursorLog` was last reset. */
   #haveStreamsChanged = true
 
   constructor(shards: readonly ShardCursor[], deps: StreamDeps, owner: StreamOwner) {
@@ -57,7 +57,7 @@ export class MergedStreams {
     return next !== undefined && 'key' in next
   }
 
-  /** True for a shard that is newer than the map, and will have a stream. */
+  /** Whether the shard still needs a stream, because it is not in the client's map yet. */
   awaits(group: GroupId): boolean {
     return this.#slot === null && !this.#streams.has(group) && !this.#retired.has(group)
   }
@@ -71,8 +71,8 @@ export class MergedStreams {
   }
 
   /**
-   * Adds the shards that are new in the map, and drops those that are retired. If a retired shard had changes that were not taken, the
-   * arrival of their slots at another shard shows it. Returns false if no stream is left.
+   * Adds streams for the map's new shards, and drops the streams of retired shards. Changes missed from a retired shard are detected when
+   * its slots arrive at another shard. Returns false if no stream remains.
    */
   follow(map: ShardMap): boolean {
     if (map === this.#followed) return true
@@ -89,12 +89,12 @@ export class MergedStreams {
     return this.#streams.size > 0
   }
 
-  /** Takes the next record that may be told. Returns null if there is none yet, and `gap` if the order cannot be kept. */
+  /** Takes the next record that may be emitted. Returns null if there is none yet, and `gap` if the order cannot be preserved. */
   take(): MergedRecord | 'gap' | null {
     const taken = this.#activeStream === null ? null : this.#takeFrom(this.#activeStream)
     if (taken !== null) return taken
     this.#activeStream = null
-    // The end of one stream's batch may be what another stream waits for.
+    // Repeat while batches complete, because finishing one stream's batch may unblock another stream.
     for (let before = -1; before !== this.#batchesTaken;) {
       before = this.#batchesTaken
       for (const stream of this.#due) {
@@ -105,7 +105,9 @@ export class MergedStreams {
     return null
   }
 
-  /** Returns null at the end of a batch, which passes the turn on, and at an arrival that has to wait. */
+  /**
+   * Returns null at the end of a batch, so that the next stream gets its turn, and at a slot arrival that must wait for its source stream.
+   */
   #takeFrom(stream: ShardStream): MergedRecord | 'gap' | null {
     const { next: record, t } = stream
     if (record?.type === 'arrived' && !this.#canProceed(stream)) return this.#waitFor(record)
@@ -122,18 +124,24 @@ export class MergedStreams {
     return { record, t }
   }
 
-  /** Slots may arrive once their source has told all that happened to them there, including their own arrival there. */
+  /**
+   * A slot arrival may be consumed once the source shard's stream has delivered everything about those slots, including their earlier
+   * arrival at the source.
+   */
   #canProceed({ group, next }: ShardStream): boolean {
     if (next?.type !== 'arrived' || next.other === group) return true
     const source = this.#streams.get(next.other)
     if (source === undefined) return false
     if (source.version > next.sourceVersion) return true
-    // An arrival takes no version. A step of this move, or of a later one, shows that the source is past the arrival of these slots.
+    // Arrivals do not increment the version, so an equal version is not enough. The source stream must also have reached this move or a
+    // later one, which proves that it is past its own arrival of these slots.
     const ahead = source.next?.type === 'arrived' ? source.next : source
     return ahead.version >= next.sourceVersion && Math.max(ahead.move, source.move) >= next.move
   }
 
-  /** Returns `gap` if the source will never tell what the arrival waits for. */
+  /**
+   * Handles a blocked slot arrival. Returns `gap` if the source shard will never deliver the preceding changes, or null to keep waiting.
+   */
   #waitFor({ other, move }: WatchedMove): 'gap' | null {
     const { topology, links } = this.#deps
     if (other === 0) return 'gap'
@@ -150,7 +158,7 @@ export class MergedStreams {
     } else if (type === 'arrived') {
       for (const former of this.#streams.values()) if (former !== stream) this.#drop(former)
     } else {
-      // The source keeps its stream until the slot has arrived, as the move may be undone.
+      // Keep the source's stream open until the slot has arrived, because the move may be undone.
       this.#add({ group: other, knownAt: move, origin: { type: 'arrival', move } })
     }
   }
@@ -171,7 +179,7 @@ export class MergedStreams {
     this.#haveStreamsChanged = true
   }
 
-  /** Makes the trail show where the streams are. */
+  /** Records the streams' current positions in `cursorLog`. */
   #recordCursor(advanced: ShardStream | null): void {
     if (this.#haveStreamsChanged) this.cursorLog.reset(this.all.map(({ cursor }) => cursor))
     else if (advanced !== null) this.cursorLog.step(advanced.cursor)

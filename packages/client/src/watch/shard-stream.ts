@@ -1,4 +1,4 @@
-// The stream of one watch from one shard. It finds the leader again and again, and keeps what has come until the watch takes it.
+// A watch's stream from one shard. It resubscribes whenever the leader changes, and buffers records until the watch consumes them.
 import {
   type GroupId,
   isAfter,
@@ -22,10 +22,13 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { ShardCursor } from './cursor.ts'
 
-/** 4 MiB: the credit of all streams of a watch, and at least 64 KiB for each. A stream keeps up to twice its credit, and one frame more. */
+/**
+ * The flow control credit of a watch, 4 MiB, divided among its streams with at least 64 KiB each. A stream buffers up to twice its credit
+ * plus one frame.
+ */
 const WATCH_CREDIT_BYTES = 4_194_304
 const STREAM_CREDIT_BYTES_MIN = 65_536
-/** What a record counts beside its key and value. At least what it takes on the wire. */
+/** The overhead charged per record on top of its key and value. It is at least the overhead on the wire. */
 const RECORD_BYTES = 100
 
 export interface StreamDeps {
@@ -39,11 +42,11 @@ export interface StreamDeps {
 
 export interface StreamOwner {
   readonly filter: WatchFilter
-  /** True until the watch has been ready. A full node ends a new watch, and an old one waits for room. */
+  /** True until the watch first becomes ready. At a node's stream limit, a new watch fails, while an established watch keeps retrying. */
   readonly isNew: boolean
-  /** The stream has more to take, or has begun. */
+  /** Called when the stream has started or has received more data. */
   streamUpdated(stream: ShardStream): void
-  /** The stream cannot go on from where it is. */
+  /** Called when the stream cannot resume from its position. */
   lost(): void
   failed(error: unknown): void
 }
@@ -58,29 +61,29 @@ interface Received {
 export class ShardStream implements StreamListener {
   readonly group: GroupId
   readonly knownAt: number
-  /** The slots that the shard served where a stream of all slots began `now`. */
+  /** A bitmap of the slots that the shard served when the stream started. Set only for an all-slots stream with the origin `now`. */
   served: Uint8Array | null = null
-  /** The shard's position after the stream was opened or last asked to `refreshHead`; null until the leader has told it. */
+  /** The shard's latest position, as reported after the stream was opened or `refreshHead` was called; null until the leader reports it. */
   head: WatchProgress | null = null
-  /** The highest number of a move that the shard had seen, as far as the watch has taken the stream. */
+  /** The highest slot move number that the shard had seen, as of the consumed part of the stream. */
   move = 0
   readonly #deps: StreamDeps
   readonly #owner: StreamOwner
-  /** Everything up to here has been taken, and below: has come. */
+  /** `#taken` is the position that the watch has consumed, and `#received` is the position that has arrived from the node. */
   #taken: WatchOrigin
   #received: WatchOrigin
   readonly #queue: Received[] = []
-  /** The next record of the first batch. */
+  /** The index of the next record in the first queued batch. */
   #at = 0
   #queuedBytes = 0
   #address = ''
-  /** Ends the request under way; null if there is none. */
+  /** Cancels the current subscription; null if there is none. */
   #cancel: (() => void) | null = null
   #timer: Timer | null = null
-  /** The stream asks again once the watch has taken enough. */
+  /** True while the stream is paused for backpressure. It resubscribes once the watch has consumed enough. */
   #isPaused = false
   #immediateRetries = 0
-  /** When a node first refused the token since the stream last began, monotonic ms. */
+  /** When a node first refused the token since the last successful subscription, in monotonic ms. */
   #deniedAt: number | null = null
 
   constructor({ group, knownAt, origin }: ShardCursor, deps: StreamDeps, owner: StreamOwner) {
@@ -97,7 +100,7 @@ export class ShardStream implements StreamListener {
     return { group: this.group, knownAt: this.knownAt, origin: this.#taken }
   }
 
-  /** All changes up to this version have been taken; -1 while the stream has no position. */
+  /** All changes up to this version have been consumed; -1 while the stream has no position. */
   get version(): number {
     return this.#taken.type === 'after' ? this.#taken.version : -1
   }
@@ -120,7 +123,7 @@ export class ShardStream implements StreamListener {
     return this.#queue[0]?.t ?? 0
   }
 
-  /** Takes the next record, or the end of its batch. */
+  /** Consumes the next record, or completes the current batch if no records remain in it. */
   take(): void {
     const [batch] = this.#queue
     if (batch === undefined) return
@@ -139,7 +142,7 @@ export class ShardStream implements StreamListener {
     if (this.#isPaused) this.#subscribe()
   }
 
-  /** Asks the leader for a new `head`. */
+  /** Resubscribes to get a new `head` from the leader. */
   refreshHead(): void {
     this.head = null
     this.stop()
@@ -153,7 +156,7 @@ export class ShardStream implements StreamListener {
     this.#isPaused = false
   }
 
-  // Reports of the link (`StreamListener`).
+  // Callbacks from the link (`StreamListener`).
 
   begun(head: WatchProgress, served: Uint8Array | null): void {
     this.#immediateRetries = 0
@@ -205,7 +208,7 @@ export class ShardStream implements StreamListener {
     else this.#subscribeLater()
   }
 
-  /** A node that has not heard of a new token yet changes its mind a moment later. */
+  /** A denial is final only after `TOKEN_PROPAGATION_MS`, because a new token may not have reached the node yet. */
   #isPermanentlyDenied(): boolean {
     const now = this.#deps.runtime.clock.monotonicMs()
     this.#deniedAt ??= now

@@ -1,10 +1,10 @@
-// Finds the place at which a watch without a cursor begins (docs/internals/watch.md, "The start").
+// Finds a consistent starting position for a watch without a cursor (docs/internals/watch.md, "The start").
 import { limits, type WatchedMove } from '@quorate/protocol'
 import type { MergedStreams } from './merged-streams.ts'
 
 /**
- * The streams begin at different moments, and slots may move between them. A slot that two streams cover would have its changes told out of
- * order, and a slot that none covers not at all. The start therefore drops changes until the streams fit together.
+ * The streams start at different times, and slots may move in between. A slot covered by two streams would have its changes emitted out of
+ * order, and a slot covered by none would lose them. The aligner therefore discards changes until exactly one stream covers each slot.
  */
 export class StreamAligner {
   readonly #streams: MergedStreams
@@ -15,16 +15,20 @@ export class StreamAligner {
     this.#streams = streams
   }
 
-  /** Goes on as far as the streams have come. `uncovered`: all have answered, and a slot is on its way or at a shard that the map lacks. */
+  /**
+   * Processes the records received so far. `uncovered` means that all streams have caught up, but a slot is in transit or at a shard that
+   * is not in the map.
+   */
   advance(): 'ready' | 'waiting' | 'uncovered' | 'gap' {
     const { all } = this.#streams
     if (this.#coverage === null) {
       if (all.some(({ head }) => head === null)) return 'waiting'
-      // The leader of a single slot has refused the stream unless it serves the slot.
+      // A single-slot watch needs no alignment, because a leader refuses its stream unless it serves the slot.
       if (all.every(({ served }) => served === null)) return 'ready'
       this.#coverage = new Int16Array(limits.slots)
       for (const { served } of all) if (served !== null) this.#cover(slotsIn(served), 1)
-      // A second head is later than every first one. Up to there each source has told the departures of what another stream began with.
+      // Fetch every head again. The new heads are later than the start of every stream, so by then each source has reported the departure
+      // of any slot that another stream started with.
       if (all.length > 1) for (const stream of all) stream.refreshHead()
     }
     while (!this.#isAligned(this.#coverage)) {

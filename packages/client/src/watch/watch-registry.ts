@@ -21,7 +21,7 @@ export interface WatchRegistryDeps extends StreamDeps {
 
 export class WatchRegistry {
   readonly #deps: WatchRegistryDeps
-  /** Each watch that has not ended, with the function that takes its listeners off. */
+  /** The active watches, each with a function that removes its listeners. */
   readonly #runs = new Map<WatchRun, () => void>()
   #isClosed = false
 
@@ -40,7 +40,8 @@ export class WatchRegistry {
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
     const { operations, events } = this.#deps
     const onUnreadableChange = checkedOnUnreadable(options)
-    // A cursor cannot skip a current entry, so one such entry would hide all others. A single key has no others, and must not seem missing.
+    // By default, a prefix watch reports an unreadable current entry and continues: no cursor can skip that entry, so failing would hide
+    // all the others. A single-key watch fails instead, so that its key does not appear to be missing.
     const emit = (error: QuorateError): void => events.emit('error', { error })
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(

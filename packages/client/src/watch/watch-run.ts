@@ -1,4 +1,4 @@
-// One watch from its start to its end: it begins, tells the current entries if asked to, tells changes, and begins again after a gap.
+// The lifecycle of one watch: it starts, emits the current entries if requested, emits changes, and restarts after a gap.
 import {
   QuorateError,
   type ScannedEntry,
@@ -22,9 +22,9 @@ import { MergedStreams, shardsIn } from './merged-streams.ts'
 import type { ShardStream, StreamOwner, StreamDeps } from './shard-stream.ts'
 import { StreamAligner } from './stream-aligner.ts'
 
-/** How often a watch looks at the map while nothing else happens. */
+/** How often an otherwise idle watch checks the shard map. */
 const POLL_MS = 1_000
-/** Records that a scan lets pass between two pages at most, so that busy keys cannot keep it from its end. */
+/** The maximum number of stream records processed between two scan pages, so that busy keys cannot starve the scan. */
 const RECORDS_BETWEEN_PAGES = 4_000
 
 export interface WatchRunDeps extends StreamDeps {
@@ -38,25 +38,28 @@ export interface WatchSpec {
   readonly current: boolean
   readonly cursor: Cursor | null
   readonly keyOf: (key: Uint8Array) => Key
-  /** Returns undefined for a placeholder. */
+  /** Decodes a value. Returns undefined for a `getOrSet` placeholder. */
   readonly valueOf: (key: Uint8Array, value: Value) => unknown
-  /** Undefined if a current entry that cannot be decoded ends the watch. */
+  /** Handles a current entry that cannot be decoded. If undefined, such an entry ends the watch. */
   readonly onUnreadableEntry: OnUnreadable
-  /** Undefined if a change that cannot be decoded ends the watch. */
+  /** Handles a change that cannot be decoded. If undefined, such a change ends the watch. */
   readonly onUnreadableChange: OnUnreadable
 }
 
 type AnyWatchEvent = WatchEvent<unknown, Key>
 type Resolvers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
 
-/** Tells entries until `current`. No record is taken while a page is under way: the page might be older than a change that was dropped. */
+/**
+ * The scan that emits existing entries before the `current` event. No stream record is consumed while a page is in flight, because the page
+ * might be older than a change that was dropped as redundant.
+ */
 interface Scan {
   readonly entries: CurrentEntries
   readonly abort: AbortController
   isFetching: boolean
-  /** Records taken since the last page. */
+  /** The number of stream records consumed since the last page. */
   passed: number
-  /** All pages have come, and the streams were asked to catch up with them. */
+  /** True once all pages have arrived and the streams are catching up with them. */
   isCatchingUp: boolean
 }
 
@@ -67,23 +70,23 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly #deps: WatchRunDeps
   /** Null once `ready` is settled. */
   #readiness: Resolvers<void> | null = null
-  /** The cursor that the streams will go on from when there is a map. */
+  /** The cursor from which the streams will resume once a shard map is available. */
   #resumeCursor: Cursor | null
-  /** Null while there is no map, before another try, and after the end. */
+  /** Null while there is no shard map, while waiting to retry, and after the watch has ended. */
   #streams: MergedStreams | null = null
-  /** Not null until streams that began `now` fit together. */
+  /** Non-null while streams that started without a cursor are being aligned. */
   #aligner: StreamAligner | null = null
   #scan: Scan | null = null
-  /** A `gap` is told as soon as the new streams are ready. */
+  /** Whether to emit a `gap` as soon as the new streams are ready. */
   #hasGap = false
-  /** A stream is lost, and the watch first tells the rest of the batch in turn: a gap must not cut a `transact`. */
+  /** True if a stream was lost but the rest of the current batch has to be emitted first, because a gap must not split a `transact`. */
   #isLost = false
   #mapEpoch = 0
   #timer: Timer | null = null
-  /** Calls of `next` that wait. */
+  /** Pending calls to `next`. */
   readonly #pendingReads: Resolvers<IteratorResult<AnyWatchEvent>>[] = []
   #end: { error: unknown } | 'done' | null = null
-  /** The cursor at the end. */
+  /** The final cursor, saved when the watch ends. */
   #lastCursor: string | null = null
 
   constructor(spec: WatchSpec, deps: WatchRunDeps) {
@@ -92,7 +95,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.filter = spec.filter
     this.#resumeCursor = spec.cursor
     this.ready = new Promise((resolve, reject) => (this.#readiness = { resolve, reject }))
-    // The iteration throws the same error, and most programs only iterate.
+    // Avoid an unhandled rejection. Most programs only iterate, and the iteration throws the same error.
     this.ready.catch(() => undefined)
   }
 
@@ -125,7 +128,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#finish('done', reason)
   }
 
-  /** Begins the streams if there are none, and lets them follow the map. */
+  /** Starts the streams if there are none, and keeps them in sync with the shard map. */
   readonly poll = (): void => {
     if (this.#end !== null) return
     const { topology, links } = this.#deps
@@ -151,7 +154,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#advance()
   }
 
-  // Reports of the streams (`StreamOwner`).
+  // Callbacks from the streams (`StreamOwner`).
 
   streamUpdated(stream: ShardStream): void {
     this.#streams?.streamUpdated(stream)
@@ -167,7 +170,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       this.#hasGap = true
       return this.#begin()
     }
-    // Nothing was promised yet. Most likely the map is behind a move.
+    // The watch was still starting, so no `gap` is needed. The map most likely predates a slot move, so refresh it and retry.
     this.#deps.links.refresh.request()
     this.#schedulePoll(BACKOFF_MS_MAX)
   }
@@ -203,7 +206,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return topology.map === null ? [] : shardsIn(topology.map)
   }
 
-  /** Does what needs no call of `next`, as a program may wait for `ready` first. */
+  /** Advances the watch's startup even if `next` has not been called, because a program may await `ready` first. */
   #advance(): void {
     const streams = this.#streams
     if (streams === null) return
@@ -251,7 +254,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  /** Returns null if there is nothing to tell yet. Throws what `#eventOf` throws. */
+  /** Returns null if there is nothing to emit yet. Propagates errors from `#eventOf`. */
   #nextEvent(): AnyWatchEvent | null {
     const streams = this.#streams
     const scan = this.#scan
@@ -283,7 +286,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
+  /**
+   * Requests the next page. After the last page, returns the `current` event once every stream has caught up with the scan, so that later
+   * cursors can resume without a scan.
+   */
   #continueScan(scan: Scan, streams: MergedStreams): AnyWatchEvent | null {
     scan.passed = 0
     const spec = scan.entries.nextPageRequest(this.#deps.topology)
@@ -307,7 +313,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
-      // The next look asks again. At once, a call that fails without an attempt would never let the event loop turn.
+      // The next poll retries. An immediate retry of a call that fails fast would starve the event loop.
       scan.isFetching = false
       return
     }
@@ -316,8 +322,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /**
-   * Returns null for a change that the loop does not get. Throws for an undecodable key or value, unless there is an `onUnreadable`, which
-   * may end the watch.
+   * Converts a change to an event, or returns null to skip it. Throws for an undecodable key or value unless `onUnreadable` is given; that
+   * callback may end the watch.
    */
   #eventOf(
     change: ScannedEntry | WatchedChange,
@@ -361,7 +367,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  /** Returns a function that makes the text of the cursor as it is now. Before `current`, and before a `gap` is told, it leads to a gap. */
+  /**
+   * Returns a function that lazily serializes the cursor as of this call. A cursor taken before the `current` event, or while a `gap` is
+   * pending, resumes with a gap.
+   */
   #snapshotCursor(): () => string {
     const { filter } = this
     const resumeCursor = this.#resumeCursor

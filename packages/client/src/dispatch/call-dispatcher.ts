@@ -178,10 +178,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     return false
   }
 
-  /**
-   * Releases the sequence number of an answered or abandoned call. This frees space in the session's window and lets the shard discard the
-   * answer.
-   */
+  /** Releases an answered or abandoned call's sequence number. This frees the session's window and lets the shard discard the answer. */
   #releaseSequence(call: Call): void {
     const { session } = call
     if (session === null) return
@@ -247,10 +244,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     session.used(time.sentAt)
   }
 
-  /**
-   * Records only the node's latency. A stale read may be answered by a follower, so the reply reveals neither the leader nor the leader's
-   * log time.
-   */
+  /** Records only the node's latency. A follower may answer a stale read, so the reply reveals neither the leader nor its log time. */
   staleReadReplied(address: string, roundTripMs: number): void {
     this.#replicas.answered(address, roundTripMs, this.now)
   }
@@ -334,10 +328,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#attempt(call)
   }
 
-  /**
-   * Stops waiting for the latest attempt, so that the next attempt can try another node. An attempt that was already sent may still take
-   * effect.
-   */
+  /** Stops waiting for the latest attempt, so that the next one can try another node. If it was sent, it may still take effect. */
   #timeOutAttempt(call: Call, request: Request): void {
     const { destination } = request
     call.request = null
@@ -415,10 +406,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#replicas.failed(address, this.now)
   }
 
-  /**
-   * Handles a refusal of the call's session or sequence number, and releases the number if that is safe. Returns false if the call failed
-   * instead.
-   */
+  /** Handles a refused session or sequence number, and releases the number if that is safe. Returns false if the call failed instead. */
   #resetSequence(call: Call, request: Request, failure: Failure): boolean {
     const { session, group } = request
     if (session === null) return true
@@ -441,10 +429,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     return this.#topology.isHintTarget(group) && call.groupIn(this.#topology) === group
   }
 
-  /**
-   * Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry has a better chance of
-   * succeeding.
-   */
+  /** Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry may succeed. */
   #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
     // A node that supports move hints will learn the slot's new shard shortly, so refresh only after a repeated refusal. This saves

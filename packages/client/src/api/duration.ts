@@ -1,0 +1,46 @@
+// Lengths of time, as a number of milliseconds or as text with the units of the command line (docs/guide/client.md, "Time to live").
+import { argumentInvalid } from './argument-invalid.ts'
+
+/** A length of time: a number of milliseconds, or text such as `'250ms'`, `'30s'`, `'10m'`, `'1.5h'` or `'7d'`. */
+export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`
+
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/** The unit is required, because half of all readers would take `'60'` for seconds. */
+const DURATION = /^(\d{1,20})(?:\.(\d{1,30}))?(ms|s|m|h|d)$/
+
+/**
+ * Converts a duration to milliseconds. A number is returned as it is, and text is rounded up to whole milliseconds. The caller checks the
+ * range. `name` is the option's name, for the error.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export function durationMs(duration: Duration, name: string): number {
+  return typeof duration === 'number' ? duration : parse(duration, name)
+}
+
+/**
+ * Converts a duration to whole milliseconds from `minMs` to `maxMs`. A fraction is rounded up.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export function checkedDuration(duration: Duration, name: string, minMs: number, maxMs: number): number {
+  const exactMs = durationMs(duration, name)
+  // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
+  const ms = Math.ceil(exactMs) + 0
+  if (exactMs >= 0 && ms >= minMs && ms <= maxMs) return ms
+  throw argumentInvalid(`${name} must be from ${minMs} to ${maxMs} ms, got ${duration}`)
+}
+
+function parse(text: unknown, name: string): number {
+  const [, integer = '', decimals = '', unit = ''] = (typeof text === 'string' && DURATION.exec(text)) || []
+  const factor = unitMs[unit]
+  if (factor === undefined) {
+    const shown = typeof text === 'string' ? JSON.stringify(text) : text === null ? 'null' : typeof text
+    throw argumentInvalid(
+      `${name} must be a number of ms, or a duration such as "250ms", "30s", "10m", "12h" or "7d", got ${shown}`,
+    )
+  }
+  if (decimals === '') return Number(integer) * factor
+  // Integer arithmetic, because `1.1 * 3_600_000` is slightly too large and would be rounded up.
+  const scale = 10n ** BigInt(decimals.length)
+  return Number((BigInt(integer + decimals) * BigInt(factor) + scale - 1n) / scale)
+}

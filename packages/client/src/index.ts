@@ -2,7 +2,7 @@
 export type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from './api/admin.ts'
 export type { Cache } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'
-export type { Duration } from './api/duration.ts'
+export { type Duration, durationMs } from './api/duration.ts'
 export type { GetOrSetOptions, Loader, LoaderContext, WhenAway } from './api/get-or-set-options.ts'
 export type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 export type { LeadOptions, Lock, LockContext, LockedWork, Locking, LockOptions } from './api/lock.ts'

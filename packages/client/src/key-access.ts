@@ -1,6 +1,7 @@
 // The primitive operations from which `update` and `getOrSet` are built.
 import type { Cache } from './api/cache.ts'
 import { conditionOf } from './api/condition.ts'
+import type { Duration } from './api/duration.ts'
 import type { OperationOptions, SetOptions } from './api/options.ts'
 import { ttlOf } from './api/ttl.ts'
 import type { ReadBody } from './calls/operation-body.ts'
@@ -26,7 +27,11 @@ export class KeyAccess {
   }
 
   /** Returns the operations on one key. Each operation is reported to the user's `observer`. */
-  of<V>(key: Uint8Array, { observer }: OperationOptions, read: ReadBody = linearizable): KeyHandle<V> {
+  of<V>(
+    key: Uint8Array,
+    { observer }: OperationOptions<Duration>,
+    read: ReadBody = linearizable,
+  ): KeyHandle<V> {
     const observerOption = observer === undefined ? {} : { observer }
     const cache = this.#cache
     return {

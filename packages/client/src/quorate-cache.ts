@@ -15,6 +15,7 @@ import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import { conditionOf } from './api/condition.ts'
 import { CountingCache } from './api/counting.ts'
+import type { Duration } from './api/duration.ts'
 import { type GetOrSetOptions, type Loader, fillTimes } from './api/get-or-set-options.ts'
 import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -94,7 +95,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     this.admin = options.admin
   }
 
-  get<V = unknown>(key: Key, options: ReadOptions = none): Promise<V | undefined> {
+  get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
     // `get` and `set` avoid `promiseTry`, because its closure would cost as much as all the argument checks.
     try {
       return this.#read(key, options, this.#decoder.value as AnswerMapper<V | undefined>)
@@ -103,27 +104,27 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     }
   }
 
-  getEntry<V = unknown>(key: Key, options: ReadOptions = none): Promise<Entry<V> | undefined> {
+  getEntry<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<Entry<V> | undefined> {
     return promiseTry(() =>
       this.#read(key, options, this.#decoder.entry as AnswerMapper<Entry<V> | undefined>),
     )
   }
 
-  #read<T>(key: Key, options: ReadOptions, map: AnswerMapper<T>): Promise<T> {
+  #read<T>(key: Key, options: ReadOptions<Duration>, map: AnswerMapper<T>): Promise<T> {
     const body = options === none ? this.#defaultRead : this.#readBody(options)
     return (
       this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
   }
 
-  #readBody(options: ReadOptions): ReadBody {
+  #readBody(options: ReadOptions<Duration>): ReadBody {
     const { consistency, isNear } = this.#options
     return { op: 'get', how: relaxedReadOf(options, consistency), isNear }
   }
 
-  set(key: Key, value: unknown, options?: UnconditionalSetOptions): Promise<Written>
-  set<V = unknown>(key: Key, value: V, options: SetOptions): Promise<ConditionalResult<V>>
-  set(key: Key, value: unknown, options: SetOptions = none): Promise<ConditionalResult> {
+  set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
+  set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
+  set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
     try {
       const condition = conditionOf(options)
       const encoded = encodeUserValue(value, this.#codec)
@@ -139,26 +140,26 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     }
   }
 
-  del(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  del<V = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<V>>
-  del(key: Key, options: DelOptions = none): Promise<boolean | ConditionalResult> {
+  del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     return promiseTry(() =>
       this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
     )
   }
 
-  touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
-  touch<V = unknown>(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<V>>
-  touch(key: Key, ttl: number, options: DelOptions = none): Promise<boolean | ConditionalResult> {
+  touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     return promiseTry(() => {
       const condition = conditionOf(options)
       return this.#write(key, { op: 'touch', condition, ttl: checkedTtl(ttl) }, options, touched)
     })
   }
 
-  persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  persist<V = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<V>>
-  persist(key: Key, options: DelOptions = none): Promise<boolean | ConditionalResult> {
+  persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     return promiseTry(() =>
       this.#write(key, { op: 'persist', condition: conditionOf(options) }, options, touched),
     )
@@ -167,14 +168,17 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   #write<T>(
     key: Key,
     body: KeyCommandBody,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     unconditional: AnswerMapper<T>,
   ): Promise<T | ConditionalResult> {
     const map = body.condition.type === 'always' ? unconditional : this.#decoder.conditional
     return this.#operations.run<T | ConditionalResult>(key, body, options, map)
   }
 
-  transact(changes: Iterable<Change>, options: OperationOptions = none): Promise<Transacted> {
+  transact(
+    changes: Iterable<Change<unknown, Duration>>,
+    options: OperationOptions<Duration> = none,
+  ): Promise<Transacted> {
     return promiseTry(() => {
       const wanted = wireChanges(changes, this.#codec)
       const [{ key }] = wanted as [WireChange]
@@ -192,7 +196,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   async getMany<V = unknown, K extends Key = string>(
     keys: Iterable<K>,
-    options: GetManyOptions = {},
+    options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, V>> {
     const wanted = [...new Set(keys)]
     // Validate the options and all keys before starting any read.
@@ -217,7 +221,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   async setMany<K extends Key = string>(
     entries: Iterable<readonly [K, unknown]>,
-    options: SetManyOptions = {},
+    options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
     // An invalid ttl is not specific to one key, so it rejects the whole call.
     ttlOf(options)
@@ -237,12 +241,18 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return map
   }
 
-  scan<V = unknown>(prefix?: string, options?: ScanOptions): AsyncGenerator<Scanned<V>, void, undefined>
+  scan<V = unknown>(
+    prefix?: string,
+    options?: ScanOptions<Duration>,
+  ): AsyncGenerator<Scanned<V>, void, undefined>
   scan<V = unknown>(
     prefix: Uint8Array,
-    options?: ScanOptions,
+    options?: ScanOptions<Duration>,
   ): AsyncGenerator<Scanned<V, Uint8Array>, void, undefined>
-  scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
+  scan(
+    prefix: Key = '',
+    options: ScanOptions<Duration> = {},
+  ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
     checkedTimeout(options.timeout, this.#options.timeoutMs)
     const onUnreadable = checkedOnUnreadable(options)
     const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
@@ -279,11 +289,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
-    options: OperationOptions = {},
+    options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean | QuorateError>> {
     const { timeout, signal, observer } = options
     const each = {
-      ...(timeout === undefined ? {} : { timeout: checkedTimeout(timeout, timeout) }),
+      ...(timeout === undefined ? {} : { timeout: checkedTimeout(timeout, this.#options.timeoutMs) }),
       ...(signal === undefined ? {} : { signal }),
       ...(observer === undefined ? {} : { observer }),
     }
@@ -297,7 +307,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   async update<V = unknown>(
     key: Key,
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
-    options: UpdateOptions = {},
+    options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
     const { ttl, attempts, evict } = options
     // Validate all options before `change` runs.
@@ -310,21 +320,29 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return scopes.run({ timeoutMs, signal: options.signal }, (scope) => updateKey(update, scope))
   }
 
-  lock(name: Key, options?: LockOptions): Promise<Lock>
+  lock(name: Key, options?: LockOptions<Duration>): Promise<Lock>
   lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
-  lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
-  lock(name: Key, second?: LockOptions | LockedWork<unknown>, third?: LockedWork<unknown>): Promise<unknown> {
+  lock<Result>(
+    name: Key,
+    options: LockOptions<Duration> | undefined,
+    work: LockedWork<Result>,
+  ): Promise<Result>
+  lock(
+    name: Key,
+    second?: LockOptions<Duration> | LockedWork<unknown>,
+    third?: LockedWork<unknown>,
+  ): Promise<unknown> {
     return this.#options.locks.lock(name, second, third)
   }
 
-  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void> {
+  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     return this.#options.locks.lead(name, work, options)
   }
 
-  keyspace<V>(prefix: string, options: KeyspaceOptions = {}): Keyspace<V> {
+  keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    const { ttl, codec, bytes, consistency, near = true, frozen = false } = options
-    if (ttl !== undefined) checkedTtl(ttl)
+    const { codec, bytes, consistency, near = true, frozen = false } = options
+    const ttl = options.ttl === undefined ? undefined : checkedTtl(options.ttl)
     const own = {
       codec: codec === undefined ? this.#codec : resolveCodec(codec),
       bytes: checkedBytes(bytes, this.#options.bytes),
@@ -339,7 +357,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return new PrefixedCache<V>(cache, this.#operations, prefix, ttl)
   }
 
-  async health(options: OperationOptions = {}): Promise<Health> {
+  async health(options: OperationOptions<Duration> = {}): Promise<Health> {
     return healthOf(await this.status(options), this.#options.topology)
   }
 
@@ -351,7 +369,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return this.#options.events.on(type, listener)
   }
 
-  async getOrSet<V = unknown>(key: Key, loader: Loader<V>, options: GetOrSetOptions = {}): Promise<V> {
+  async getOrSet<V = unknown>(
+    key: Key,
+    loader: Loader<V>,
+    options: GetOrSetOptions<Duration> = {},
+  ): Promise<V> {
     const { timeoutMs: timeoutDefault, scopes, revalidations, waiters, events } = this.#options
     const times = fillTimes(options, checkedTimeout(options.timeout, timeoutDefault))
     const body = this.#fillRead(options)
@@ -379,14 +401,14 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   }
 
   /** Returns the read that `getOrSet` uses. It is never a stale read, which could reload an existing value or return a deleted one. */
-  #fillRead({ consistency }: GetOrSetOptions): ReadBody {
+  #fillRead({ consistency }: GetOrSetOptions<Duration>): ReadBody {
     if (checkedConsistency(consistency, 'lease') === 'stale')
       throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')
     const isLease = (consistency ?? this.#options.consistency) === 'lease'
     return this.#readBody({ consistency: isLease ? 'lease' : 'linearizable' })
   }
 
-  async status(options: OperationOptions = {}): Promise<readonly NodeReport[]> {
+  async status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
     if (this.#closing !== null) throw new QuorateError('CLOSED', 'not-done', 'the client was closed')
     const { runtime, calls, topology, timeoutMs } = this.#options
     const requestStatus: RequestStatus = (address, answered) =>
@@ -394,10 +416,14 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options)
   }
 
-  async close({ timeout }: CloseOptions = none): Promise<void> {
+  async close({ timeout }: CloseOptions<Duration> = none): Promise<void> {
     if (timeout !== undefined && this.#closing === null) {
       const { scopes, runtime } = this.#options
-      await waitUntilIdle([this.#operations, scopes], runtime.timers, checkedTimeout(timeout, timeout))
+      await waitUntilIdle(
+        [this.#operations, scopes],
+        runtime.timers,
+        checkedTimeout(timeout, this.#options.timeoutMs),
+      )
     }
     this.#closing ??= this.#close()
     return this.#closing

@@ -407,12 +407,12 @@ test('keys, ttls, leases and stale parts that are none are refused, and nothing 
   const load = () => (calls += 1)
   for (const key of ['', 'k'.repeat(1_025), '\ud800'])
     expect(await ending(run(cache.getOrSet(key, load)))).toMatchObject({ code: 'KEY_INVALID' })
-  const wrong = [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 1e300]
+  const wrong = [0, 0.5, -1, Number.NaN, Number.POSITIVE_INFINITY, 1e300]
   const options = [
     ...wrong.map((ttl) => ({ ttl })),
     ...wrong.map((lease) => ({ lease })),
     { lease: 60_001 },
-    ...wrong.slice(1).map((staleWhileRevalidate) => ({ ttl: 5, staleWhileRevalidate })),
+    ...wrong.slice(2).map((staleWhileRevalidate) => ({ ttl: 5, staleWhileRevalidate })),
     { staleWhileRevalidate: 5 },
     { timeout: Number.NaN },
   ]

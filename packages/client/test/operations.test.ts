@@ -60,7 +60,7 @@ test('a ttl that is no whole number of ms up to ten years is refused before anyt
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   const wrong = { code: 'ARGUMENT_INVALID', outcome: 'not-done' }
-  for (const ttl of [0, -1, 1.5, Number.NaN, Infinity, 315_576_000_001, '60' as unknown as number]) {
+  for (const ttl of [0, -1, 0.5, Number.NaN, Infinity, 315_576_000_001, '60' as unknown as number]) {
     await expect(time.until(cache.set('key', 1, { ttl }))).rejects.toMatchObject(wrong)
     await expect(time.until(cache.touch('key', ttl))).rejects.toMatchObject(wrong)
     await expect(time.until(cache.setMany([['key', 1]], { ttl }))).rejects.toMatchObject(wrong)

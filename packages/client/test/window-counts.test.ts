@@ -35,7 +35,7 @@ test('a ttl holds where the count begins, and a count that is there keeps what i
   expect(await time.until(ending(cache.incr('name', 1, { ttl: TTL })))).toMatchObject({
     code: 'NOT_A_NUMBER',
   })
-  for (const ttl of [0, 1.5, '60' as unknown as number])
+  for (const ttl of [0, 0.5, '60' as unknown as number])
     expect(await time.until(ending(cache.incr('visits', 1, { ttl })))).toMatchObject({
       code: 'ARGUMENT_INVALID',
     })

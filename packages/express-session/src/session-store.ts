@@ -1,15 +1,15 @@
 // A store for express-session that keeps sessions in Quorate.
 import { callbackify } from 'node:util'
-import type { Cache } from '@quorate/client'
+import { type Cache, type Duration, durationMs } from '@quorate/client'
 import session from 'express-session'
 import { Sessions } from './sessions.ts'
 
 /** Options of {@link QuorateSessionStore}. */
-export interface QuorateSessionStoreOptions {
+export interface QuorateSessionStoreOptions<Time extends Duration = number> {
   /** Prefix of all keys in the cluster. Default `session:`. Stores with the same prefix share their sessions. */
   readonly prefix?: string
-  /** Lifetime of a session whose cookie has no `maxAge`, in ms from its last use. Default: one day. */
-  readonly ttl?: number
+  /** Lifetime of a session whose cookie has no `maxAge`, from its last use, in ms or as in `'12h'`. Default: one day. */
+  readonly ttl?: Time
 }
 
 type Callback<Value = unknown> = (error?: unknown, value?: Value) => void
@@ -32,9 +32,12 @@ export class QuorateSessionStore extends session.Store {
    * @param cache The client from `connect`.
    * @param options The prefix of the store's keys, and the default lifetime.
    */
-  constructor(cache: Cache, { prefix = 'session:', ttl = DAY_MS }: QuorateSessionStoreOptions = {}) {
+  constructor(
+    cache: Cache,
+    { prefix = 'session:', ttl = DAY_MS }: QuorateSessionStoreOptions<Duration> = {},
+  ) {
     super()
-    this.#sessions = new Sessions(cache, prefix, ttl)
+    this.#sessions = new Sessions(cache, prefix, Math.ceil(durationMs(ttl, 'ttl')))
   }
 
   /** Reads a session. The callback gets null if the session does not exist. */

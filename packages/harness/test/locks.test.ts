@@ -286,7 +286,7 @@ test('invalid arguments are refused before anything is sent', async () => {
   const { cache } = await programIn(await faultFreeWorld())
   const invalid = [
     { ttl: 999 },
-    { ttl: 1_000.5 },
+    { ttl: 999.5 },
     { timeout: -1 },
     { timeout: Number.NaN },
     { holder: 'x'.repeat(256) },

@@ -1,14 +1,22 @@
 // A driver for unstorage that keeps its items in Quorate.
 import { types } from 'node:util'
-import { type Cache, type Entry, isWriteRefused, type Keyspace, QuorateError } from '@quorate/client'
+import {
+  type Cache,
+  type Duration,
+  durationMs,
+  type Entry,
+  isWriteRefused,
+  type Keyspace,
+  QuorateError,
+} from '@quorate/client'
 import type { Driver, StorageMeta, StorageValue, TransactionOptions } from 'unstorage'
 
 /** Options of {@link quorateDriver}. */
-export interface QuorateDriverOptions {
+export interface QuorateDriverOptions<Time extends Duration = number> {
   /** Prefix of all keys in the cluster. Default `unstorage`. */
   readonly base?: string
-  /** Time to live, in seconds, of items that are set without their own `ttl`. Default: items do not expire. */
-  readonly ttl?: number
+  /** Time to live, in seconds or as in `'10m'`, of items that are set without their own `ttl`. Default: items do not expire. */
+  readonly ttl?: Time
 }
 
 /** How many keys `clear` deletes together. */
@@ -25,7 +33,7 @@ const TEN_YEARS_MS = 3_650 * 86_400_000
  */
 export function quorateDriver(
   cache: Cache,
-  { base = 'unstorage', ttl }: QuorateDriverOptions = {},
+  { base = 'unstorage', ttl }: QuorateDriverOptions<Duration> = {},
 ): Driver<QuorateDriverOptions, Cache> {
   const items: Keyspace<StorageValue> = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer' })
   const set = async (key: string, value: unknown, options: TransactionOptions = {}): Promise<void> => {
@@ -45,7 +53,10 @@ export function quorateDriver(
   return {
     name: 'quorate',
     flags: { ttl: true },
-    options: { base, ...(ttl === undefined ? {} : { ttl }) },
+    options: {
+      base,
+      ...(ttl === undefined ? {} : { ttl: hasUnit(ttl) ? durationMs(ttl, 'ttl') / 1000 : ttl }),
+    },
     getInstance: () => cache,
     hasItem: async (key) => (await items.getEntry(key)) !== undefined,
     getItem: async (key) => (await items.get(key)) ?? null,
@@ -101,14 +112,18 @@ const asStored = (value: unknown): StorageValue =>
 /** Adds a missing colon: the base `a` holds `a:b` and not `ab`. A storage gives the colon, direct callers of the driver may not. */
 const baseOf = (prefix = ''): string => (prefix === '' || prefix.endsWith(':') ? prefix : `${prefix}:`)
 
+/** Text without a unit, as from an environment variable, counts as seconds. */
+const hasUnit = (ttl: unknown): ttl is Exclude<Duration, number> =>
+  typeof ttl === 'string' && /\d(?:ms|[smhd])$/.test(ttl)
+
 /**
- * Turns seconds into ms, rounded up; undefined for no end; 0 if the item is over already. As with other drivers, a ttl of 0 and one that
- * is no number mean no end. Nitro gives -1 for items that are not to be kept.
+ * Turns seconds or a duration into ms, rounded up; undefined for no end; 0 if the item is over already. As with other drivers, a ttl of
+ * 0 and one that is no number mean no end. Nitro gives -1 for items that are not to be kept.
  */
 function toTtlMs(ttl: unknown): number | undefined {
-  const ms = Number(ttl ?? 0) * 1000
+  const ms = hasUnit(ttl) ? durationMs(ttl, 'ttl') : Number(ttl ?? 0) * 1000
   if (ms === 0 || Object.is(ttl, Number.NaN) || ms > TEN_YEARS_MS) return undefined
-  // Text that is no number becomes `NaN`, which the cache refuses.
+  // Any other value that is no number becomes `NaN`, which the cache refuses.
   return Math.max(0, Math.ceil(ms))
 }
 

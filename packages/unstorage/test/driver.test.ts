@@ -126,9 +126,9 @@ test(
 )
 
 test(
-  'a ttl is in seconds, of the item before that of the driver, and the item’s meta tells it',
+  'a ttl is in seconds or a duration, of the item before that of the driver, and the item’s meta tells it',
   inTime(async () => {
-    const brief = createStorage({ driver: quorateDriver(virtual.cache, { base: 'brief', ttl: 3_600 }) })
+    const brief = createStorage({ driver: quorateDriver(virtual.cache, { base: 'brief', ttl: '1h' }) })
     await brief.setItem('long', 1)
     await brief.setItem('short', 1, { ttl: 0.2 })
     await brief.setItem('stays', 1, { ttl: 0 })

@@ -3,6 +3,7 @@ import { type ClusterView, type ErrorCode, type Operation, QuorateError, limits 
 import type { Timer } from '@quorate/runtime'
 import type { AdminOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import type { Duration } from '../api/duration.ts'
 import { checkedTimeout } from '../api/options.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Links } from '../link/links.ts'
@@ -57,7 +58,10 @@ export class AdminRpcClient {
    * Carries out an operation. A change goes to a node that has just answered a view, as one that a silent node takes ends as `unknown`; and once
    * only, as made twice it could undo what somebody else did in between. @throws QuorateError
    */
-  async operate(operation: Operation, { timeout, signal }: AdminOptions): Promise<ClusterView | null> {
+  async operate(
+    operation: Operation,
+    { timeout, signal }: AdminOptions<Duration>,
+  ): Promise<ClusterView | null> {
     const json = encodeOperation(operation)
     const isView = operation.do === 'view'
     const timeoutMs = checkedTimeout(timeout, this.#context.timeoutMs)

@@ -9,6 +9,7 @@ import {
 } from '@quorate/protocol'
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import { type Duration, durationMs } from '../api/duration.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
@@ -25,15 +26,15 @@ export class ClusterAdmin implements Admin {
     this.#rpc = new AdminRpcClient(context)
   }
 
-  view(options: AdminOptions = {}): Promise<ClusterView> {
+  view(options: AdminOptions<Duration> = {}): Promise<ClusterView> {
     return this.#requestView({ do: 'view', onlyLooks: true }, options)
   }
 
-  async plan(change: PlanChange = {}, options: AdminOptions = {}): Promise<ClusterView> {
+  async plan(change: PlanChange = {}, options: AdminOptions<Duration> = {}): Promise<ClusterView> {
     return this.#requestView({ do: 'view', change: checkedChange(change), onlyLooks: true }, options)
   }
 
-  async apply(change: PlanChange, options: ApplyOptions = {}): Promise<ClusterView> {
+  async apply(change: PlanChange, options: ApplyOptions<Duration> = {}): Promise<ClusterView> {
     const { basis } = options
     // A basis that is something else would be lost in JSON, and the change made unconditionally.
     if (basis !== undefined && typeof basis !== 'string')
@@ -44,17 +45,17 @@ export class ClusterAdmin implements Admin {
     return this.#requestView({ do: 'change', change: checkedChange(change), ...condition }, options)
   }
 
-  async drain(node: string, options?: AdminOptions): Promise<ClusterView> {
+  async drain(node: string, options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ drain: [checkedNode(node)] }, options)
   }
 
-  async undrain(node: string, options?: AdminOptions): Promise<ClusterView> {
+  async undrain(node: string, options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ undrain: [checkedNode(node)] }, options)
   }
 
   async removeNode(
     node: string,
-    options: AdminOptions & { readonly lost?: boolean } = {},
+    options: AdminOptions<Duration> & { readonly lost?: boolean } = {},
   ): Promise<ClusterView> {
     const lost = options.lost === true ? { lost: true } : {}
     return this.#requestView({ do: 'remove', node: checkedNode(node), ...lost }, options)
@@ -63,62 +64,67 @@ export class ClusterAdmin implements Admin {
   async label(
     node: string,
     labels: Readonly<Record<string, string | null>>,
-    options?: AdminOptions,
+    options?: AdminOptions<Duration>,
   ): Promise<ClusterView> {
     // A computed key: a node may be called `__proto__`.
     return this.apply({ labels: { [checkedNode(node)]: labels } }, options)
   }
 
-  setCopies(copies: Copies, options?: AdminOptions): Promise<ClusterView> {
+  setCopies(copies: Copies, options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ copies }, options)
   }
 
-  pause(options?: AdminOptions): Promise<ClusterView> {
+  pause(options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ paused: true }, options)
   }
 
-  resume(options?: AdminOptions): Promise<ClusterView> {
+  resume(options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ paused: false }, options)
   }
 
-  cancel(options?: AdminOptions): Promise<ClusterView> {
+  cancel(options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ moves: [] }, options)
   }
 
-  async transferLeader(shard: number, node?: string, options: AdminOptions = {}): Promise<void> {
+  async transferLeader(shard: number, node?: string, options: AdminOptions<Duration> = {}): Promise<void> {
     if (!Number.isSafeInteger(shard) || shard < 0)
       throw argumentInvalid(`shard must be a non-negative integer, got ${String(shard)}`)
     const to = node === undefined ? {} : { to: checkedNode(node) }
     await this.#rpc.operate({ do: 'transfer', group: shard, ...to }, options)
   }
 
-  async createToken(name: string, { rights, prefixes = [] }: Grant, options?: AdminOptions): Promise<string> {
+  async createToken(
+    name: string,
+    { rights, prefixes = [] }: Grant,
+    options?: AdminOptions<Duration>,
+  ): Promise<string> {
     const secret = Buffer.from(this.#context.runtime.random.bytes(TOKEN_BYTES)).toString('base64url')
     const hash = tokenHash(secret)
     await this.apply({ tokens: { add: [{ name, hash, rights, prefixes }] } }, options)
     return secret
   }
 
-  revokeToken(name: string, options?: AdminOptions): Promise<ClusterView> {
+  revokeToken(name: string, options?: AdminOptions<Duration>): Promise<ClusterView> {
     return this.apply({ tokens: { revoke: [name] } }, options)
   }
 
-  async settled({ signal, timeout, onProgress }: SettledOptions = {}): Promise<ClusterView> {
-    if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0))
-      throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
-    return this.#context.scopes.run({ timeoutMs: timeout ?? Number.POSITIVE_INFINITY, signal }, (scope) =>
-      this.#untilSettled(scope, onProgress),
-    )
+  async settled({ signal, timeout, onProgress }: SettledOptions<Duration> = {}): Promise<ClusterView> {
+    const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : durationMs(timeout, 'timeout')
+    if (!(timeoutMs > 0)) throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
+    return this.#context.scopes.run({ timeoutMs, signal }, (scope) => this.#untilSettled(scope, onProgress))
   }
 
-  async #requestView(operation: Operation, options: AdminOptions): Promise<ClusterView> {
+  async #requestView(operation: Operation, options: AdminOptions<Duration>): Promise<ClusterView> {
     const view = await this.#rpc.operate(operation, options)
     if (view !== null) return view
     const outcome = operation.do === 'view' ? 'not-done' : 'unknown'
     throw new QuorateError('BAD_FRAME', outcome, 'the node answered without a view of the cluster')
   }
 
-  async #untilSettled(scope: DeadlineScope, onProgress: SettledOptions['onProgress']): Promise<ClusterView> {
+  async #untilSettled(
+    scope: DeadlineScope,
+    onProgress: SettledOptions<Duration>['onProgress'],
+  ): Promise<ClusterView> {
     let view: ClusterView | null = null
     try {
       for (;;) {

@@ -3,6 +3,7 @@ import type { QuorateError, ShardMap } from '@quorate/protocol'
 import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
 import type { Counting } from './counting.ts'
+import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace, KeyspaceOptions } from './keyspace.ts'
 import type { Locking } from './lock.ts'
@@ -43,48 +44,59 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
   /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */
-  get<Value = unknown>(key: Key, options?: ReadOptions): Promise<Value | undefined>
+  get<Value = unknown>(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
-  getEntry<Value = unknown>(key: Key, options?: ReadOptions): Promise<Entry<Value> | undefined>
+  getEntry<Value = unknown>(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined>
   /**
    * Writes the value and resolves with its version. The entry expires after `ttl`. Without a `ttl` it stays until it is deleted or evicted,
    * even if the key had a time to live before. Rejects with `VALUE_INVALID` if the codec could not restore the value exactly, and with
    * `VALUE_TOO_LARGE` above 1 MiB.
    */
-  set(key: Key, value: unknown, options?: UnconditionalSetOptions): Promise<Written>
+  set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /**
    * Writes the value if the condition (`ifVersion`, `ifAbsent` or `ifPresent`) holds. Otherwise the promise still resolves: `applied` is
    * false, and the result has the current entry.
    */
-  set<Value = unknown>(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
+  set<Value = unknown>(
+    key: Key,
+    value: Value,
+    options: SetOptions<Duration>,
+  ): Promise<ConditionalResult<Value>>
   /** Deletes the entry. Resolves with true if there was one. */
-  del(key: Key, options?: UnconditionalOptions): Promise<boolean>
+  del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  del<Value = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
+  del<Value = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   /**
    * Makes the entry expire `ttl` ms from now. The entry keeps its value and gets a new version. Resolves with true if there was an entry.
    * Rejects with `ARGUMENT_INVALID` for a `ttl` that `set` would refuse.
    */
-  touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
+  touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Sets a new time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  touch<Value = unknown>(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
+  touch<Value = unknown>(
+    key: Key,
+    ttl: Duration,
+    options: DelOptions<Duration>,
+  ): Promise<ConditionalResult<Value>>
   /** Removes the entry's time to live, so that it never expires. Resolves with true if there was an entry. */
-  persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
+  persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Removes the time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  persist<Value = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
+  persist<Value = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   /**
    * Applies several changes atomically, for example `[{ op: 'set', key, value }, { op: 'del', key: other, ifVersion }]`. If a condition
    * fails, nothing changes and `applied` is false. The keys must share a slot, so give them the same hash tag, as in `{user7}name`. Rejects
    * with `ARGUMENT_INVALID` if they do not, and with `MIXED_VERSIONS` while a node is too old for transactions.
    */
-  transact(changes: Iterable<Change>, options?: OperationOptions): Promise<Transacted>
+  transact(
+    changes: Iterable<Change<unknown, Duration>>,
+    options?: OperationOptions<Duration>,
+  ): Promise<Transacted>
   /**
    * Reads any number of keys within one `timeout`, and resolves with the keys that exist. Each key is read separately, so the result is not
    * a snapshot. Rejects if any key could not be read.
    */
   getMany<Value = unknown, K extends Key = string>(
     keys: Iterable<K>,
-    options?: GetManyOptions,
+    options?: GetManyOptions<Duration>,
   ): Promise<Map<K, Value>>
   /**
    * Writes each entry separately, and resolves with a result or an error per key. A failed key does not reject the promise. One `timeout`
@@ -92,7 +104,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
    */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, unknown]>,
-    options?: SetManyOptions,
+    options?: SetManyOptions<Duration>,
   ): Promise<Map<K, Written | QuorateError>>
   /** Returns the newest shard map that this client knows: which shard has each slot, and which nodes host each shard. */
   shardMap(): ShardMap
@@ -106,12 +118,12 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
    */
   scan<Value = unknown>(
     prefix?: string,
-    options?: ScanOptions,
+    options?: ScanOptions<Duration>,
   ): AsyncGenerator<Scanned<Value>, void, undefined>
   /** Iterates over the entries whose keys begin with these bytes. Keys are returned as bytes. */
   scan<Value = unknown>(
     prefix: Uint8Array,
-    options?: ScanOptions,
+    options?: ScanOptions<Duration>,
   ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
   /**
    * Emits each change of a key, or of all keys with a prefix: `for await (const change of cache.watch({ prefix: 'user:' }))`. A key's
@@ -126,7 +138,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
   /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
-    options?: OperationOptions,
+    options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>>
   /**
    * Reads the value (undefined on a miss), calls `change`, and writes the result unless another client wrote meanwhile. In that case it
@@ -139,7 +151,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
   update<Value = unknown>(
     key: Key,
     change: (value: Value | undefined) => Value | undefined | PromiseLike<Value | undefined>,
-    options?: UpdateOptions,
+    options?: UpdateOptions<Duration>,
   ): Promise<Updated<Value>>
   /**
    * Resolves with the value. On a miss, it calls `loader` and stores the result. One loader runs per key in the whole cluster, and all
@@ -153,25 +165,29 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
    * that were already waiting when it started share that result, except an `AbortError`; later calls load again. A loaded value that cannot
    * be stored is still returned. If its size or type is the reason, the client emits `error`.
    */
-  getOrSet<Value = unknown>(key: Key, loader: Loader<Value>, options?: GetOrSetOptions): Promise<Value>
+  getOrSet<Value = unknown>(
+    key: Key,
+    loader: Loader<Value>,
+    options?: GetOrSetOptions<Duration>,
+  ): Promise<Value>
   /**
    * Returns a typed view of the keys that begin with `prefix`.
    * @throws QuorateError `KEY_INVALID` for a prefix that no key can begin with, `ARGUMENT_INVALID`.
    */
-  keyspace<Value>(prefix: string, options?: KeyspaceOptions): Keyspace<Value>
+  keyspace<Value>(prefix: string, options?: KeyspaceOptions<Duration>): Keyspace<Value>
   /** Queries every node, and resolves with the state of each node and shard. Does not reject if a node is down. */
-  health(options?: OperationOptions): Promise<Health>
+  health(options?: OperationOptions<Duration>): Promise<Health>
   /** Returns the nodes and shards as this client knows them, without a request. */
   topology(): TopologyView
   /** Calls `listener` at each event of this type, until the returned function is called. Listening to `error` is optional. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void
   /** Fetches the status document of every node in the shard map. */
-  status(options?: OperationOptions): Promise<readonly NodeReport[]>
+  status(options?: OperationOptions<Duration>): Promise<readonly NodeReport[]>
   /**
    * Ends the running operations, each with its outcome, and closes sessions and connections. With a `timeout`, it first waits for the
    * operations. You can call it again, for example to cut that wait short.
    */
-  close(options?: CloseOptions): Promise<void>
+  close(options?: CloseOptions<Duration>): Promise<void>
   /** Closes the client at the end of an `await using` block. */
   [Symbol.asyncDispose](): PromiseLike<void>
 }

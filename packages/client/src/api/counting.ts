@@ -1,6 +1,7 @@
 // Counter operations. They depend on neither the codec nor the value type, so a cache and its keyspaces share one implementation.
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
+import type { Duration } from './duration.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
 import { promiseTry } from './promise-try.ts'
@@ -13,7 +14,7 @@ export interface Counting {
    * counter, so it can be the window of a rate limit. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
    * the sum is not a safe integer; both are `not-done`. A keyspace's `ttl` does not apply.
    */
-  incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
+  incr(key: Key, by?: number, options?: IncrOptions<Duration>): Promise<number>
 }
 
 export interface CommandRunner {
@@ -21,7 +22,7 @@ export interface CommandRunner {
   run<T>(
     key: Key,
     body: CommandBody | CommandSequence,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     map: (answer: { readonly result: Result }) => T,
   ): Promise<T>
 }
@@ -36,7 +37,7 @@ export abstract class CountingCache implements Counting {
     this.#runner = runner
   }
 
-  incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
+  incr(key: Key, by = 1, options: IncrOptions<Duration> = none): Promise<number> {
     return promiseTry(() => increment(this.#runner, key, by, options))
   }
 }
@@ -44,7 +45,12 @@ export abstract class CountingCache implements Counting {
 /** The command that creates a missing counter, so that the counter can be given a ttl. */
 const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
 
-function increment(runner: CommandRunner, key: Key, by: number, options: IncrOptions): Promise<number> {
+function increment(
+  runner: CommandRunner,
+  key: Key,
+  by: number,
+  options: IncrOptions<Duration>,
+): Promise<number> {
   if (!Number.isSafeInteger(by))
     throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
   // `+ 0` turns -0 into 0, because the wire format cannot represent -0.

@@ -1,7 +1,10 @@
 // Lengths of time, as a number of milliseconds or as text with the units of the command line (docs/guide/client.md, "Time to live").
 import { argumentInvalid } from './argument-invalid.ts'
 
-/** A length of time: a number of milliseconds, or text such as `'250ms'`, `'30s'`, `'10m'`, `'1.5h'` or `'7d'`. */
+/**
+ * A length of time: a number of milliseconds, or text such as `'250ms'`, `'30s'`, `'10m'`, `'1.5h'` or `'7d'`. Every method takes both. An
+ * option type has only numbers by default, so that you can compute with its fields; write `SetOptions<Duration>` to allow text.
+ */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
@@ -19,14 +22,14 @@ export function durationMs(duration: Duration, name: string): number {
 }
 
 /**
- * Converts a duration to whole milliseconds from `minMs` to `maxMs`. A fraction is rounded up.
+ * Converts a duration to whole milliseconds from `minMs` to `maxMs`. A fraction is rounded up after the range check, because a `ttl`
+ * of 0.5 was probably meant as seconds.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function checkedDuration(duration: Duration, name: string, minMs: number, maxMs: number): number {
-  const exactMs = durationMs(duration, name)
+  const ms = durationMs(duration, name)
   // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
-  const ms = Math.ceil(exactMs) + 0
-  if (exactMs >= 0 && ms >= minMs && ms <= maxMs) return ms
+  if (ms >= minMs && ms <= maxMs) return Math.ceil(ms) + 0
   throw argumentInvalid(`${name} must be from ${minMs} to ${maxMs} ms, got ${duration}`)
 }
 

@@ -1,24 +1,27 @@
 // The options of `getOrSet`, and their validation.
+import { limits } from '@quorate/protocol'
 import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_FRACTION, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
+import { type Duration, checkedDuration } from './duration.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
 import { checkedTtl } from './ttl.ts'
 
 /** Options of `getOrSet`. */
-export interface GetOrSetOptions extends OperationOptions, TtlOption {
+export interface GetOrSetOptions<Time extends Duration = number>
+  extends OperationOptions<Time>, TtlOption<Time> {
   /**
    * How long a value is still served after its `ttl`, in ms, while one client reloads it in the background. If that loader returns
    * undefined, the old value is deleted. If the loader fails, the client emits `error` and the old value stays until this time is over.
    * Your `signal` does not abort the reload. If you also write the key with `set`, give it a `ttl` that is the sum of both times. Default:
    * an expired value is not served.
    */
-  readonly staleWhileRevalidate?: number | undefined
+  readonly staleWhileRevalidate?: Time | undefined
   /**
-   * How long a load may take before another client loads instead, in whole ms up to 60,000. The value of a slower loader is not stored. If
+   * How long a load may take before another client loads instead, in ms up to 60,000. The value of a slower loader is not stored. If
    * acquiring the lease alone takes longer, no client ever loads. Default: the lease is renewed while any caller in this process waits for
    * the value; if the process dies, other clients load after two fifths of the `timeout`, at most 2 s.
    */
-  readonly lease?: number | undefined
+  readonly lease?: Time | undefined
   /**
    * What to do while the cluster does not answer or refuses writes.
    *
@@ -63,20 +66,19 @@ export interface FillTimes {
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function fillTimes(options: GetOrSetOptions, timeoutMs: number): FillTimes {
-  const { ttl, staleWhileRevalidate: stale, lease, whenAway = 'load' } = options
-  if (ttl !== undefined) checkedTtl(ttl)
-  if (lease !== undefined && !(Number.isSafeInteger(lease) && lease > 0 && lease <= FILL_LEASE_MS_MAX))
-    throw argumentInvalid(`lease must be an integer from 1 to ${FILL_LEASE_MS_MAX} ms, got ${String(lease)}`)
+export function fillTimes(options: GetOrSetOptions<Duration>, timeoutMs: number): FillTimes {
+  const { staleWhileRevalidate = 0, whenAway = 'load' } = options
+  const ttl = options.ttl === undefined ? undefined : checkedTtl(options.ttl)
+  const stale = checkedDuration(staleWhileRevalidate, 'staleWhileRevalidate', 0, limits.ttlMs)
+  const lease =
+    options.lease === undefined ? undefined : checkedDuration(options.lease, 'lease', 1, FILL_LEASE_MS_MAX)
   const leaseMs = lease ?? Math.ceil(Math.min(timeoutMs * FILL_LEASE_FRACTION, FILL_LEASE_MS))
   if (whenAway !== 'load' && whenAway !== 'fail')
     throw argumentInvalid(`whenAway must be "load" or "fail", got ${String(whenAway)}`)
   const loadsIfUnavailable = whenAway === 'load'
   const requestTimeoutMs = loadsIfUnavailable ? timeoutMs / FILL_TIMEOUT_DIVISOR : timeoutMs
   const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, loadsIfUnavailable, requestTimeoutMs }
-  if (stale === undefined || stale === 0) return { ...times, ttl, staleMs: 0 }
+  if (stale === 0) return { ...times, ttl, staleMs: 0 }
   if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate requires a ttl')
-  if (!Number.isSafeInteger(stale) || stale < 0)
-    throw argumentInvalid(`staleWhileRevalidate must be a non-negative integer (ms), got ${String(stale)}`)
   return { ...times, ttl: checkedTtl(ttl + stale), staleMs: stale }
 }

@@ -4,6 +4,7 @@ import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import type { Counting } from './counting.ts'
+import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Locking } from './lock.ts'
 import type {
@@ -25,7 +26,7 @@ import type { Change, Transacted } from './transaction.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
 /** Options of {@link Cache.keyspace}. */
-export interface KeyspaceOptions {
+export interface KeyspaceOptions<Time extends Duration = number> {
   /** How the keyspace's values become bytes. Default: the client's codec. */
   readonly codec?: CodecName | Codec | undefined
   /** The type in which binary data in values is returned: `uint8array` or `buffer`. Default: the client's setting. */
@@ -34,7 +35,7 @@ export interface KeyspaceOptions {
    * Time to live, in ms, of entries that are written without their own `ttl`. `incr` ignores it, so that a total can outlive the entries
    * that it counts. Default: entries do not expire.
    */
-  readonly ttl?: number | undefined
+  readonly ttl?: Time | undefined
   /** The default consistency of the keyspace's reads. Default: the client's setting. */
   readonly consistency?: Consistency | undefined
   /** `false` keeps the keyspace out of the client's near cache, for example if its keys are written about as often as read. Default `true`. */
@@ -51,51 +52,60 @@ export interface Keyspace<Value> extends Counting, Locking {
   /** The prefix that is added to every key. */
   readonly prefix: string
   /** Resolves with the value, or undefined on a miss. */
-  get(key: Key, options?: ReadOptions): Promise<Value | undefined>
+  get(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
-  getEntry(key: Key, options?: ReadOptions): Promise<Entry<Value> | undefined>
+  getEntry(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined>
   /** Writes the value and resolves with its version. Uses the keyspace's `ttl` unless the call specifies its own. */
-  set(key: Key, value: Value, options?: UnconditionalSetOptions): Promise<Written>
+  set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /** Writes the value if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  set(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
+  set(key: Key, value: Value, options: SetOptions<Duration>): Promise<ConditionalResult<Value>>
   /** Deletes the entry. Resolves with true if there was one. */
-  del(key: Key, options?: UnconditionalOptions): Promise<boolean>
+  del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  del(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
+  del(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   /** Makes the entry expire `ttl` ms from now, keeping its value. Resolves with true if the entry existed. */
-  touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
+  touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Sets a new time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  touch(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
+  touch(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   /** Removes the entry's time to live, so that it never expires. Resolves with true if there was an entry. */
-  persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
+  persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Removes the time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
-  persist(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
+  persist(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   /** Applies several changes atomically, as {@link Cache.transact} does. */
-  transact(changes: Iterable<Change<Value>>, options?: OperationOptions): Promise<Transacted>
+  transact(
+    changes: Iterable<Change<Value, Duration>>,
+    options?: OperationOptions<Duration>,
+  ): Promise<Transacted>
   /** Reads each key separately, and resolves with the keys that exist. Rejects if any key could not be read. */
-  getMany<K extends Key = string>(keys: Iterable<K>, options?: GetManyOptions): Promise<Map<K, Value>>
+  getMany<K extends Key = string>(
+    keys: Iterable<K>,
+    options?: GetManyOptions<Duration>,
+  ): Promise<Map<K, Value>>
   /** Writes each entry separately, with the `ttl` of the call or else of the keyspace. Resolves with a result or an error per key. */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, Value]>,
-    options?: SetManyOptions,
+    options?: SetManyOptions<Duration>,
   ): Promise<Map<K, Written | QuorateError>>
   /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
-    options?: OperationOptions,
+    options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>>
   /** Replaces the value with the result of `change`, and retries if another client wrote first. See {@link Cache.update}. */
   update(
     key: Key,
     change: (value: Value | undefined) => Value | undefined | PromiseLike<Value | undefined>,
-    options?: UpdateOptions,
+    options?: UpdateOptions<Duration>,
   ): Promise<Updated<Value>>
   /** Resolves with the value. On a miss, it calls `loader` and stores the result. See {@link Cache.getOrSet}. */
-  getOrSet(key: Key, loader: Loader<Value>, options?: GetOrSetOptions): Promise<Value>
+  getOrSet(key: Key, loader: Loader<Value>, options?: GetOrSetOptions<Duration>): Promise<Value>
   /** Iterates over the keyspace's entries whose keys begin with `prefix`, by default all. See {@link Cache.scan}. */
-  scan(prefix?: string, options?: ScanOptions): AsyncGenerator<Scanned<Value>, void, undefined>
+  scan(prefix?: string, options?: ScanOptions<Duration>): AsyncGenerator<Scanned<Value>, void, undefined>
   /** Iterates over the keyspace's entries whose keys begin with these bytes. Keys are returned as bytes. */
-  scan(prefix: Uint8Array, options?: ScanOptions): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
+  scan(
+    prefix: Uint8Array,
+    options?: ScanOptions<Duration>,
+  ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
   /** Emits each change of a key, or of all keys with a prefix; `{ prefix: '' }` watches the whole keyspace. See {@link Cache.watch}. */
   watch(target: WatchTarget, options?: WatchOptions): Watch<Value>
   /** Watches a binary key or prefix. Keys are emitted as bytes. */

@@ -15,6 +15,7 @@ import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
+import { type Duration, durationMs } from './duration.ts'
 
 /** A string or a byte array of 1 to 1,024 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
@@ -23,7 +24,7 @@ export type Key = string | Uint8Array
 export type Consistency = 'linearizable' | 'lease' | 'stale'
 
 /** Options of {@link connect}. */
-export interface ConnectOptions {
+export interface ConnectOptions<Time extends Duration = number> {
   /** Source of time, randomness and network. Default: this machine's clock and event loop, over WebSocket. */
   readonly runtime?: ClientRuntime
   /**
@@ -40,7 +41,7 @@ export interface ConnectOptions {
    */
   readonly lazy?: boolean
   /** Deadline in ms for connecting, and for each operation including its retries. Default 5,000; at most 60,000. */
-  readonly timeout?: number
+  readonly timeout?: Time
   /** How values are serialized. Default `msgpack`. Safe integers are sent as integers with any codec. */
   readonly codec?: CodecName | Codec
   /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
@@ -58,18 +59,18 @@ export interface ConnectOptions {
 }
 
 /** Options of {@link Cache.close}. */
-export interface CloseOptions {
+export interface CloseOptions<Time extends Duration = number> {
   /**
    * How long to wait for running operations, in ms, up to 60,000. Operations that start meanwhile also run. Default: all operations end at
    * once, each with its outcome.
    */
-  readonly timeout?: number | undefined
+  readonly timeout?: Time | undefined
 }
 
 /** Options that every operation takes. */
-export interface OperationOptions {
+export interface OperationOptions<Time extends Duration = number> {
   /** Deadline in ms for the operation, including its retries. Default: the client's `timeout`. */
-  readonly timeout?: number
+  readonly timeout?: Time
   /** Ends the operation with `ABORTED`. A write that was already sent may still happen; check the error's `outcome`. */
   readonly signal?: AbortSignal
   /** Called at the end of this operation, before its promise settles; in a batch, once per key. An exception becomes an `error` event. */
@@ -77,7 +78,7 @@ export interface OperationOptions {
 }
 
 /** Options of `get` and `getEntry`. */
-export interface ReadOptions extends OperationOptions {
+export interface ReadOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /**
    * How current the answer must be. Default: the keyspace's or client's setting.
    *
@@ -91,7 +92,7 @@ export interface ReadOptions extends OperationOptions {
    * For stale reads only: how old the answer may be, in ms. If the followers are too far behind, the leader answers with a linearizable
    * read. The read fails with `TOO_OLD` if no replica can prove the age. Default: any age.
    */
-  readonly maxAge?: number | undefined
+  readonly maxAge?: Time | undefined
 }
 
 /** What `getMany`, `scan` and `watch` do with an entry that they cannot decode. */
@@ -105,7 +106,7 @@ export interface UnreadableOption {
 }
 
 /** Options of `getMany`. */
-export interface GetManyOptions extends ReadOptions, UnreadableOption {}
+export interface GetManyOptions<Time extends Duration = number> extends ReadOptions<Time>, UnreadableOption {}
 
 /** A completed operation and its position in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
@@ -132,12 +133,12 @@ export interface OperationEvent {
 }
 
 /** The time to live of a write. */
-export interface TtlOption {
+export interface TtlOption<Time extends Duration = number> {
   /**
-   * Time to live in ms, measured by the cluster's clock: a whole number from 1 to ten years. Default: the entry never expires, even if the
+   * Time to live by the cluster's clock, in ms or as in `'10m'`, from 1 ms to ten years. Default: the entry never expires, even if the
    * key had a time to live before.
    */
-  readonly ttl?: number | undefined
+  readonly ttl?: Time | undefined
 }
 
 export interface EvictOption {
@@ -150,19 +151,21 @@ export interface EvictOption {
 }
 
 /** Options of `incr`. */
-export interface IncrOptions extends OperationOptions {
+export interface IncrOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /**
    * Time to live in ms, used only if this call creates the counter. An existing counter keeps its time to live. Default: a new counter
    * never expires.
    */
-  readonly ttl?: number | undefined
+  readonly ttl?: Time | undefined
 }
 
 /** Options of `setMany`. They apply to every entry. */
-export interface SetManyOptions extends OperationOptions, TtlOption, EvictOption {}
+export interface SetManyOptions<Time extends Duration = number>
+  extends OperationOptions<Time>, TtlOption<Time>, EvictOption {}
 
 /** Options of `scan`. `timeout` applies to each page. */
-export interface ScanOptions extends OperationOptions, UnreadableOption {
+export interface ScanOptions<Time extends Duration = number>
+  extends OperationOptions<Time>, UnreadableOption {
   /** The maximum number of entries. Default: all. */
   readonly limit?: number | undefined
   /** The first and last slot to scan, from 0 to 16,383, so that several programs can share a scan. Default: all slots. */
@@ -170,9 +173,9 @@ export interface ScanOptions extends OperationOptions, UnreadableOption {
 }
 
 /** Options of `update`. */
-export interface UpdateOptions extends OperationOptions {
+export interface UpdateOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /** A new time to live in ms. Default: an existing entry keeps its time to live, and a new entry never expires. */
-  readonly ttl?: number | undefined
+  readonly ttl?: Time | undefined
   /** As for `set`. Default: an existing entry keeps its setting. */
   readonly evict?: boolean | undefined
   /** How many times to try if other clients write first: 1 to 1,000, default 16. */
@@ -180,7 +183,8 @@ export interface UpdateOptions extends OperationOptions {
 }
 
 /** Options of a conditional `set`. Pass at most one of `ifVersion`, `ifAbsent` and `ifPresent`. */
-export interface SetOptions extends OperationOptions, TtlOption, EvictOption {
+export interface SetOptions<Time extends Duration = number>
+  extends OperationOptions<Time>, TtlOption<Time>, EvictOption {
   /**
    * Write only if the entry has this version. An explicit `undefined` is refused, because `ifVersion: entry?.version` would otherwise
    * become an unconditional write after a miss. Use `ifAbsent` for that case.
@@ -193,7 +197,7 @@ export interface SetOptions extends OperationOptions, TtlOption, EvictOption {
 }
 
 /** Options of a write without a condition. */
-export interface UnconditionalOptions extends OperationOptions {
+export interface UnconditionalOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /** Not set. For a conditional write, see {@link SetOptions}. */
   readonly ifVersion?: never
   /** Not set, or false. */
@@ -203,25 +207,27 @@ export interface UnconditionalOptions extends OperationOptions {
 }
 
 /** Options of a `set` without a condition. */
-export interface UnconditionalSetOptions extends UnconditionalOptions, TtlOption, EvictOption {}
+export interface UnconditionalSetOptions<Time extends Duration = number>
+  extends UnconditionalOptions<Time>, TtlOption<Time>, EvictOption {}
 
 /** Options of `del`, `touch` and `persist`. */
-export interface DelOptions extends OperationOptions {
+export interface DelOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /** Act only if the entry has this version. An explicit `undefined` is refused, as for `set`. */
   readonly ifVersion?: number
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function checkedTimeout(timeout: number | undefined, otherwise: number): number {
+export function checkedTimeout(timeout: Duration | undefined, otherwise: number): number {
   if (timeout === undefined) return otherwise
-  if (typeof timeout === 'number' && timeout > 0 && timeout <= limits.operationTimeoutMsMax) return timeout
+  const ms = durationMs(timeout, 'timeout')
+  if (ms > 0 && ms <= limits.operationTimeoutMsMax) return ms
   throw argumentInvalid(
     `timeout must be greater than 0 and at most ${limits.operationTimeoutMsMax} ms, got ${String(timeout)}`,
   )
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function checkedSlots(slots: ScanOptions['slots']): ScanOptions['slots'] {
+export function checkedSlots(slots: ScanOptions<Duration>['slots']): ScanOptions<Duration>['slots'] {
   const [first = 0, last = limits.slots - 1] = slots ?? []
   if (
     Number.isSafeInteger(first) &&
@@ -235,7 +241,7 @@ export function checkedSlots(slots: ScanOptions['slots']): ScanOptions['slots'] 
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function checkedLimit(limit: ScanOptions['limit']): number {
+export function checkedLimit(limit: ScanOptions<Duration>['limit']): number {
   if (limit === undefined) return Number.POSITIVE_INFINITY
   if (Number.isSafeInteger(limit) && limit >= 1) return limit
   throw argumentInvalid(`limit must be a positive integer, got ${String(limit)}`)

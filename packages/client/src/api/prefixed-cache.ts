@@ -3,6 +3,7 @@ import { type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CommandRunner, CountingCache } from './counting.ts'
+import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
@@ -50,40 +51,47 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   // Not `async`, because that would double the cost of a near cache hit. This is safe because neither `#key` nor the cache's `get` throws.
-  get(key: Key, options?: ReadOptions): Promise<Value | undefined> {
+  get(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined> {
     return this.#cache.get<Value>(this.#key(key), options)
   }
 
-  async getEntry(key: Key, options?: ReadOptions): Promise<Entry<Value> | undefined> {
+  async getEntry(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined> {
     return this.#cache.getEntry<Value>(this.#key(key), options)
   }
 
-  set(key: Key, value: Value, options?: UnconditionalSetOptions): Promise<Written>
-  set(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
-  async set(key: Key, value: Value, options: SetOptions = {}): Promise<ConditionalResult<Value>> {
+  set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
+  set(key: Key, value: Value, options: SetOptions<Duration>): Promise<ConditionalResult<Value>>
+  async set(key: Key, value: Value, options: SetOptions<Duration> = {}): Promise<ConditionalResult<Value>> {
     return this.#cache.set<Value>(this.#key(key), value, this.#withTtl(options))
   }
 
-  del(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  del(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
-  async del(key: Key, options: DelOptions = {}): Promise<boolean | ConditionalResult<Value>> {
+  del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  del(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
+  async del(key: Key, options: DelOptions<Duration> = {}): Promise<boolean | ConditionalResult<Value>> {
     return this.#cache.del<Value>(this.#key(key), options)
   }
 
-  touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
-  touch(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
-  async touch(key: Key, ttl: number, options: DelOptions = {}): Promise<boolean | ConditionalResult<Value>> {
+  touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  touch(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
+  async touch(
+    key: Key,
+    ttl: Duration,
+    options: DelOptions<Duration> = {},
+  ): Promise<boolean | ConditionalResult<Value>> {
     return this.#cache.touch<Value>(this.#key(key), ttl, options)
   }
 
-  persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  persist(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
-  async persist(key: Key, options: DelOptions = {}): Promise<boolean | ConditionalResult<Value>> {
+  persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  persist(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
+  async persist(key: Key, options: DelOptions<Duration> = {}): Promise<boolean | ConditionalResult<Value>> {
     return this.#cache.persist<Value>(this.#key(key), options)
   }
 
-  async transact(changes: Iterable<Change<Value>>, options?: OperationOptions): Promise<Transacted> {
-    const own = (change: Change<Value>): Change<Value> => {
+  async transact(
+    changes: Iterable<Change<Value, Duration>>,
+    options?: OperationOptions<Duration>,
+  ): Promise<Transacted> {
+    const own = (change: Change<Value, Duration>): Change<Value, Duration> => {
       const named = { ...change, key: this.#key(change.key) }
       return named.op === 'set' ? this.#withTtl(named) : named
     }
@@ -92,7 +100,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   async getMany<K extends Key = string>(
     keys: Iterable<K>,
-    options: GetManyOptions = {},
+    options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, Value>> {
     const named = this.#named(keys)
     return this.#byCallerKey(
@@ -103,7 +111,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   async setMany<K extends Key = string>(
     entries: Iterable<readonly [K, Value]>,
-    options: SetManyOptions = {},
+    options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
     const wanted = new Map(entries)
     const named = this.#named(wanted.keys())
@@ -113,7 +121,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
-    options?: OperationOptions,
+    options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>> {
     const named = this.#named(keys)
     return this.#byCallerKey(named, await this.#cache.delMany<Key>(named.keys(), options))
@@ -122,18 +130,24 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   async update(
     key: Key,
     change: (value: Value | undefined) => Value | undefined | PromiseLike<Value | undefined>,
-    options: UpdateOptions = {},
+    options: UpdateOptions<Duration> = {},
   ): Promise<Updated<Value>> {
     return this.#cache.update<Value>(this.#key(key), change, this.#withTtl(options))
   }
 
-  async getOrSet(key: Key, loader: Loader<Value>, options: GetOrSetOptions = {}): Promise<Value> {
+  async getOrSet(key: Key, loader: Loader<Value>, options: GetOrSetOptions<Duration> = {}): Promise<Value> {
     return this.#cache.getOrSet<Value>(this.#key(key), loader, this.#withTtl(options))
   }
 
-  scan(prefix?: string, options?: ScanOptions): AsyncGenerator<Scanned<Value>, void, undefined>
-  scan(prefix: Uint8Array, options?: ScanOptions): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
-  scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
+  scan(prefix?: string, options?: ScanOptions<Duration>): AsyncGenerator<Scanned<Value>, void, undefined>
+  scan(
+    prefix: Uint8Array,
+    options?: ScanOptions<Duration>,
+  ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
+  scan(
+    prefix: Key = '',
+    options: ScanOptions<Duration> = {},
+  ): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
     const limit = checkedLimit(options.limit)
     // Request one extra entry, because the scan may return a key equal to the keyspace's prefix. That key is outside the keyspace and is
     // skipped.
@@ -150,14 +164,18 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   // The keyspace's `ttl` is for entries, and does not apply to locks.
-  lock(name: Key, options?: LockOptions): Promise<Lock>
+  lock(name: Key, options?: LockOptions<Duration>): Promise<Lock>
   lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
-  lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
+  lock<Result>(
+    name: Key,
+    options: LockOptions<Duration> | undefined,
+    work: LockedWork<Result>,
+  ): Promise<Result>
   lock(name: Key, ...rest: unknown[]): Promise<unknown> {
     return this.#cache.lock(this.#key(name), ...(rest as []))
   }
 
-  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void> {
+  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     return this.#cache.lead(this.#key(name), work, options)
   }
 
@@ -173,7 +191,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     )
   }
 
-  #withTtl<Options extends { readonly ttl?: number | undefined }>(options: Options): Options {
+  #withTtl<Options extends { readonly ttl?: Duration | undefined }>(options: Options): Options {
     return this.#ttl === undefined || options.ttl !== undefined ? options : { ...options, ttl: this.#ttl }
   }
 

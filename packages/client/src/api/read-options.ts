@@ -1,6 +1,7 @@
 // Validates the consistency options of a read and converts them to their wire format.
 import type { RelaxedRead } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
+import { type Duration, durationMs } from './duration.ts'
 import type { Consistency, ReadOptions } from './options.ts'
 
 const lease = { consistency: 'lease' } as const
@@ -21,7 +22,7 @@ export function checkedConsistency(
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function relaxedReadOf(
-  { consistency: given, maxAge }: ReadOptions,
+  { consistency: given, maxAge }: ReadOptions<Duration>,
   defaultConsistency: Consistency,
 ): RelaxedRead | null {
   const consistency = checkedConsistency(given, defaultConsistency)
@@ -31,8 +32,9 @@ export function relaxedReadOf(
   return consistency === 'lease' ? lease : null
 }
 
-function checkedAge(maxAge: number): number {
+function checkedAge(maxAge: Duration): number {
+  const ms = durationMs(maxAge, 'maxAge')
   // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
-  if (typeof maxAge === 'number' && maxAge >= 0 && maxAge <= Number.MAX_SAFE_INTEGER) return maxAge + 0
+  if (ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return ms + 0
   throw argumentInvalid(`maxAge must be 0 to ${Number.MAX_SAFE_INTEGER} ms, got ${String(maxAge)}`)
 }

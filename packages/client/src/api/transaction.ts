@@ -4,6 +4,7 @@ import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { conditionOf } from './condition.ts'
+import type { Duration } from './duration.ts'
 import { keyBytes } from './key.ts'
 import type { EvictOption, Key, SetOptions, TtlOption } from './options.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
@@ -19,11 +20,13 @@ export type ChangeCondition = Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPre
  * existing here, although reads do not find it yet.
  * - `check` changes nothing, and only adds its condition.
  */
-export type Change<Value = unknown> = { readonly key: Key } & ChangeCondition &
+export type Change<Value = unknown, Time extends Duration = number> = {
+  readonly key: Key
+} & ChangeCondition &
   (
-    | ({ readonly op: 'set'; readonly value: Value } & TtlOption & EvictOption)
+    | ({ readonly op: 'set'; readonly value: Value } & TtlOption<Time> & EvictOption)
     | { readonly op: 'replace'; readonly value: Value }
-    | { readonly op: 'touch'; readonly ttl: number }
+    | { readonly op: 'touch'; readonly ttl: Time }
     | { readonly op: 'del' | 'persist' | 'check' }
   )
 
@@ -46,7 +49,7 @@ const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mai
  * Validates and encodes the changes, and returns them in wire order (sorted by key).
  * @throws QuorateError `ARGUMENT_INVALID`, or any validation error of a single write; `not-done`.
  */
-export function wireChanges(changes: Iterable<Change>, codec: Codec): WireChange[] {
+export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec: Codec): WireChange[] {
   // Copy each encoded value, because a codec may reuse its output buffer.
   const wanted = [...changes].map((change) => copied(wireChange(change, codec)))
   if (wanted.length === 0 || wanted.length > limits.sectionCommands)
@@ -81,7 +84,7 @@ const bytesOf = (change: WireChange): number =>
   change.key.length +
   (change.op === 'set' && change.value.type === 'bytes' ? change.value.bytes.byteLength : 0)
 
-function wireChange(change: Change, codec: Codec): WireChange {
+function wireChange(change: Change<unknown, Duration>, codec: Codec): WireChange {
   const common = { key: keyBytes(change.key), condition: conditionOf(change) }
   switch (change.op) {
     case 'set': {

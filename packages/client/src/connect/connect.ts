@@ -3,6 +3,7 @@ import { limits } from '@quorate/protocol'
 import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache } from '../api/cache.ts'
+import type { Duration } from '../api/duration.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
@@ -34,7 +35,7 @@ import { parseTarget, type ConnectTarget } from './target.ts'
  */
 export async function connect(
   target: string | readonly string[],
-  options: ConnectOptions = {},
+  options: ConnectOptions<Duration> = {},
 ): Promise<Cache> {
   const { addresses, ...wanted } = parseTarget(target)
   const topology = new Topology(addresses)
@@ -91,7 +92,7 @@ export async function connect(
 }
 
 function runtimeFor(
-  { runtime, tls, token }: ConnectOptions,
+  { runtime, tls, token }: ConnectOptions<Duration>,
   wanted: Omit<ConnectTarget, 'addresses'>,
   addresses: readonly string[],
 ): ClientRuntime {
@@ -107,7 +108,7 @@ function runtimeFor(
   throw argumentInvalid('tls and token cannot be combined with a custom runtime')
 }
 
-function checkedNearBytes({ nearCacheBytes: bytes = 0 }: ConnectOptions): number {
+function checkedNearBytes({ nearCacheBytes: bytes = 0 }: ConnectOptions<Duration>): number {
   if (Number.isSafeInteger(bytes) && bytes >= 0) return bytes
   throw argumentInvalid(`nearCacheBytes must be a non-negative integer, got ${String(bytes)}`)
 }

@@ -1,6 +1,7 @@
 // A user's operation in flight: a call, together with the promise that it settles.
 import { asError } from '@quorate/runtime'
 import type { GroupId, Outcome } from '@quorate/protocol'
+import type { Duration } from '../api/duration.ts'
 import type { OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
 import { errorOf } from '../calls/failures.ts'
@@ -29,7 +30,7 @@ export class UserCall extends Call {
   bytes = 0
   /** The queue of a call in a batch; null for other calls. */
   queue: BatchQueue<UserCall> | null = null
-  readonly options: OperationOptions
+  readonly options: OperationOptions<Duration>
   readonly promise: Promise<unknown>
   /** Removes the listener from the user's signal; null if there is none. */
   stopListening: (() => void) | null = null
@@ -43,7 +44,7 @@ export class UserCall extends Call {
     now: number,
     timeoutMs: number,
     owner: CallOwner,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     map: AnswerMapper<unknown>,
   ) {
     super(op, now, timeoutMs)

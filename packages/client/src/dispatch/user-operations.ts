@@ -8,6 +8,7 @@ import {
   keyOfDraft,
   slotOf,
 } from '@quorate/protocol'
+import type { Duration } from '../api/duration.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
@@ -127,7 +128,12 @@ export class UserOperations implements CallOwner {
    * Runs one operation. By the deadline, it either resolves with the answer as converted by `map`, or rejects with a `QuorateError`.
    * @throws QuorateError `KEY_INVALID`, `ARGUMENT_INVALID`, `not-done`.
    */
-  run<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
+  run<T>(
+    key: Key,
+    body: OperationBody,
+    options: OperationOptions<Duration>,
+    map: AnswerMapper<T>,
+  ): Promise<T> {
     if (commandChannel.hasSubscribers)
       return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
         this.#start(bytes, body, tracedOptions, map),
@@ -143,7 +149,7 @@ export class UserOperations implements CallOwner {
   fromNearCache<T>(
     key: Key,
     { how, isNear }: ReadBody,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> | null {
     const memory = this.#memory
@@ -167,7 +173,7 @@ export class UserOperations implements CallOwner {
   #serveHit<T>(
     key: Key,
     { answer, cached, age }: NearCacheHit,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): T {
     if (this.#hasObserver(options)) {
@@ -189,14 +195,19 @@ export class UserOperations implements CallOwner {
   }
 
   /** Like `run`, but also allowed while the client is closing, so that the client can clean up after itself. */
-  runCleanup<T>(key: Key, body: OperationBody, options: OperationOptions, map: AnswerMapper<T>): Promise<T> {
+  runCleanup<T>(
+    key: Key,
+    body: OperationBody,
+    options: OperationOptions<Duration>,
+    map: AnswerMapper<T>,
+  ): Promise<T> {
     return this.#start(key, body, options, map, true)
   }
 
   #start<T>(
     given: Key,
     body: OperationBody,
-    options: OperationOptions,
+    options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
     isCleanup: boolean = false,
   ): Promise<T> {
@@ -304,14 +315,14 @@ export class UserOperations implements CallOwner {
   }
 
   /** Fetches one page of a scan, with the same deadline and error handling as `run`. */
-  page(request: ScanPageRequest, options: OperationOptions): Promise<FetchedPage> {
+  page(request: ScanPageRequest, options: OperationOptions<Duration>): Promise<FetchedPage> {
     if (!commandChannel.hasSubscribers) return this.#page(request, options)
     return traced(request.prefix, 'scan', options, (_prefix, tracedOptions) =>
       this.#page(request, tracedOptions),
     )
   }
 
-  async #page(request: ScanPageRequest, options: OperationOptions): Promise<FetchedPage> {
+  async #page(request: ScanPageRequest, options: OperationOptions<Duration>): Promise<FetchedPage> {
     const { signal } = options
     const { now } = this.#calls
     const call = new PageCall(request, now, checkedTimeout(options.timeout, this.#timeoutMs))
@@ -370,12 +381,12 @@ export class UserOperations implements CallOwner {
     return null
   }
 
-  #hasObserver(options: OperationOptions): boolean {
+  #hasObserver(options: OperationOptions<Duration>): boolean {
     return this.#observer !== undefined || options.observer !== undefined
   }
 
   /** Calls the observers. Their exceptions are caught, so that this operation and the others in the same frame still settle. */
-  #notifyObservers(options: OperationOptions, event: OperationEvent): void {
+  #notifyObservers(options: OperationOptions<Duration>, event: OperationEvent): void {
     for (const observer of [this.#observer, options.observer]) {
       try {
         observer?.(event)

@@ -1,6 +1,7 @@
 // The locks of one client: both forms of `lock`, `lead`, and cleanup when the client closes.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import type { Duration } from '../api/duration.ts'
 import { keyBytes } from '../api/key.ts'
 import {
   type LeadOptions,
@@ -70,7 +71,7 @@ export class Locks implements LockAcquisitionDeps {
   /** Implements all overloads of `Cache.lock`. */
   async lock(
     name: Key,
-    second?: LockOptions | LockedWork<unknown>,
+    second?: LockOptions<Duration> | LockedWork<unknown>,
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
     if (typeof second === 'function' && third !== undefined)
@@ -90,7 +91,7 @@ export class Locks implements LockAcquisitionDeps {
     } satisfies Lock
   }
 
-  async lead(name: Key, work: LockedWork<unknown>, options: LeadOptions = {}): Promise<void> {
+  async lead(name: Key, work: LockedWork<unknown>, options: LeadOptions<Duration> = {}): Promise<void> {
     const settings = { ...lockSettings(options, this.#holder), timeout: Infinity }
     checkWork(work)
     const key = keyBytes(name)

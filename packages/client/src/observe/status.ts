@@ -1,6 +1,7 @@
 // Fetches the status document of every node in the shard map.
 import { QuorateError } from '@quorate/protocol'
 import type { NodeReport } from '../api/cluster.ts'
+import type { Duration } from '../api/duration.ts'
 import { type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -24,7 +25,7 @@ export interface StatusContext {
 /** Resolves with one report per node, in shard map order. A node that does not respond in time gets a report with a `TIMEOUT` error. */
 export async function queryAllNodes(
   context: StatusContext,
-  options: OperationOptions,
+  options: OperationOptions<Duration>,
 ): Promise<readonly NodeReport[]> {
   const timeoutMs = checkedTimeout(options.timeout, context.timeoutMs)
   const nodes = context.topology.map?.nodes ?? []

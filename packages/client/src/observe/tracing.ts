@@ -1,6 +1,7 @@
 // The `node:diagnostics_channel` channels that tracers subscribe to. Without a subscriber, tracing costs one check per operation.
 import { channel, type Channel, tracingChannel, type TracingChannel } from 'node:diagnostics_channel'
 import { type ErrorCode, slotOf } from '@quorate/protocol'
+import type { Duration } from '../api/duration.ts'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
 import type { CommandTrace } from './traces.ts'
 
@@ -21,7 +22,7 @@ export function traceRetry(
 }
 
 /** Runs an operation and traces it. `key` must be a private copy that no other code modifies. */
-export function traced<T, Options extends OperationOptions>(
+export function traced<T, Options extends OperationOptions<Duration>>(
   key: Uint8Array,
   op: OperationEvent['op'],
   options: Options,

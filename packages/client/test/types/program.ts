@@ -2,6 +2,7 @@
 import { expectTypeOf } from 'vitest'
 import type {
   Cache,
+  Duration,
   Entry,
   Keyspace,
   Scanned,
@@ -51,3 +52,9 @@ expectTypeOf<WatchEvent['type']>().toEqualTypeOf<'set' | 'gone' | 'current' | 'g
 expectTypeOf<Extract<WatchEvent, { type: 'gone' }>['why']>().toEqualTypeOf<
   'deleted' | 'expired' | 'evicted'
 >()
+
+// Methods take durations, but a program can still compute with the fields of an option type.
+expectTypeOf<SetOptions['ttl']>().toEqualTypeOf<number | undefined>()
+expectTypeOf<SetOptions<Duration>['ttl']>().toEqualTypeOf<Duration | undefined>()
+expectTypeOf(cache.set('key', 1, { ttl: '10m', timeout: 500 })).toEqualTypeOf<Promise<Written>>()
+expectTypeOf<'10 minutes'>().not.toExtend<Duration>()

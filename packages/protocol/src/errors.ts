@@ -254,4 +254,17 @@ export class QuorateError extends Error {
     this.outcome = outcome
     this.hint = options.hint
   }
+
+  // A bundler such as Turbopack can load this class twice. The brand lets `instanceof` recognize the errors of every copy.
+  static {
+    const brand = Symbol.for('quorate.error')
+    Object.defineProperty(this.prototype, brand, { value: true })
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: unknown, value: unknown): boolean {
+        // A subclass inherits this method, and must match only its own instances.
+        if (this !== QuorateError) return Function.prototype[Symbol.hasInstance].call(this, value)
+        return typeof value === 'object' && value !== null && brand in value
+      },
+    })
+  }
 }

@@ -1,6 +1,6 @@
 // The `node:diagnostics_channel` channels that tracers subscribe to. Without a subscriber, tracing costs one check per operation.
 import { channel, type Channel, tracingChannel, type TracingChannel } from 'node:diagnostics_channel'
-import { type ErrorCode, slotOf } from '@quorate/protocol'
+import { type ErrorCode, isPlaceholder, QuorateError, type Result, slotOf } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
 import type { CommandTrace } from './traces.ts'
@@ -39,7 +39,25 @@ export function traced<T, Options extends OperationOptions<Duration>>(
     context['quorate.attempts'] = event.attempts
     if (event.group !== null) context['quorate.shard'] = event.group
     if (event.code !== null) context['error.type'] = event.code
+    if (op === 'get' && event.result !== null) context['quorate.hit'] = isHit(event.result)
     options.observer?.(event)
   }
-  return commandChannel.tracePromise(() => run(key, { ...options, observer }), context)
+  // `tracePromise` publishes whatever its promise settles with, so it gets another promise than the caller, without the value.
+  let operation: Promise<T>
+  const result = (): Promise<T> => operation
+  const start = (): Promise<void> => {
+    operation = run(key, { ...options, observer })
+    return operation.then(() => undefined, throwWithoutValue)
+  }
+  return commandChannel.tracePromise(start, context).then(result, result)
+}
+
+const isHit = (result: Result): boolean =>
+  result.type === 'entry' && !(result.value.type === 'bytes' && isPlaceholder(result.value.bytes))
+
+/** Replaces the error of a codec, which may quote the value, as `JSON.parse` does. */
+function throwWithoutValue(error: unknown): never {
+  if (error instanceof QuorateError && error.code === 'VALUE_INVALID')
+    throw new QuorateError(error.code, error.outcome, 'the value cannot be decoded')
+  throw error
 }

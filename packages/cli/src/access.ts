@@ -1,10 +1,9 @@
 // How a command proves its rights to a cluster, and whom it believes to be the cluster.
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
-import { messageOf } from '@quorate/runtime'
+import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
 import { parseDirectory } from './arguments.ts'
-import { decodeText } from './config/file-text.ts'
 import { UsageError } from './exit-code.ts'
 
 export interface AccessFlags {

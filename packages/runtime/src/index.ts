@@ -18,6 +18,7 @@ export {
 } from './memory/virtual-time.ts'
 export type { CpuLoad } from './cpu-load.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
+export { decodeText } from './file-text.ts'
 export {
   type Connection,
   type ConnectionHandlers,

@@ -1,10 +1,9 @@
 // Reads a YAML file with settings. Refuses what is no setting, with its line.
-import { messageOf } from '@quorate/runtime'
+import { decodeText, messageOf } from '@quorate/runtime'
 import { readFileSync, statSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import { type Document, LineCounter, parseDocument } from 'yaml'
 import { UsageError } from '../exit-code.ts'
-import { decodeText } from './file-text.ts'
 import { closestMatch } from './closest-match.ts'
 import { parserOf, type Setting } from './setting.ts'
 import { entriesOf, type Entry } from './yaml-entries.ts'

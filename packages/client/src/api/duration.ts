@@ -39,7 +39,7 @@ function parse(text: unknown, name: string): number {
   if (factor === undefined) {
     const shown = typeof text === 'string' ? JSON.stringify(text) : text === null ? 'null' : typeof text
     throw argumentInvalid(
-      `${name} must be a number of ms, or a duration such as "250ms", "30s", "10m", "12h" or "7d", got ${shown}`,
+      `${name} must be a duration such as "250ms", "30s", "10m", "12h" or "7d", got ${shown}`,
     )
   }
   if (decimals === '') return Number(integer) * factor

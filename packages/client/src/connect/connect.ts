@@ -25,19 +25,55 @@ import { resolveCodec } from '../values/value.ts'
 import { WatchRegistry } from '../watch/watch-registry.ts'
 import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime, processName } from './default-runtime.ts'
+import { fromEnvironment } from './environment.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
 
+/**
+ * Connects to the cluster at `QUORATE_ENDPOINTS`, by default to `quorate dev`. Token, TLS and timeout come from the same variables as for
+ * the command line, unless `options` has them (docs/guide/client.md, "Environment").
+ */
+export function connect(options?: ConnectOptions<Duration>): Promise<Cache>
+/** Connects to `target`, or as the environment says if `target` is undefined. */
+export function connect(
+  target: string | readonly string[] | undefined,
+  options?: ConnectOptions<Duration>,
+): Promise<Cache>
 /**
  * Connects to a cluster. `target` is `quorate://host:port,host:port`, or a list of `host:port`; use `quorates://` for TLS. One reachable
  * node is enough, as the client learns the others from it. Resolves when the client is ready, or at once with `lazy`. Call `close` when you
  * are done.
  * @throws QuorateError `ARGUMENT_INVALID`, `CANNOT_CONNECT`, `PROTOCOL_VERSION`; always `not-done`.
  */
-export async function connect(
+export function connect(
   target: string | readonly string[],
-  options: ConnectOptions<Duration> = {},
+  options?: ConnectOptions<Duration>,
+): Promise<Cache>
+export async function connect(
+  first?: string | readonly string[] | ConnectOptions<Duration>,
+  second: ConnectOptions<Duration> = {},
 ): Promise<Cache> {
-  const { addresses, ...wanted } = parseTarget(target)
+  if (first === undefined) return connectTo(...fromEnvironment(process.env, second))
+  if (!isOptions(first)) return connectTo(parseTarget(first), second)
+  // Ignoring an address would connect the program to another cluster than it names.
+  const misplaced = ADDRESS_OPTIONS.find((name) => name in first)
+  if (misplaced !== undefined)
+    throw argumentInvalid(
+      `connect has no option "${misplaced}": pass the address as a string, as in connect('quorate://host:7400')`,
+    )
+  return connectTo(...fromEnvironment(process.env, first))
+}
+
+/** The names under which other clients take an address. */
+const ADDRESS_OPTIONS = ['url', 'uri', 'host', 'hosts', 'port', 'socket', 'endpoint', 'endpoints', 'target']
+
+/** A `URL`, a promise or a set is a mistaken target, and must not pass for options. */
+const isOptions = (argument: unknown): argument is ConnectOptions<Duration> =>
+  Object.prototype.toString.call(argument) === '[object Object]'
+
+async function connectTo(
+  { addresses, ...wanted }: ConnectTarget,
+  options: ConnectOptions<Duration>,
+): Promise<Cache> {
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const codec = resolveCodec(options.codec)

@@ -13,9 +13,14 @@ export interface ConnectTarget {
 }
 
 /** Error messages never include the text before an `@`, because it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function parseTarget(target: string | readonly string[]): ConnectTarget {
-  const parts = (typeof target === 'string' ? [target] : target).map(parseEndpoint)
-  const addresses = parts.flatMap((part) => part.addresses).map((address) => address.trim())
+export function parseTarget(target: string | readonly string[], defaultPort?: number): ConnectTarget {
+  const endpoints: unknown = typeof target === 'string' ? [target] : target
+  if (!Array.isArray(endpoints) || !endpoints.every((endpoint) => typeof endpoint === 'string'))
+    throw invalid('the target must be a string or a list of strings')
+  const withPort = (address: string): string =>
+    defaultPort === undefined || /:\d+$/.test(address) ? address : `${address}:${defaultPort}`
+  const parts = endpoints.map(parseEndpoint)
+  const addresses = parts.flatMap((part) => part.addresses).map((address) => withPort(address.trim()))
   if (addresses.length === 0) throw invalid('no endpoint was given')
   for (const address of addresses) {
     if (!ADDRESS.test(address))

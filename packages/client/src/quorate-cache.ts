@@ -309,9 +309,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    const { ttl, attempts, evict } = options
+    const { attempts, evict } = options
     // Validate all options before `change` runs.
-    const checked = { ttl: ttl === undefined ? undefined : checkedTtl(ttl), attempts, evict }
+    const checked = { ttl: ttlOf(options) || undefined, attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
     const access = this.#access.of<V>(bytes, options)
@@ -342,7 +342,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
     const { codec, bytes, consistency, near = true, frozen = false } = options
-    const ttl = options.ttl === undefined ? undefined : checkedTtl(options.ttl)
+    const ttl = ttlOf(options) || undefined
     const own = {
       codec: codec === undefined ? this.#codec : resolveCodec(codec),
       bytes: checkedBytes(bytes, this.#options.bytes),

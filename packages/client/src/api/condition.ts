@@ -7,6 +7,11 @@ const always: Condition = { type: 'always' }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if more than one condition is given or `ifVersion` is not a valid version. */
 export function conditionOf(options: Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPresent'>): Condition {
+  if (options === null || (typeof options !== 'object' && typeof options !== 'function'))
+    throw argumentInvalid(
+      `the options must be an object, got ${options === null ? 'null' : typeof options}`,
+      "to let an entry expire, call set(key, value, { ttl: '10m' })",
+    )
   const { ifVersion, ifAbsent, ifPresent } = options
   // An explicit undefined typically comes from `entry?.version` after a miss. Treating it as "no condition" would overwrite any value
   // written since that miss.

@@ -4,7 +4,7 @@ import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_FRACTION, FILL_TIMEOUT_DIV
 import { argumentInvalid } from './argument-invalid.ts'
 import { type Duration, checkedDuration } from './duration.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
-import { checkedTtl } from './ttl.ts'
+import { checkedTtl, ttlOf } from './ttl.ts'
 
 /** Options of `getOrSet`. */
 export interface GetOrSetOptions<Time extends Duration = number>
@@ -68,7 +68,7 @@ export interface FillTimes {
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function fillTimes(options: GetOrSetOptions<Duration>, timeoutMs: number): FillTimes {
   const { staleWhileRevalidate = 0, whenAway = 'load' } = options
-  const ttl = options.ttl === undefined ? undefined : checkedTtl(options.ttl)
+  const ttl = ttlOf(options) || undefined
   const stale = checkedDuration(staleWhileRevalidate, 'staleWhileRevalidate', 0, limits.ttlMs)
   const lease =
     options.lease === undefined ? undefined : checkedDuration(options.lease, 'lease', 1, FILL_LEASE_MS_MAX)

@@ -4,6 +4,7 @@ import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CommandRunner, CountingCache } from './counting.ts'
 import type { Duration } from './duration.ts'
+import { warnOfForeignOptions } from './foreign-options.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
@@ -192,7 +193,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   #withTtl<Options extends { readonly ttl?: Duration | undefined }>(options: Options): Options {
-    return this.#ttl === undefined || options.ttl !== undefined ? options : { ...options, ttl: this.#ttl }
+    if (this.#ttl === undefined || options.ttl !== undefined) return options
+    // The default would hide a mistake from the cache's own check.
+    warnOfForeignOptions(options)
+    return { ...options, ttl: this.#ttl }
   }
 
   /** Wraps `onUnreadable` so that it receives keys without the prefix. */

@@ -1,0 +1,39 @@
+// Warns of options that belong to other cache libraries. They are not errors, because programs that pass them must keep working.
+
+/** Maps the options of node-redis, Upstash, Deno KV, Workers KV, node-cache, lru-cache and cachified to their counterparts here. */
+const counterparts = new Map(
+  Object.entries({
+    ifAbsent: ['nx', 'NX'],
+    ifPresent: ['xx', 'XX'],
+    ttl: 'ex EX px PX exat EXAT pxat PXAT expiration expirationTtl expireIn stdTTL maxAge TTL'.split(' '),
+    staleWhileRevalidate: ['swr', 'allowStale'],
+  }).flatMap(([own, names]) => names.map((name) => [name, own] as const)),
+)
+
+/** The mistakes that this process has reported: at most the names above, and the types that are not objects. */
+const reported = new Set<string>()
+
+/** Warns once per process of each mistake in the options of a write. Correct options cause no allocation. */
+export function warnOfForeignOptions(options: unknown): void {
+  if (typeof options !== 'object') {
+    warnOnce(
+      typeof options,
+      `Quorate ignores a ${typeof options} in place of the options: pass an object, such as { ttl: '10m' }`,
+    )
+    return
+  }
+  const given = options as Readonly<Record<string, unknown>>
+  for (const name in given) {
+    const own = counterparts.get(name)
+    // An object with both names is meant for several libraries, or for reads too.
+    if (own === undefined || given[name] === undefined || given[own] !== undefined) continue
+    const unit = own.startsWith('if') ? '' : ", in ms or as in '10m'"
+    warnOnce(name, `Quorate ignores the option "${name}": use "${own}"${unit}`)
+  }
+}
+
+function warnOnce(mistake: string, message: string): void {
+  if (reported.has(mistake)) return
+  reported.add(mistake)
+  process.emitWarning(message, { code: 'QUORATE_OPTION_IGNORED' })
+}

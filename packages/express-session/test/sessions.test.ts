@@ -217,7 +217,7 @@ describe('a session lives as its cookie says', () => {
   })
 
   test('for the time of the store where it does not say', async () => {
-    const brief = new Shop(virtual, { prefix: shop.prefix, ttl: 60_000 })
+    const brief = new Shop(virtual, { prefix: shop.prefix, ttl: '1m' })
     await run(async () => {
       await brief.set('id', { cookie: cookieFor(null) })
       await expectLeft(60_000)

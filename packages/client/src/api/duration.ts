@@ -1,4 +1,4 @@
-// Lengths of time, as a number of milliseconds or as text with the units of the command line (docs/guide/client.md, "Time to live").
+// Lengths of time, as a number of milliseconds or as text with the units of the command line (docs/guide/client.md, "Durations").
 import { argumentInvalid } from './argument-invalid.ts'
 
 /**

@@ -2,6 +2,7 @@
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { promisify } from 'node:util'
+import type { Duration } from '@quorate/client'
 import session from 'express-session'
 import { QuorateSessionStore, type QuorateSessionStoreOptions } from '../../src/index.ts'
 import type { VirtualCache } from '../../../keyv/test/support/virtual-cache.ts'
@@ -24,7 +25,7 @@ export const MINUTE = 60_000
 export const HOUR = 60 * MINUTE
 export const DAY = 24 * HOUR
 
-export interface ShopOptions extends QuorateSessionStoreOptions {
+export interface ShopOptions extends QuorateSessionStoreOptions<Duration> {
   readonly prefix: string
   /** Age of the cookies that the shop gives, ms. */
   readonly maxAge?: number

@@ -34,7 +34,9 @@ function isPrintable(value: unknown, elementsMax: number): boolean {
     elementCount += 1
     if (elementCount > elementsMax || depth > DEPTH_MAX) return false
     if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return true
-    return Object.values(part).every((inner) => fits(inner, depth + 1))
+    const parts: unknown[] =
+      part instanceof Map ? [...part].flat() : part instanceof Set ? [...part] : Object.values(part)
+    return parts.every((inner) => fits(inner, depth + 1))
   }
   // The client would take undefined for a missing key.
   return value !== undefined && fits(value, 0)

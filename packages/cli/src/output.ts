@@ -89,11 +89,13 @@ export const keyName = (key: string | Uint8Array): string =>
 
 /**
  * Formats one line of JSON. Bytes are `{ "base64": ... }`. Integers beyond 2^53, NaN and infinities are strings, as JSON has none of them.
+ * A `Set` is an array, and a `Map` is an array of pairs.
  */
 export function toJson(value: unknown): string {
   const json = JSON.stringify(value, function (this: Record<string, unknown>, key, field: unknown) {
     if (typeof field === 'bigint' || (typeof field === 'number' && !Number.isFinite(field)))
       return String(field)
+    if (field instanceof Map || field instanceof Set) return [...field]
     // `Buffer.toJSON` has already made `{ type, data }` of `field`, which a stored object may look like too. Its holder has the original.
     const original = this[key]
     return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : field

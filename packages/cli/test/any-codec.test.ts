@@ -2,6 +2,7 @@ import { type CodecName, resolveCodec } from '@quorate/client'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { anyCodec } from '../src/any-codec.ts'
+import { formatValue } from '../src/output.ts'
 
 /** Values that reach a codec, which safe integers never do. */
 const values = fc
@@ -30,5 +31,22 @@ test.each([
   ["msgpackr's undefined", Buffer.from('d40000', 'hex')],
   ['an array that contains itself', Buffer.from('d6690000000191d67000000001', 'hex')],
 ])('%s cannot be printed, and is shown as bytes', (_, bytes) => {
+  expect(anyCodec.decode(bytes)).toBe(bytes)
+})
+
+test('dates, maps and sets are shown with their contents', () => {
+  const value = {
+    at: new Date(0),
+    by: new Map([[1n, new Set(['a'])]]),
+    gone: undefined,
+    list: [undefined, -0],
+  }
+  expect(formatValue(anyCodec.decode(anyCodec.encode(value)))).toBe(
+    '{"at":"1970-01-01T00:00:00.000Z","by":[["1",["a"]]],"list":[null,0]}',
+  )
+})
+
+test('sets that are nested too deeply to print stay bytes', () => {
+  const bytes = Buffer.from(`${'d46d009201'.repeat(600)}00`, 'hex')
   expect(anyCodec.decode(bytes)).toBe(bytes)
 })

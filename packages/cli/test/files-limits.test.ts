@@ -36,7 +36,7 @@ test('a line that is nested too deeply or has too many parts is refused briefly,
     ...members.map((name) => `{"key":"${name}","value":1,"${name}":${nested(10_000)}}`),
     `{"key":"value","value":${nested(10_000)}}`,
     `{"key":${nested(10_000)},"value":1}`,
-    `{"key":"path","value":{"${'n'.repeat(10_000)}":-0}}`,
+    `{"key":"path","value":{"${'n'.repeat(10_000)}":"\\ud800"}}`,
     `{"key":"parts","value":[${'0,'.repeat(limits.valueBytes + 2_000)}0]}`,
     `{"key":"deepest","value":${nested(100)},"evict":${nested(10_000)}}`,
   ]

@@ -444,9 +444,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 }
 
 function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {
-  const decoding = bytes === 'buffer' ? withBuffers(codec) : codec
-  if (isFrozen) return { codec: withFrozen(decoding), data: 'share' }
-  return { codec: decoding, data: isBuiltIn(codec) ? 'clone' : 'decode' }
+  const canClone = isBuiltIn(codec)
+  const decoding = bytes === 'buffer' ? withBuffers(codec, canClone) : codec
+  return { codec: isFrozen ? withFrozen(decoding, canClone) : decoding, isFrozen, canClone }
 }
 
 function checkedFlag(flag: boolean, name: string): boolean {

@@ -45,6 +45,9 @@ const shapes: Record<string, (n: number) => unknown> = {
   'pairs of numbers': () => times(1_000, (at) => [at % 500, at % 7]),
   'small integers': () => times(2_000, (at) => at % 100),
   fractions: () => times(1_000, (at) => at + 0.25),
+  dates: () => times(200, (at) => new Date(1.7e12 + at)),
+  'small maps': () => times(100, (at) => new Map([[at, at]])),
+  'a large set': () => new Set(times(1_025, (at) => at)),
   'empty objects': () => times(500, () => ({})),
   words: (n) => times(500, (at) => `w${n}-${at}`),
   'words among which one is wide': (n) => times(20, (at) => (at === 0 ? '€' : `${n}-${at}`.padEnd(200, 'x'))),
@@ -55,7 +58,7 @@ const shapes: Record<string, (n: number) => unknown> = {
 }
 
 const msgpack = resolveCodec('msgpack')
-const reading: DecodePolicy = { codec: msgpack, data: 'clone' }
+const reading: DecodePolicy = { codec: msgpack, isFrozen: false, canClone: true }
 
 function fullCache(make: (n: number) => unknown): NearCache {
   const cache = new NearCache(LIMIT, clock)

@@ -49,15 +49,14 @@ test('bytes of another realm are bytes, as values, inside of them and as keys, i
 })
 
 test.each([
-  'new Date(0)',
-  'new Map()',
+  'new (class Day extends Date {})(0)',
+  'new (class Index extends Map {})()',
   'new (class Point { x = 1 })()',
   'new (class Points extends Array {})()',
   'Object.create(Object.create({}))',
   'Object.create({})',
   'Object.setPrototypeOf([1], [])',
   '[,1]',
-  '({ a: undefined })',
   'new Float64Array(1)',
   'new Error("x")',
 ])('what would not come back equal is refused from there too: %s', async (code) => {

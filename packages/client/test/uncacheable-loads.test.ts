@@ -1,10 +1,16 @@
 // What a loader brings reaches its callers, also if no cluster can keep it.
-import { expect, test } from 'vitest'
+import process from 'node:process'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { type Cache, connect } from '../src/index.ts'
 import { openTwo as open, slow } from './support/loaders.ts'
 
-const row = { createdAt: new Date(0) }
+const row = { homepage: new URL('https://example.org') }
 const large = 'x'.repeat(1_100_000)
+
+beforeEach(() => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  return () => warn.mockRestore()
+})
 
 function errorsOf(cache: Cache): string[] {
   const codes: string[] = []
@@ -15,7 +21,6 @@ function errorsOf(cache: Cache): string[] {
 test.each([
   ['VALUE_TOO_LARGE', large],
   ['VALUE_INVALID', 'Holiday \u{1F3D6}'.slice(0, 9)],
-  ['VALUE_INVALID', { balance: -0 }],
   ['VALUE_INVALID', row],
 ] as const)(
   'the value itself is returned and not kept, and one event tells of it: %s',
@@ -79,4 +84,24 @@ test('a write or a deletion while such a value is being loaded wins', async () =
   expect(await run(loading)).toBe(large)
   await cluster.time.run(20)
   expect(await run(other.get('key'))).toBe('newer')
+})
+
+test('a client warns once of a value that is not cached, and only if nobody listens for errors', async () => {
+  const { cache, run } = await open()
+  const stopListening = cache.on('error', () => {})
+  await run(cache.getOrSet('first', () => row))
+  stopListening()
+  await run(cache.getOrSet('second', () => row))
+  await run(cache.keyspace('other:').getOrSet('third', () => large))
+  expect(vi.mocked(process).emitWarning).toHaveBeenCalledExactlyOnceWith(
+    expect.stringContaining('"second" was not cached: cannot store an instance of URL at value.homepage'),
+    expect.objectContaining({ code: 'QUORATE_NOT_CACHED' }),
+  )
+})
+
+test('a row with a Date is loaded once', async () => {
+  const { cache, other, run } = await open()
+  const user = { id: 1, createdAt: new Date(5), deletedAt: undefined }
+  await run(cache.getOrSet('user', () => user))
+  expect(await run(other.getOrSet('user', () => 'loaded again'))).toStrictEqual(user)
 })

@@ -88,7 +88,7 @@ export const errorCodes = [
    */
   'KEY_INVALID',
   /**
-   * The value would not come back equal (a function, class instance, `-0` or cycle), or cannot be decoded.
+   * The value would not come back equal (a function, class instance or cycle), or cannot be decoded.
    * @outcome not-done
    * @do Store plain data or bytes.
    */

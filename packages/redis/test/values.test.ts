@@ -100,3 +100,19 @@ it('a pattern with many stars is answered at once, and one that is too long is r
   expect(matches(Buffer.concat([key, Buffer.from('b')]))).toBe(true)
   expect(() => matcherOf(Buffer.alloc(20_000, 'a'))).toThrow('16384 bytes')
 })
+
+it('dates, maps and sets are shown with their contents, and keep their bytes when they are written again', () => {
+  const stored = Buffer.from(
+    redisCodec.encode({
+      at: new Date(0),
+      by: new Map([[1n, new Set(['a'])]]),
+      gone: undefined,
+      list: [undefined, -0],
+    }),
+  )
+  const value = redisCodec.decode(stored)
+  expect(toRedisString(value).toString()).toBe(
+    '{"at":"1970-01-01T00:00:00.000Z","by":[["1",["a"]]],"list":[null,0]}',
+  )
+  expect([...redisCodec.encode(value)]).toEqual([...stored])
+})

@@ -97,7 +97,7 @@ function parseNumber(cell: string, mark: DecimalMark): number | null {
   if (grouped === undefined) return null
   const integerDigits = grouped.replaceAll(/[^\d-]/g, '')
   const number = Number(`${integerDigits}.${fraction}0${exponent}`)
-  // Adding 0 turns -0 into 0, as no codec stores -0.
+  // Adding 0 turns -0 into 0, which a spreadsheet means by it and which every codec stores.
   return significantDigits(String(number)) === significantDigits(integerDigits + fraction) ? number + 0 : null
 }
 

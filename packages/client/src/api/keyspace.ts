@@ -42,7 +42,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   readonly near?: boolean | undefined
   /**
    * `true` freezes the objects and arrays of every value that is read. All readers of a key in the near cache then share one value, which
-   * saves a copy for each read. A value that contains bytes is still copied. Default `false`.
+   * saves a copy for each read. A value that contains bytes, a `Date`, a `Map` or a `Set` is still copied. Default `false`.
    */
   readonly frozen?: boolean | undefined
 }

@@ -149,7 +149,7 @@ export class Load<V> implements RunningLoad {
   /** Emits an error for a value that can never be stored, and marks the key as uncacheable for other callers. Never rejects. */
   async #refused(fence: Fence, error: QuorateError): Promise<void> {
     const { key, access, events } = this.#deps
-    events.emit('error', { error: notCachedError(key, error) })
+    events.emitNotCached(notCachedError(key, error))
     await markUncacheable(access, await fence.end())
   }
 

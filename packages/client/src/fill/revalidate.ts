@@ -114,7 +114,7 @@ export class Revalidations {
       await access.replace(seen, value, { ...scope.callOptions(), ttl: times.ttl })
     } catch (error) {
       if (!isUncacheable(error)) throw error
-      this.#events.emit('error', { error: notCachedError(key, error) })
+      this.#events.emitNotCached(notCachedError(key, error))
       await markUncacheable(access, seen)
     }
   }

@@ -1,4 +1,6 @@
 // Emits a client's connection and shard map events to listeners and to `node:diagnostics_channel`.
+import process from 'node:process'
+import type { QuorateError } from '@quorate/protocol'
 import type { ClientEvents, Listener } from '../api/cluster.ts'
 import { connectChannel, leaderChannel, topologyChannel } from './tracing.ts'
 
@@ -8,6 +10,7 @@ import { connectChannel, leaderChannel, topologyChannel } from './tracing.ts'
  */
 export class Events {
   readonly #listeners = new Map<keyof ClientEvents, Set<(event: never) => void>>()
+  #hasWarnedNotCached = false
 
   /** Adds a listener. Returns a function that removes it. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void {
@@ -17,6 +20,21 @@ export class Events {
     this.#listeners.set(type, listeners)
     listeners.add(registered)
     return () => void listeners.delete(registered)
+  }
+
+  /**
+   * Emits the error of a loaded value that cannot be stored. The call itself succeeds, so without a listener nobody would learn that the
+   * loader runs every time. The first such error therefore becomes a process warning.
+   */
+  emitNotCached(error: QuorateError): void {
+    if ((this.#listeners.get('error')?.size ?? 0) > 0) return this.emit('error', { error })
+    if (this.#hasWarnedNotCached) return
+    this.#hasWarnedNotCached = true
+    process.emitWarning(error.message, {
+      code: 'QUORATE_NOT_CACHED',
+      detail:
+        "The loader runs at each call. This client warns once; cache.on('error', listener) reports every such value.",
+    })
   }
 
   emit<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {

@@ -1,6 +1,7 @@
 // Returns binary data in values as `Buffer`, for programs that opt in.
 import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
+import { isCollection, mapMembers } from './collections.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype } from './realm.ts'
 
 /** The type in which binary data in values is returned. */
@@ -18,22 +19,25 @@ export function checkedBytes(bytes: BytesAs | undefined, otherwise: BytesAs): By
 }
 
 /** Wraps the codec so that it decodes binary data as `Buffer`. */
-export const withBuffers = (codec: Codec): Codec => ({
+export const withBuffers = (codec: Codec, isBuiltIn: boolean): Codec => ({
   encode: (value) => codec.encode(value),
-  decode: (bytes) => buffersIn(codec.decode(bytes)),
+  decode: (bytes) => buffersIn(codec.decode(bytes), isBuiltIn),
 })
 
 /**
- * Replaces each byte array in the decoded value with a `Buffer` view of the same memory. Other types that a custom codec may return are
- * left untouched.
+ * Replaces each byte array in the decoded value with a `Buffer` view of the same memory. Of a custom codec's result, only arrays and plain
+ * objects are searched, because a copy of its maps and sets could lose shared references.
  */
-function buffersIn(value: unknown): unknown {
+function buffersIn(value: unknown, isBuiltIn: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const prototype: unknown = Object.getPrototypeOf(value)
-  if (!isArrayPrototype(prototype) && !isObjectPrototype(prototype)) return value
+  if (!isArrayPrototype(prototype) && !isObjectPrototype(prototype))
+    return isBuiltIn && isCollection(value)
+      ? mapMembers(value, (member) => buffersIn(member, isBuiltIn))
+      : value
   const fields = value as Record<string, unknown>
   for (const [key, part] of Object.entries(fields))
-    if (typeof part === 'object' && part !== null) fields[key] = buffersIn(part)
+    if (typeof part === 'object' && part !== null) fields[key] = buffersIn(part, isBuiltIn)
   return value
 }

@@ -2,7 +2,8 @@
 // other's modifications.
 import { ownedCopy, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
-import { isArrayPrototype, isObjectPrototype } from './realm.ts'
+import { isCollection, mapMembers, membersOf } from './collections.ts'
+import { isArrayPrototype, isObjectPrototype, isPlainDate } from './realm.ts'
 import { decodeUserValue } from './value.ts'
 
 /** The built-in codecs never write values that are nested deeper than this. */
@@ -11,17 +12,20 @@ const DEPTH_MAX = 100
 /** How the readers of one cache or keyspace get their values. */
 export interface DecodePolicy {
   readonly codec: Codec
-  /**
-   * How a reader receives plain data (arrays, plain objects and primitives): as one shared frozen value, as a clone, or freshly decoded.
-   */
-  readonly data: 'share' | 'clone' | 'decode'
+  /** Whether the codec freezes arrays and plain objects. */
+  readonly isFrozen: boolean
+  /** Whether a clone equals a freshly decoded value, which only the built-in codecs promise. */
+  readonly canClone: boolean
 }
+
+/** How a reader receives a value: as the one immutable value of all readers, as a clone, or freshly decoded. */
+type Strategy = 'share' | 'clone' | 'decode'
 
 export abstract class CachedValue {
   /** The policy for which `#decoded` and `#strategy` were computed. */
   #policy: DecodePolicy | null = null
   #decoded: unknown
-  #strategy: DecodePolicy['data'] = 'decode'
+  #strategy: Strategy = 'decode'
 
   /**
    * Reserves cache memory for the decoded value, replacing any earlier reservation; undefined reserves nothing. Returns false if the value
@@ -34,21 +38,28 @@ export abstract class CachedValue {
     if (this.#policy !== policy) {
       const decoded = decodeCopy(stored, policy.codec)
       this.#policy = policy
-      const strategy = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? policy.data : 'decode') : 'share'
+      const strategy = strategyFor(decoded, policy)
       this.#strategy = this.reserve(strategy === 'decode' ? undefined : decoded) ? strategy : 'decode'
       this.#decoded = this.#strategy === 'decode' ? undefined : decoded
       if (this.#strategy === 'decode') return decoded
     }
     if (this.#strategy === 'share') return this.#decoded
-    return this.#strategy === 'clone' ? cloneOf(this.#decoded) : decodeCopy(stored, policy.codec)
+    return this.#strategy === 'clone'
+      ? cloneOf(this.#decoded, policy.isFrozen)
+      : decodeCopy(stored, policy.codec)
   }
 }
 
-/** Wraps the codec so that it freezes decoded arrays and plain objects. Byte arrays cannot be frozen. */
-export const withFrozen = (codec: Codec): Codec => ({
+/** Wraps the codec so that it freezes decoded arrays and plain objects. Byte arrays, dates, maps and sets cannot be frozen. */
+export const withFrozen = (codec: Codec, isBuiltIn: boolean): Codec => ({
   encode: (value) => codec.encode(value),
-  decode: (bytes) => freezeAll(codec.decode(bytes), new Set()),
+  decode: (bytes) => freezeAll(codec.decode(bytes), new Set(), isBuiltIn),
 })
+
+function strategyFor(decoded: unknown, { isFrozen, canClone }: DecodePolicy): Strategy {
+  if (!isObject(decoded) || (isFrozen && isFreezable(decoded, DEPTH_MAX))) return 'share'
+  return canClone && isCloneable(decoded, DEPTH_MAX) ? 'clone' : 'decode'
+}
 
 /** Decodes a copy, as a codec may return the bytes that it was given, or views of them. */
 function decodeCopy(stored: Value, codec: Codec): unknown {
@@ -66,29 +77,48 @@ function isPlain(value: object): boolean {
   return isArrayPrototype(prototype) || isObjectPrototype(prototype)
 }
 
-function isData(value: unknown, depth: number): boolean {
+/** `Object.freeze` does not stop `date.setTime` or `map.set`, so only arrays and plain objects qualify. */
+function isFreezable(value: unknown, depth: number): boolean {
   if (!isObject(value)) return true
-  return depth >= 0 && isPlain(value) && Object.values(value).every((part) => isData(part, depth - 1))
+  return depth >= 0 && isPlain(value) && Object.values(value).every((part) => isFreezable(part, depth - 1))
 }
+
+function isCloneable(value: unknown, depth: number): boolean {
+  if (!isObject(value)) return true
+  if (!isPlain(value) && !isCollection(value)) return isPlainDate(value)
+  return depth >= 0 && partsOf(value).every((part) => isCloneable(part, depth - 1))
+}
+
+const partsOf = (value: object): unknown[] => (isCollection(value) ? membersOf(value) : Object.values(value))
 
 /** Shallow-copies each level and then replaces the nested objects, which is twice as fast as copying property by property. */
-function cloneOf(value: unknown): unknown {
+function cloneOf(value: unknown, isFrozen: boolean): unknown {
   if (Array.isArray(value)) {
     const items: unknown[] = value.slice()
-    for (let at = 0; at < items.length; at += 1) if (isObject(items[at])) items[at] = cloneOf(items[at])
-    return items
+    for (let at = 0; at < items.length; at += 1)
+      if (isObject(items[at])) items[at] = cloneOf(items[at], isFrozen)
+    return isFrozen ? Object.freeze(items) : items
   }
   const fields = value as Record<string, unknown>
+  if (fields.constructor !== Object && !isPlain(fields)) return cloneOfInstance(fields, isFrozen)
   const clone = { ...fields }
   for (const name in fields)
-    if (isObject(fields[name]) && Object.hasOwn(fields, name)) clone[name] = cloneOf(fields[name])
-  return clone
+    if (isObject(fields[name]) && Object.hasOwn(fields, name)) clone[name] = cloneOf(fields[name], isFrozen)
+  return isFrozen ? Object.freeze(clone) : clone
 }
 
-/** `seen` guards against cycles, which a custom codec may produce. */
-function freezeAll(value: unknown, seen: Set<object>): unknown {
-  if (!isObject(value) || !isPlain(value) || seen.has(value)) return value
+function cloneOfInstance(value: object, isFrozen: boolean): object {
+  // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
+  if (!isCollection(value)) return new Date((value as Date).getTime())
+  return mapMembers(value, (member) => (isObject(member) ? cloneOf(member, isFrozen) : member))
+}
+
+/** `seen` guards against cycles, which a custom codec may produce. The maps and sets of such a codec are left untouched. */
+function freezeAll(value: unknown, seen: Set<object>, isBuiltIn: boolean): unknown {
+  if (!isObject(value) || seen.has(value)) return value
   seen.add(value)
-  for (const part of Object.values(value)) freezeAll(part, seen)
-  return Object.freeze(value)
+  if (isPlain(value)) for (const part of Object.values(Object.freeze(value))) freezeAll(part, seen, isBuiltIn)
+  else if (isBuiltIn && isCollection(value))
+    for (const member of membersOf(value)) freezeAll(member, seen, isBuiltIn)
+  return value
 }

@@ -1,5 +1,7 @@
 // Estimates the heap size of decoded data, based on V8's 64-bit layout. The encoded size is a poor guide: an empty object is one byte of
 // MessagePack, but 64 bytes as an array element on the heap.
+import { isCollection, membersOf } from './collections.ts'
+import { isPlainDate } from './realm.ts'
 
 const SLOT_BYTES = 8
 const ARRAY_BYTES = 48
@@ -15,6 +17,12 @@ const NEW_NAME_BYTES = 160
 const STRING_BYTES = 32
 const BOXED_NUMBER_BYTES = 16
 const BIGINT_BYTES = 24
+/** A date has slots for its calendar fields, and its time is a boxed number. */
+const DATE_BYTES = 112
+/** An empty `Map` or `Set` with its smallest hash table. */
+const COLLECTION_BYTES = 184
+/** A member takes its slot, a link and half a bucket, in a table that may be half empty. */
+const MEMBER_BYTES = 40
 /** An object keeps integer keys in an array, until one of them is this far beyond the array's end. */
 const INDEX_GAP_MAX = 1_024
 const KNOWN_NAMES_MAX = 1_024
@@ -27,12 +35,18 @@ export class HeapSizeEstimator {
   /** Recently seen property names. Objects share names and hidden classes, so only the first object with a name is charged for it. */
   readonly #knownNames = new Set<string>()
 
-  /** Returns the estimated size in bytes of a primitive, or of a tree of arrays and plain objects. */
+  /** Returns the estimated size in bytes of a primitive, or of a tree of arrays, plain objects, dates, maps and sets. */
   of(value: unknown): number {
     if (typeof value === 'string') return stringBytes(value)
     if (typeof value === 'number') return (value | 0) === value ? 0 : BOXED_NUMBER_BYTES
     if (typeof value === 'bigint') return BIGINT_BYTES
     if (typeof value !== 'object' || value === null) return 0
+    if (isPlainDate(value)) return DATE_BYTES
+    if (isCollection(value))
+      return membersOf(value).reduce<number>(
+        (sum, member) => sum + MEMBER_BYTES + this.of(member),
+        COLLECTION_BYTES,
+      )
     if (!Array.isArray(value)) return this.#ofObject(value as Record<string, unknown>)
     let bytes = ARRAY_BYTES + SLOT_BYTES * value.length
     for (const item of value) bytes += this.of(item)

@@ -1,16 +1,18 @@
-// The default codec: MessagePack, without msgpackr's own record extension, so that any MessagePack decoder can read it.
+// The default codec: MessagePack, without msgpackr's own record extension, so that any MessagePack decoder can read a value
+// that has no `Map` or `Set`.
 import { Packr, isNativeAccelerationEnabled } from 'msgpackr'
 import type { Codec } from './codec.ts'
+import { toPackable } from './msgpack-extension.ts'
 import { plainData } from './plain-data.ts'
 
-const supportedTypes = { bytes: true, nonFinite: true, bigInt: true } as const
+const supportedTypes = { bytes: true, nonFinite: true, bigInt: true, extended: true } as const
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
 export function createMsgpackCodec(): Codec {
   // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
   const packr = new Packr({ useRecords: false, copyBuffers: true })
   return {
-    encode: (value) => packr.pack(plainData(value, supportedTypes)),
+    encode: (value) => packr.pack(plainData(value, supportedTypes, toPackable)),
     decode: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown,
   }
 }

@@ -1,13 +1,15 @@
 // Rejects values that would not survive a round trip through the codec, before anything is sent.
 import { QuorateError, limits } from '@quorate/protocol'
 import { valueInvalid } from './codec.ts'
-import { isArrayPrototype, isBytes, isObjectPrototype, copyIntoRealm } from './realm.ts'
+import { isArrayPrototype, isBytes, isObjectPrototype, isPlainDate, isPlainMap, isPlainSet } from './realm.ts'
 
 /** Which types a codec supports beyond those of JSON. */
 export interface SupportedTypes {
   readonly bytes: boolean
   readonly nonFinite: boolean
   readonly bigInt: boolean
+  /** `Date`, `Map`, `Set`, `-0`, and `undefined` within a value. */
+  readonly extended: boolean
 }
 
 /** Deeper nesting could overflow the stack of an encoder or decoder, in this client or another. */
@@ -16,14 +18,18 @@ const INT64_MIN = -(2n ** 63n)
 const UINT64_MAX = 2n ** 64n - 1n
 
 /**
- * Returns the value if it survives a round trip through the codec. Objects from another realm or without a prototype are copied into
- * ordinary objects, because encoders recognise objects and bytes by this realm's constructors.
+ * Returns the value if it survives a round trip through the codec. Encoders recognise only this realm's ordinary objects, arrays and
+ * bytes, so a value with any other part goes through `copy`.
  * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the number of elements alone exceeds the byte limit; `not-done`.
  */
-export function plainData(value: unknown, supported: SupportedTypes): unknown {
+export function plainData(
+  value: unknown,
+  supported: SupportedTypes,
+  copy: (value: unknown) => unknown,
+): unknown {
   const check = new PlainDataCheck(supported)
   check.check(value)
-  return check.needsCopy ? copyIntoRealm(value) : value
+  return check.needsCopy ? copy(value) : value
 }
 
 class PlainDataCheck {
@@ -36,7 +42,7 @@ class PlainDataCheck {
    * is encoded every time.
    */
   #elementCount = 0
-  /** Whether a part of the value belongs to another realm, or has no prototype. */
+  /** Whether a part of the value belongs to another realm, has no prototype, or is a `Date`, `Map`, `Set` or `-0`. */
   needsCopy = false
 
   constructor(supported: SupportedTypes) {
@@ -59,7 +65,10 @@ class PlainDataCheck {
         if (!value.isWellFormed()) this.#refuse('a string with a lone surrogate')
         return
       case 'number':
-        if (Object.is(value, -0)) this.#refuse('-0')
+        if (Object.is(value, -0)) {
+          if (!this.#supported.extended) this.#refuse('-0')
+          this.needsCopy = true
+        }
         if (!this.#supported.nonFinite && !Number.isFinite(value)) this.#refuse(String(value))
         return
       case 'bigint':
@@ -70,9 +79,12 @@ class PlainDataCheck {
         if (value !== null) this.#checkObject(value)
         return
       case 'undefined':
+        // As a whole value, `undefined` means that the key is missing.
+        if (!this.#supported.extended || this.#ancestors.length === 0) this.#refuse('undefined')
+        return
       case 'symbol':
       case 'function':
-        this.#refuse(value === undefined ? 'undefined' : `a ${typeof value}`)
+        this.#refuse(`a ${typeof value}`)
     }
   }
 
@@ -106,7 +118,7 @@ class PlainDataCheck {
 
   #checkRecord(value: object): void {
     const prototype: unknown = Object.getPrototypeOf(value)
-    if (!isBare(prototype) && !isObjectPrototype(prototype)) this.#refuse(describe(value))
+    if (!isBare(prototype) && !isObjectPrototype(prototype)) return this.#checkInstance(value)
     this.needsCopy ||= prototype !== Object.prototype
     const keys = Object.keys(value)
     if (Reflect.ownKeys(value).length !== keys.length) this.#refuse('a symbol or hidden property')
@@ -117,6 +129,31 @@ class PlainDataCheck {
       this.check((value as Record<string, unknown>)[key])
       this.#path.pop()
     }
+  }
+
+  #checkInstance(value: object): void {
+    if (!this.#supported.extended) this.#refuse(describe(value))
+    if (isPlainMap(value)) {
+      this.#checkMembers('keys()', value.keys())
+      this.#checkMembers('values()', value.values())
+    } else if (isPlainSet(value)) this.#checkMembers('values()', value)
+    else if (!isPlainDate(value)) this.#refuse(describe(value))
+    // Fake timers give each date a hidden `constructor`.
+    if (Object.keys(value).length > 0 || Reflect.ownKeys(value).some((key) => key !== 'constructor'))
+      this.#refuse(`${describe(value)} with properties`)
+    this.needsCopy = true
+  }
+
+  #checkMembers(step: string, members: Iterable<unknown>): void {
+    this.#path.push(step)
+    let index = 0
+    for (const member of members) {
+      this.#path.push(index)
+      this.check(member)
+      this.#path.pop()
+      index += 1
+    }
+    this.#path.pop()
   }
 
   #refuse(what: string): never {

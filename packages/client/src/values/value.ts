@@ -5,18 +5,18 @@ import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { placeholder } from './placeholder.ts'
 import { plainData } from './plain-data.ts'
-import { isBytes } from './realm.ts'
+import { copyIntoRealm, isBytes } from './realm.ts'
 
-/** The built-in codecs: `msgpack` for plain data and bytes, `json` for JSON's data, and `raw` for bytes only. */
+/** The built-in codecs: `msgpack` for plain data, bytes, `Date`, `Map` and `Set`, `json` for JSON's data, and `raw` for bytes only. */
 export type CodecName = 'msgpack' | 'json' | 'raw'
 
-const jsonTypes = { bytes: false, nonFinite: false, bigInt: false } as const
+const jsonTypes = { bytes: false, nonFinite: false, bigInt: false, extended: false } as const
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** JSON in UTF-8, for values that other languages read too. */
 const jsonCodec: Codec = {
-  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonTypes))),
+  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonTypes, copyIntoRealm))),
   decode: (bytes) => JSON.parse(decoder.decode(bytes)) as unknown,
 }
 

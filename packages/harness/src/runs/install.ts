@@ -56,7 +56,13 @@ const scenarios: Record<string, (folder: string, file: string) => Promise<void>>
       const { createNode } = require('quorate/node')
       test('it', async () => {${USE}
         expect(value).toBe('value')
-      }, 60_000)`
+      }, 60_000)
+      test('dates, maps and sets of both realms, also under fake timers', () => {
+        jest.useFakeTimers()
+        const codec = require('quorate').resolveCodec('msgpack')
+        const row = new Map([['at', new Set([new Date()])]])
+        expect(codec.decode(codec.encode([row, structuredClone(row)]))).toEqual([row, row])
+      })`
     writeFileSync(path.join(folder, 'it.test.js'), text)
     await runIn(folder, 'npx', 'jest')
   },

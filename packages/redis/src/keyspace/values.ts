@@ -69,7 +69,11 @@ export function toRedisString(value: unknown): Buffer {
   if (typeof value === 'string') return Buffer.from(value)
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   if (typeof value === 'number' || typeof value === 'bigint') return Buffer.from(String(value))
-  return Buffer.from(
-    JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part)),
-  )
+  return Buffer.from(JSON.stringify(value, jsonReplacer))
+}
+
+/** Without it, `JSON.stringify` throws at a BigInt, and shows every `Map` and `Set` as `{}`. */
+function jsonReplacer(_key: string, part: unknown): unknown {
+  if (typeof part === 'bigint') return String(part)
+  return part instanceof Map || part instanceof Set ? [...part] : part
 }

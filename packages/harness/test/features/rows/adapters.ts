@@ -50,7 +50,7 @@ const endedSession: Row = {
 const keyvOptions = { namespace: 'users', throwOnErrors: true }
 
 /** An entry that was cleared must never come back. */
-function keyv(name: string, prefix: string, create: (cache: Cache) => Keyv): Row {
+function keyv(name: string, prefix: string, create: (cache: Cache) => Keyv, value: unknown = ada): Row {
   return {
     name,
     prefix,
@@ -58,10 +58,10 @@ function keyv(name: string, prefix: string, create: (cache: Cache) => Keyv): Row
       const users = create(writer.cache)
       await users.set('cleared', 1)
       await users.clear()
-      await users.set('ada', ada)
+      await users.set('ada', value)
       return async ({ cache }) => [await create(cache).get('ada'), await create(cache).get('cleared')]
     },
-    outcomes: { kept: [ada, undefined], lost: [undefined, undefined] },
+    outcomes: { kept: [value, undefined], lost: [undefined, undefined] },
   }
 }
 
@@ -90,5 +90,17 @@ export const adapters: readonly Row[] = [
     const store = new QuorateKeyv(cache, { prefix: 'site' })
     return new Keyv({ ...keyvOptions, store, useKeyPrefix: false })
   }),
+  keyv(
+    'Keyv with Date, Map and Set',
+    'unserialized:',
+    (cache) => {
+      const store = new QuorateKeyv(cache, { prefix: 'unserialized' })
+      return Object.assign(new Keyv({ ...keyvOptions, store }), {
+        serialize: undefined,
+        deserialize: undefined,
+      })
+    },
+    new Map([['logins', new Set([new Date(5)])]]),
+  ),
   unstorage,
 ]

@@ -47,10 +47,27 @@ const revalidated: Row = {
   outcomes: { kept: 'old', lost: 'new' },
 }
 
+const order = {
+  at: new Date(1_700_000_000_123),
+  items: new Map([[7, new Set(['red'])]]),
+  rest: [undefined, -0],
+}
+
+const extended: Row = {
+  name: 'plain entry with Date, Map and Set',
+  prefix: 'dated:',
+  write: async (writer) => {
+    await writer.cache.set('dated:1', order)
+    return async ({ cache }) => [await cache.get('dated:1')]
+  },
+  outcomes: { kept: [order], lost: [undefined] },
+}
+
 export const entries: readonly Row[] = [
   entry('plain', {}),
   entry('expiring', { ttl: HOUR }),
   entry('pinned', { evict: false }),
   entry('pinned expiring', { ttl: HOUR, evict: false }),
+  extended,
   revalidated,
 ]

@@ -1,0 +1,90 @@
+// The stored form of `Date`, `Map`, `Set` and `-0` (decision 52). On its own, msgpackr would return a `Map` as an object, a `Set` as an
+// array and `-0` as 0.
+import { types } from 'node:util'
+import { addExtension } from 'msgpackr'
+import { isBytes } from './realm.ts'
+
+/**
+ * The extension type of a `Map` or `Set`. All users of msgpackr in a process share its extensions, so the number lies outside the range
+ * that msgpackr gives to applications (1 to 100). Older clients must not know it: they then fail instead of returning another value.
+ */
+const COLLECTION = 0x6d
+/** An array follows these bytes. It holds `MAP` and then keys and values in turns, or `SET` and then the members. */
+const COLLECTION_HEADER = Uint8Array.of(0xd4, COLLECTION, 0)
+const [MAP, SET] = [0, 1]
+
+const NEGATIVE_ZERO = Uint8Array.of(0xcb, 0x80, 0, 0, 0, 0, 0, 0, 0)
+const TIMESTAMP_64_HEADER = Uint8Array.of(0xd7, 0xff)
+const TIMESTAMP_96_HEADER = Uint8Array.of(0xc7, 12, 0xff)
+/** MessagePack has no invalid timestamp. This is msgpackr's form of it. */
+const INVALID_DATE = Uint8Array.of(0xd4, 0xff, 0xff)
+
+/** Bytes that msgpackr writes unchanged, followed by the items, if any. The class is private, so other users' output stays the same. */
+class Prepacked {
+  readonly bytes: Uint8Array
+  readonly items: readonly unknown[] | undefined
+
+  constructor(bytes: Uint8Array, items?: readonly unknown[]) {
+    this.bytes = bytes
+    this.items = items
+  }
+}
+
+// msgpackr's types omit the further arguments of `pack`, which its own extensions use.
+addExtension({ Class: Prepacked, type: COLLECTION, pack: writePrepacked as never, read: readCollection })
+
+/** Copies a checked value of any realm into a form that msgpackr encodes without loss. */
+export function toPackable(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null)
+    return Object.is(value, -0) ? new Prepacked(NEGATIVE_ZERO) : value
+  if (Array.isArray(value)) return Array.from(value, toPackable)
+  if (isBytes(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+  if (types.isDate(value)) return new Prepacked(timestampOf(value.getTime()))
+  if (types.isMap(value)) return new Prepacked(COLLECTION_HEADER, [MAP, ...value].flat().map(toPackable))
+  if (types.isSet(value)) return new Prepacked(COLLECTION_HEADER, [SET, ...value].map(toPackable))
+  const fields: Record<string, unknown> = { ...value }
+  for (const name of Object.keys(fields)) fields[name] = toPackable(fields[name])
+  return fields
+}
+
+/**
+ * Returns MessagePack's timestamp, but never its 32-bit form. For 256 seconds of the year 2097, that form begins like a byte order mark,
+ * and clients without msgpackr's native addon would read an invalid date.
+ */
+function timestampOf(ms: number): Uint8Array {
+  if (Number.isNaN(ms)) return INVALID_DATE
+  const seconds = Math.floor(ms / 1_000)
+  const nanoseconds = (ms - seconds * 1_000) * 1_000_000
+  const isShort = seconds >= 0 && seconds < 2 ** 32
+  const bytes = Buffer.allocUnsafe(isShort ? 10 : 15)
+  if (isShort) {
+    bytes.set(TIMESTAMP_64_HEADER)
+    // The nanoseconds take the upper 30 bits.
+    bytes.writeUInt32BE(nanoseconds * 4, 2)
+    bytes.writeUInt32BE(seconds, 6)
+  } else {
+    bytes.set(TIMESTAMP_96_HEADER)
+    bytes.writeUInt32BE(nanoseconds, 3)
+    bytes.writeBigInt64BE(BigInt(seconds), 7)
+  }
+  return bytes
+}
+
+function writePrepacked(
+  { bytes, items }: Prepacked,
+  allocate: (length: number) => { readonly target: Uint8Array; readonly position: number },
+  pack: (value: unknown) => void,
+): void {
+  const { target, position } = allocate(bytes.length)
+  target.set(bytes, position)
+  if (items !== undefined) pack(items)
+}
+
+function readCollection(items: unknown): Map<unknown, unknown> | Set<unknown> {
+  if (Array.isArray(items) && items[0] === SET) return new Set(items.slice(1))
+  if (!Array.isArray(items) || items[0] !== MAP || items.length % 2 === 0)
+    throw new Error('the extension holds neither a Map nor a Set')
+  const map = new Map<unknown, unknown>()
+  for (let at = 1; at < items.length; at += 2) map.set(items[at], items[at + 1])
+  return map
+}

@@ -1,5 +1,6 @@
 // Makes of a shard's answer what the user gets.
-import { isPlaceholder, type Value } from '@quorate/protocol'
+import { isPlaceholder, isTaggedValue, type Value } from '@quorate/protocol'
+import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
@@ -37,6 +38,17 @@ export class AnswerDecoder {
     if (result.type !== 'entry') return { version: 0, value: undefined, stored: null, expiresAt: 0, t }
     const { version, expiresAt, value } = result
     return { version, value: this.#decoded(value, cached), stored: value, expiresAt, t }
+  }
+
+  /** Like `seen`, for `update`. Its result would have no moment, and so would escape later invalidations. */
+  readonly seenUntagged = (answer: AppliedAnswer, age: Age): KeyState => {
+    const { result } = answer
+    if (result.type === 'entry' && result.value.type === 'bytes' && isTaggedValue(result.value.bytes))
+      throw argumentInvalid(
+        'update cannot change an entry with tags',
+        'use getEntry, and then set with ifVersion, tags and since',
+      )
+    return this.seen(answer, age)
   }
 
   readonly conditional = (answer: AppliedAnswer): ConditionalResult => {
@@ -79,6 +91,11 @@ export function rawValue({ result }: AppliedAnswer): Value | null {
 }
 
 export const written = (answer: AppliedAnswer): Written => ({ applied: true, version: versionOf(answer) })
+/** Maps a conditional write whose caller does not need the current value, which may be tagged. */
+export const withoutValue = (answer: AppliedAnswer): ConditionalResult =>
+  answer.result.type === 'lost'
+    ? { applied: false, version: answer.result.version, value: undefined }
+    : written(answer)
 export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
   result.type === 'lost'
     ? { applied: false, version: result.version }

@@ -4,6 +4,7 @@ import type { Consistency } from './api/options.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
+import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import type { Revalidations } from './fill/revalidate.ts'
 import type { Waiters } from './fill/waiters.ts'
@@ -11,6 +12,7 @@ import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
 import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
+import type { TagScope } from './tags/tag-scope.ts'
 import type { BytesAs } from './values/buffers.ts'
 import type { Codec } from './values/codec.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
@@ -35,5 +37,9 @@ export interface QuorateCacheOptions {
   /** Whether reads use the client's near cache, if it has one. */
   readonly isNear: boolean
   readonly isFrozen: boolean
+  readonly memory: NearCacheReader | null
+  readonly tagScope: TagScope
+  /** The tags of a keyspace; undefined without that option. */
+  readonly tags: readonly string[] | undefined
   readonly timeoutMs: number
 }

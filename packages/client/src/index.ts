@@ -3,7 +3,13 @@ export type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '.
 export type { Cache } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'
 export { type Duration, durationMs } from './api/duration.ts'
-export type { GetOrSetOptions, Loader, LoaderContext, WhenAway } from './api/get-or-set-options.ts'
+export type {
+  GetOrSetOptions,
+  LoadContext,
+  Loader,
+  LoaderContext,
+  WhenAway,
+} from './api/get-or-set-options.ts'
 export type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 export type { LeadOptions, Lock, LockContext, LockedWork, Locking, LockOptions } from './api/lock.ts'
 export type {
@@ -11,21 +17,25 @@ export type {
   ConnectOptions,
   Consistency,
   DelOptions,
+  GetEntryOptions,
   GetManyOptions,
   IncrOptions,
   Key,
+  Moment,
   OperationEvent,
   OperationOptions,
   ReadOptions,
   ScanOptions,
   SetManyOptions,
   SetOptions,
+  TagOptions,
   TtlOption,
   UnconditionalOptions,
   UnconditionalSetOptions,
   UnreadableOption,
   UpdateOptions,
 } from './api/options.ts'
+export type { InvalidateOptions, Tagging } from './api/tags.ts'
 export type { Change, ChangeCondition, Transacted } from './api/transaction.ts'
 export type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 export type { Watch, WatchEvent, WatchOptions, WatchTarget } from './api/watch.ts'

@@ -8,7 +8,7 @@ import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyState, KeyHandle } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
-import type { AnswerDecoder } from './answer-decoder.ts'
+import { type AnswerDecoder, withoutValue } from './answer-decoder.ts'
 import { placeholder } from './values/placeholder.ts'
 
 const linearizable: ReadBody = { op: 'get', how: null, isNear: false }
@@ -31,6 +31,7 @@ export class KeyAccess {
     key: Uint8Array,
     { observer }: OperationOptions<Duration>,
     read: ReadBody = linearizable,
+    map: AnswerMapper<KeyState | Promise<KeyState>> = this.#decoder.seenUntagged,
   ): KeyHandle<V> {
     const observerOption = observer === undefined ? {} : { observer }
     const cache = this.#cache
@@ -42,7 +43,7 @@ export class KeyAccess {
           key,
           read,
           { ...options, ...observerOption },
-          this.#decoder.seen as AnswerMapper<KeyState<V>>,
+          map as AnswerMapper<KeyState<V>>,
         ),
       replace: ({ version }, value, options) =>
         cache.set(key, value, { ...options, ...observerOption, ...ifUnchanged(version) }),
@@ -61,16 +62,11 @@ export class KeyAccess {
           condition,
           ttl: ttlOf({ ttl: leaseMs }),
         } as const
-        return this.#operations.run(key, body, { ...options, ...observerOption }, this.#decoder.conditional)
+        return this.#operations.run(key, body, { ...options, ...observerOption }, withoutValue)
       },
       remove: async (version) => {
         const condition = conditionOf({ ifVersion: version })
-        return this.#operations.runCleanup(
-          key,
-          { op: 'del', condition },
-          observerOption,
-          this.#decoder.conditional,
-        )
+        return this.#operations.runCleanup(key, { op: 'del', condition }, observerOption, withoutValue)
       },
     }
   }

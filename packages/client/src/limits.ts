@@ -151,3 +151,22 @@ export const LOCK_RENEWALS = 3
 export const LOCK_SILENCE_MS = 500
 /** A connection with lock waiters pings its node after this many ms of silence. One ping covers all its waiters. */
 export const LOCK_PING_MS = 1_000
+
+/** The longest `keepLoading`: an hour. A hung loader blocks the other loads of its key for that long. */
+export const FILL_KEEP_MS_MAX = 3_600_000
+
+/** The longest tag, in UTF-16 code units. Its UTF-8 length must fit the 16 bits of the stored form. */
+export const TAG_LENGTH_MAX = 4_096
+/** The maximum number of tags on one entry or read. A hit reads one key for each. */
+export const ENTRY_TAGS_MAX = 1_000
+/** The longest scope, and the longest tag that is not hashed. Together they fit in a key. */
+export const TAG_SCOPE_BYTES_MAX = 512
+export const TAG_PLAIN_BYTES_MAX = 256
+/** Each tag takes up to three of a transaction's 1,000 changes. */
+export const TAGS_PER_TRANSACTION = 300
+/** The shortest time to live of tag state, so that it outlasts a load, and short-lived entries do not extend it all the time. */
+export const TAG_STATE_TTL_MS_MIN = 600_000
+/** How long a client stops writing tag state after its token was refused. */
+export const TAG_READ_ONLY_MS = 10_000
+/** The number of state keys that a scope memoizes. Building a key costs as much as a near cache hit. */
+export const TAG_KEYS_MEMOIZED = 4_096

@@ -10,21 +10,22 @@ import {
   type Value,
 } from '@quorate/protocol'
 import type { Admin } from './api/admin.ts'
-import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import { conditionOf } from './api/condition.ts'
 import { CountingCache } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
-import { type GetOrSetOptions, type Loader, fillTimes } from './api/get-or-set-options.ts'
+import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import {
   type CloseOptions,
   type DelOptions,
+  type GetEntryOptions,
   type GetManyOptions,
   type Key,
+  type Moment,
   type OperationOptions,
   type ReadOptions,
   type ScanOptions,
@@ -33,6 +34,7 @@ import {
   type UnconditionalOptions,
   type UnconditionalSetOptions,
   type UpdateOptions,
+  checkedFlag,
   checkedLimit,
   checkedSlots,
   checkedTimeout,
@@ -41,33 +43,36 @@ import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import { promiseTry } from './api/promise-try.ts'
+import { setBody } from './api/set-body.ts'
+import { checkedTagScope, type InvalidateOptions, NO_TAGS, withTags } from './api/tags.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
-import type { KeyState } from './compound/key-handle.ts'
-import { failureOfKey, runMany } from './dispatch/run-many.ts'
+import { failureOfKey, runMany, writeMany } from './dispatch/run-many.ts'
 import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import { writeInOrder } from './dispatch/write-in-order.ts'
-import { getOrSet, isStale } from './fill/get-or-set.ts'
-import { leaseKeyOf } from './fill/revalidate.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
 import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
+import { ReadThrough } from './read-through.ts'
 import { scanEntries } from './scan/scan.ts'
+import { TaggedReads } from './tagged-reads.ts'
+import { TaggedWrites } from './tagged-writes.ts'
+import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { isBytes } from './values/realm.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
 import { existed, expiryOf, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
-import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
+import { isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
@@ -78,7 +83,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
   readonly #codec: Codec
-  readonly #decoder: AnswerDecoder
+  readonly #reads: TaggedReads
+  readonly #tagged: TaggedWrites
+  readonly #readThrough: ReadThrough
   readonly #access: KeyAccess
   /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
@@ -89,8 +96,12 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     this.#options = options
     this.#operations = options.operations
     this.#codec = options.codec
-    this.#decoder = new AnswerDecoder(decodePolicyOf(options))
-    this.#access = new KeyAccess(this, this.#operations, this.#decoder)
+    const policy = decodePolicyOf(options)
+    const decoder = new AnswerDecoder(policy)
+    this.#access = new KeyAccess(this, this.#operations, decoder)
+    this.#reads = new TaggedReads(options, decoder, policy)
+    this.#tagged = new TaggedWrites(options, this.#reads)
+    this.#readThrough = new ReadThrough(options, this.#access, this.#reads)
     this.#defaultRead = this.#readBody(none)
     this.admin = options.admin
   }
@@ -98,20 +109,21 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
     // `get` and `set` avoid `promiseTry`, because its closure would cost as much as all the argument checks.
     try {
-      return this.#read(key, options, this.#decoder.value as AnswerMapper<V | undefined>)
+      return this.#read(key, options, 'value') as Promise<V | undefined>
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
-  getEntry<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<Entry<V> | undefined> {
-    return promiseTry(() =>
-      this.#read(key, options, this.#decoder.entry as AnswerMapper<Entry<V> | undefined>),
-    )
+  getEntry<V = unknown>(key: Key, options: GetEntryOptions<Duration> = none): Promise<Entry<V> | undefined> {
+    return promiseTry(() => this.#read(key, options, 'entry') as Promise<Entry<V> | undefined>)
   }
 
-  #read<T>(key: Key, options: ReadOptions<Duration>, map: AnswerMapper<T>): Promise<T> {
+  #read(key: Key, options: GetEntryOptions<Duration>, kind: 'value' | 'entry'): Promise<unknown> {
     const body = options === none ? this.#defaultRead : this.#readBody(options)
+    if ((options.tags ?? options.allowStale ?? this.#options.tags) !== undefined)
+      return this.#reads.read(kind, key, body, options)
+    const map = kind === 'value' ? this.#reads.value : this.#reads.entry
     return (
       this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
@@ -126,15 +138,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
   set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
     try {
-      const condition = conditionOf(options)
-      const encoded = encodeUserValue(value, this.#codec)
-      const evict = options.evict === false ? false : undefined
-      return this.#write(
-        key,
-        { op: 'set', value: encoded, condition, ttl: ttlOf(options), evict },
-        options,
-        written,
-      )
+      const body = setBody(value, this.#codec, options)
+      return this.#tagged.applyTo(options)
+        ? this.#tagged.set(key, body, options)
+        : this.#write(key, body, options, written)
     } catch (error) {
       return Promise.reject(error)
     }
@@ -171,7 +178,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     options: OperationOptions<Duration>,
     unconditional: AnswerMapper<T>,
   ): Promise<T | ConditionalResult> {
-    const map = body.condition.type === 'always' ? unconditional : this.#decoder.conditional
+    const map =
+      body.condition.type === 'always'
+        ? unconditional
+        : (this.#reads.conditional as AnswerMapper<ConditionalResult>)
     return this.#operations.run<T | ConditionalResult>(key, body, options, map)
   }
 
@@ -181,6 +191,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   ): Promise<Transacted> {
     return promiseTry(() => {
       const wanted = wireChanges(changes, this.#codec)
+      if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
       const [{ key }] = wanted as [WireChange]
       return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
     })
@@ -201,6 +212,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     const wanted = [...new Set(keys)]
     // Validate the options and all keys before starting any read.
     this.#readBody(options)
+    this.#reads.tagsOf(options)
     const onUnreadable = checkedOnUnreadable(options)
     for (const key of wanted) keyBytes(key)
     const values = await runMany(this.#operations, wanted, {
@@ -226,12 +238,8 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     // An invalid ttl is not specific to one key, so it rejects the whole call.
     ttlOf(options)
     const wanted = [...new Map(entries)]
-    const results = await runMany<[K, unknown], [K, Written | QuorateError]>(this.#operations, wanted, {
-      start: async ([key, value]) => [key, await this.set(key, value, options)],
-      recover: (error, [key]) => [key, failureOfKey(error)],
-      isQueued: true,
-    })
-    return new Map(results)
+    if (this.#tagged.applyTo(options)) return this.#tagged.setMany(wanted, options)
+    return writeMany(this.#operations, wanted, (key, value) => this.set(key, value, options))
   }
 
   shardMap(): ShardMap {
@@ -261,10 +269,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       limit: checkedLimit(options.limit),
       slots: checkedSlots(options.slots),
       topology: this.#options.topology,
-      fetchPage: (request) => this.#operations.page(request, options),
+      fetchPage: async (request) =>
+        this.#reads.visiblePage(await this.#operations.page(request, options), options),
       toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         try {
-          const value = this.#decoder.valueOf(key, stored)
+          const value = this.#reads.valueOf(key, stored)
           if (value === undefined) return undefined
           return {
             key: nameOf(key),
@@ -284,7 +293,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
   watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
-    return this.#options.watches.open(target, options, (key, value) => this.#decoder.valueOf(key, value))
+    return this.#options.watches.open(target, options, this.#reads)
   }
 
   async delMany<K extends Key = string>(
@@ -310,6 +319,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
     const { attempts, evict } = options
+    this.#tagged.refuseUntagged('update')
     // Validate all options before `change` runs.
     const checked = { ttl: ttlOf(options) || undefined, attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
@@ -341,7 +351,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    const { codec, bytes, consistency, near = true, frozen = false } = options
+    const { codec, bytes, consistency, near = true, frozen = false, tags, tagScope } = options
     const ttl = ttlOf(options) || undefined
     const own = {
       codec: codec === undefined ? this.#codec : resolveCodec(codec),
@@ -349,12 +359,17 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       consistency: checkedConsistency(consistency, this.#options.consistency),
       isNear: checkedFlag(near, 'near'),
       isFrozen: checkedFlag(frozen, 'frozen'),
+      tags: tags === undefined ? undefined : withTags(NO_TAGS, tags),
+      tagScope:
+        tagScope === undefined
+          ? this.#options.tagScope
+          : new TagScope(checkedTagScope(tagScope), this.#options),
     }
     const isSame = Object.entries(own).every(
       ([name, value]) => this.#options[name as keyof typeof own] === value,
     )
     const cache = isSame ? this : new QuorateCache({ ...this.#options, ...own })
-    return new PrefixedCache<V>(cache, this.#operations, prefix, ttl)
+    return new PrefixedCache<V>(cache, cache.#tagged.commands, prefix, ttl)
   }
 
   async health(options: OperationOptions<Duration> = {}): Promise<Health> {
@@ -369,43 +384,24 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     return this.#options.events.on(type, listener)
   }
 
-  async getOrSet<V = unknown>(
+  getOrSet<V = unknown>(
     key: Key,
-    loader: Loader<V>,
-    options: GetOrSetOptions<Duration> = {},
+    loader: Loader<V, LoadContext>,
+    options: GetOrSetOptions<Duration> = none,
   ): Promise<V> {
-    const { timeoutMs: timeoutDefault, scopes, revalidations, waiters, events } = this.#options
-    const times = fillTimes(options, checkedTimeout(options.timeout, timeoutDefault))
-    const body = this.#fillRead(options)
-    const cached = this.#operations.fromNearCache(
-      key,
-      body,
-      options,
-      this.#decoder.seen as AnswerMapper<KeyState<V>>,
-    )
-    // Copy the key before the first `await`, because the caller may modify its array.
-    const copied = typeof key === 'string' ? key : keyBytes(key)
-    const hit = cached === null ? null : await cached
-    if (hit?.value !== undefined && !isStale(hit, times)) return hit.value
-    const bytes = keyBytes(copied)
-    const access = this.#access.of<V>(bytes, options, body)
-    const leaseKey = leaseKeyOf(bytes)
-    const stale = (seen: KeyState<V>): void => {
-      if (leaseKey === null) return
-      const lease = this.#access.of(leaseKey, options)
-      revalidations.start(seen, { key: bytes, access, lease, loader, times })
-    }
-    return scopes.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (scope) =>
-      getOrSet({ key: bytes, waiters, events, access, loader, times, stale }, scope),
-    )
+    return this.#readThrough.getOrSet(key, loader, options)
   }
 
-  /** Returns the read that `getOrSet` uses. It is never a stale read, which could reload an existing value or return a deleted one. */
-  #fillRead({ consistency }: GetOrSetOptions<Duration>): ReadBody {
-    if (checkedConsistency(consistency, 'lease') === 'stale')
-      throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')
-    const isLease = (consistency ?? this.#options.consistency) === 'lease'
-    return this.#readBody({ consistency: isLease ? 'lease' : 'linearizable' })
+  invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration> = none): Promise<void> {
+    return this.#tagged.invalidate(tags, options)
+  }
+
+  invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
+    return this.#options.tagScope.invalidateAll(options)
+  }
+
+  moment(options: OperationOptions<Duration> = none): Promise<Moment> {
+    return this.#tagged.moment(options)
   }
 
   async status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
@@ -447,9 +443,4 @@ function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Decode
   const canClone = isBuiltIn(codec)
   const decoding = bytes === 'buffer' ? withBuffers(codec, canClone) : codec
   return { codec: isFrozen ? withFrozen(decoding, canClone) : decoding, isFrozen, canClone }
-}
-
-function checkedFlag(flag: boolean, name: string): boolean {
-  if (typeof flag === 'boolean') return flag
-  throw argumentInvalid(`${name} must be true or false, got ${String(flag)}`)
 }

@@ -13,9 +13,9 @@ function uncommented(file: string, name: string, membersMin: number): string[] {
 }
 
 test.each([
-  ['api/cache.ts', 'Cache extends AsyncDisposable, Counting, Locking', 13],
+  ['api/cache.ts', 'Cache extends AsyncDisposable, Counting, Locking, Tagging', 13],
   ['api/admin.ts', 'Admin', 13],
-  ['api/keyspace.ts', 'Keyspace<Value> extends Counting, Locking', 13],
+  ['api/keyspace.ts', 'Keyspace<Value> extends Counting, Locking, Tagging', 13],
   ['api/counting.ts', 'Counting', 1],
   ['api/lock.ts', 'Locking', 4],
 ])('every member in %s of %s has a comment', (file, name, membersMin) => {

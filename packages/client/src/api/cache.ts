@@ -4,12 +4,13 @@ import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
 import type { Counting } from './counting.ts'
 import type { Duration } from './duration.ts'
-import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
+import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
 import type { Keyspace, KeyspaceOptions } from './keyspace.ts'
 import type { Locking } from './lock.ts'
 import type {
   CloseOptions,
   DelOptions,
+  GetEntryOptions,
   GetManyOptions,
   Key,
   OperationOptions,
@@ -22,6 +23,7 @@ import type {
   UpdateOptions,
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
+import type { Tagging } from './tags.ts'
 import type { Change, Transacted } from './transaction.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
@@ -40,13 +42,13 @@ declare global {
  * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
  * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
-export interface Cache extends AsyncDisposable, Counting, Locking {
+export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */
   get<Value = unknown>(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
-  getEntry<Value = unknown>(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined>
+  getEntry<Value = unknown>(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined>
   /**
    * Writes the value and resolves with its version. The entry expires after `ttl`. Without a `ttl` it stays until it is deleted or evicted,
    * even if the key had a time to live before. Rejects with `VALUE_INVALID` if the codec could not restore the value exactly, and with
@@ -167,7 +169,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking {
    */
   getOrSet<Value = unknown>(
     key: Key,
-    loader: Loader<Value>,
+    loader: Loader<Value, LoadContext>,
     options?: GetOrSetOptions<Duration>,
   ): Promise<Value>
   /**

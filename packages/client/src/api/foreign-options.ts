@@ -6,7 +6,7 @@ const counterparts = new Map(
     ifAbsent: ['nx', 'NX'],
     ifPresent: ['xx', 'XX'],
     ttl: 'ex EX px PX exat EXAT pxat PXAT expiration expirationTtl expireIn stdTTL maxAge TTL'.split(' '),
-    staleWhileRevalidate: ['swr', 'allowStale'],
+    staleWhileRevalidate: ['swr'],
   }).flatMap(([own, names]) => names.map((name) => [name, own] as const)),
 )
 

@@ -1,6 +1,12 @@
 // The options of `getOrSet`, and their validation.
 import { limits } from '@quorate/protocol'
-import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_FRACTION, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
+import {
+  FILL_KEEP_MS_MAX,
+  FILL_LEASE_MS,
+  FILL_LEASE_MS_MAX,
+  FILL_LEASE_FRACTION,
+  FILL_TIMEOUT_DIVISOR,
+} from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { type Duration, checkedDuration } from './duration.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
@@ -32,6 +38,13 @@ export interface GetOrSetOptions<Time extends Duration = number>
   readonly whenAway?: WhenAway | undefined
   /** The read consistency. With `lease`, the near cache can serve a hit. Default: `lease` if the keyspace or client uses it. */
   readonly consistency?: 'linearizable' | 'lease' | undefined
+  /** Invalidating any of these tags ends the entry. An untagged value at the key is a miss. The loader can add more with `tag`. */
+  readonly tags?: readonly string[] | undefined
+  /**
+   * How long after its start the loader may go on although its callers have timed out or aborted, in ms up to an hour. Its value is then
+   * stored for later calls. `close` still aborts it. Default: the loader is aborted when its last caller gives up.
+   */
+  readonly keepLoading?: Time | undefined
 }
 
 /** What a `getOrSet` does while the cluster does not answer. */
@@ -41,13 +54,23 @@ export type WhenAway = 'load' | 'fail'
 export interface LoaderContext {
   /**
    * Aborts when no caller in this process waits for the value any more, because of a deadline, an abort or `close`. It also aborts after 20
-   * s, unless a caller has a longer `timeout`.
+   * s, unless a caller has a longer `timeout`. `keepLoading` postpones both.
    */
   readonly signal: AbortSignal
 }
 
+/** The argument with which `getOrSet` calls its loader. */
+export interface LoadContext extends LoaderContext {
+  /** Adds tags to the value. Invalidations since the start of the load count. */
+  readonly tag: (...tags: (string | readonly string[])[]) => void
+  /** Replaces the call's `ttl` for this value. With 0 or less, the value is returned but not stored. */
+  readonly setTtl: (ttl: Duration) => void
+}
+
 /** Loads a value from its source. Return undefined if there is no value; nothing is stored then. */
-export type Loader<V> = (context: LoaderContext) => V | PromiseLike<V>
+export type Loader<V, Context extends LoaderContext = LoaderContext> = (
+  context: Context,
+) => V | PromiseLike<V>
 
 /** The validated timing settings of one `getOrSet` call. */
 export interface FillTimes {
@@ -63,6 +86,8 @@ export interface FillTimes {
   readonly ttl: number | undefined
   /** The length of the stale-while-revalidate window, or 0 if there is none. */
   readonly staleMs: number
+  /** How long a load continues without callers, or 0. */
+  readonly keepMs: number
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
@@ -77,7 +102,15 @@ export function fillTimes(options: GetOrSetOptions<Duration>, timeoutMs: number)
     throw argumentInvalid(`whenAway must be "load" or "fail", got ${String(whenAway)}`)
   const loadsIfUnavailable = whenAway === 'load'
   const requestTimeoutMs = loadsIfUnavailable ? timeoutMs / FILL_TIMEOUT_DIVISOR : timeoutMs
-  const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, loadsIfUnavailable, requestTimeoutMs }
+  const keepMs = checkedDuration(options.keepLoading ?? 0, 'keepLoading', 0, FILL_KEEP_MS_MAX)
+  const times = {
+    keepMs,
+    timeoutMs,
+    leaseMs,
+    isRenewed: lease === undefined,
+    loadsIfUnavailable,
+    requestTimeoutMs,
+  }
   if (stale === 0) return { ...times, ttl, staleMs: 0 }
   if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate requires a ttl')
   return { ...times, ttl: checkedTtl(ttl + stale), staleMs: stale }

@@ -5,11 +5,12 @@ import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import type { Counting } from './counting.ts'
 import type { Duration } from './duration.ts'
-import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
+import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
 import type { Locking } from './lock.ts'
 import type {
   Consistency,
   DelOptions,
+  GetEntryOptions,
   GetManyOptions,
   Key,
   OperationOptions,
@@ -22,6 +23,7 @@ import type {
   UpdateOptions,
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
+import type { Tagging } from './tags.ts'
 import type { Change, Transacted } from './transaction.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
@@ -45,16 +47,23 @@ export interface KeyspaceOptions<Time extends Duration = number> {
    * saves a copy for each read. A value that contains bytes, a `Date`, a `Map` or a `Set` is still copied. Default `false`.
    */
   readonly frozen?: boolean | undefined
+  /**
+   * Tags for all entries of the keyspace, so that invalidating one of them clears it. Untagged entries are then misses, and `update`,
+   * `incr` and `transact` cannot write values.
+   */
+  readonly tags?: readonly string[] | undefined
+  /** A key prefix that holds a separate set of tags. The keyspace's prefix is not added to it. Default: the client's setting. */
+  readonly tagScope?: string | undefined
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */
-export interface Keyspace<Value> extends Counting, Locking {
+export interface Keyspace<Value> extends Counting, Locking, Tagging {
   /** The prefix that is added to every key. */
   readonly prefix: string
   /** Resolves with the value, or undefined on a miss. */
   get(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
-  getEntry(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined>
+  getEntry(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined>
   /** Writes the value and resolves with its version. Uses the keyspace's `ttl` unless the call specifies its own. */
   set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /** Writes the value if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
@@ -98,7 +107,13 @@ export interface Keyspace<Value> extends Counting, Locking {
     options?: UpdateOptions<Duration>,
   ): Promise<Updated<Value>>
   /** Resolves with the value. On a miss, it calls `loader` and stores the result. See {@link Cache.getOrSet}. */
-  getOrSet(key: Key, loader: Loader<Value>, options?: GetOrSetOptions<Duration>): Promise<Value>
+  getOrSet(key: Key, loader: Loader<Value, LoadContext>, options?: GetOrSetOptions<Duration>): Promise<Value>
+  /** Like the above, for a loader that may find nothing. The call then resolves with undefined, and stores nothing. */
+  getOrSet(
+    key: Key,
+    loader: Loader<Value | undefined, LoadContext>,
+    options?: GetOrSetOptions<Duration>,
+  ): Promise<Value | undefined>
   /** Iterates over the keyspace's entries whose keys begin with `prefix`, by default all. See {@link Cache.scan}. */
   scan(prefix?: string, options?: ScanOptions<Duration>): AsyncGenerator<Scanned<Value>, void, undefined>
   /** Iterates over the keyspace's entries whose keys begin with these bytes. Keys are returned as bytes. */

@@ -52,6 +52,8 @@ export interface ConnectOptions<Time extends Duration = number> {
    * omits the value if it is unchanged. Default 0: there is no near cache.
    */
   readonly nearCacheBytes?: number
+  /** A key prefix that holds a separate set of tags. If your token has a prefix, pass that prefix. Default: empty. */
+  readonly tagScope?: string | undefined
   /** The consistency of reads, `linearizable` by default. `update` always reads linearizably, and `getOrSet` never uses stale reads. */
   readonly consistency?: Consistency | undefined
   /** Called at the end of every operation, before its promise settles. It must not throw. */
@@ -77,7 +79,7 @@ export interface OperationOptions<Time extends Duration = number> {
   readonly observer?: (event: OperationEvent) => void
 }
 
-/** Options of `get` and `getEntry`. */
+/** Options of a read. */
 export interface ReadOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /**
    * How current the answer must be. Default: the keyspace's or client's setting.
@@ -93,6 +95,27 @@ export interface ReadOptions<Time extends Duration = number> extends OperationOp
    * read. The read fails with `TOO_OLD` if no replica can prove the age. Default: any age.
    */
   readonly maxAge?: Time | undefined
+  /** Tags to check in addition to the entry's own. An entry that was written without `tags` or `since` is then a miss. */
+  readonly tags?: readonly string[] | undefined
+}
+
+/** Options of `getEntry`. */
+export interface GetEntryOptions<Time extends Duration = number> extends ReadOptions<Time> {
+  /** Also returns a softly invalidated entry, marked `stale`, if it was written with `allowStale`. Ignored inside a loader. */
+  readonly allowStale?: boolean | undefined
+}
+
+/** A point in the history of a tag scope's invalidations. Of two moments of one scope, the earlier one is the smaller string. */
+export type Moment = string
+
+/** The tags of a write. */
+export interface TagOptions {
+  /** Invalidating any of these tags ends the entry. At most 1,000 tags of up to 4,096 characters. */
+  readonly tags?: readonly string[] | undefined
+  /** The `moment` that you took before you loaded the value. Default: only invalidations after this write are sure to end the entry. */
+  readonly since?: Moment | undefined
+  /** Lets `getEntry` with `allowStale`, and `staleWhileRevalidate`, serve the entry after a soft invalidation. Default `false`. */
+  readonly allowStale?: boolean | undefined
 }
 
 /** What `getMany`, `scan` and `watch` do with an entry that they cannot decode. */
@@ -161,7 +184,7 @@ export interface IncrOptions<Time extends Duration = number> extends OperationOp
 
 /** Options of `setMany`. They apply to every entry. */
 export interface SetManyOptions<Time extends Duration = number>
-  extends OperationOptions<Time>, TtlOption<Time>, EvictOption {}
+  extends OperationOptions<Time>, TtlOption<Time>, EvictOption, TagOptions {}
 
 /** Options of `scan`. `timeout` applies to each page. */
 export interface ScanOptions<Time extends Duration = number>
@@ -184,7 +207,7 @@ export interface UpdateOptions<Time extends Duration = number> extends Operation
 
 /** Options of a conditional `set`. Pass at most one of `ifVersion`, `ifAbsent` and `ifPresent`. */
 export interface SetOptions<Time extends Duration = number>
-  extends OperationOptions<Time>, TtlOption<Time>, EvictOption {
+  extends OperationOptions<Time>, TtlOption<Time>, EvictOption, TagOptions {
   /**
    * Write only if the entry has this version. An explicit `undefined` is refused, because `ifVersion: entry?.version` would otherwise
    * become an unconditional write after a miss. Use `ifAbsent` for that case.
@@ -208,7 +231,7 @@ export interface UnconditionalOptions<Time extends Duration = number> extends Op
 
 /** Options of a `set` without a condition. */
 export interface UnconditionalSetOptions<Time extends Duration = number>
-  extends UnconditionalOptions<Time>, TtlOption<Time>, EvictOption {}
+  extends UnconditionalOptions<Time>, TtlOption<Time>, EvictOption, TagOptions {}
 
 /** Options of `del`, `touch` and `persist`. */
 export interface DelOptions<Time extends Duration = number> extends OperationOptions<Time> {
@@ -245,4 +268,10 @@ export function checkedLimit(limit: ScanOptions<Duration>['limit']): number {
   if (limit === undefined) return Number.POSITIVE_INFINITY
   if (Number.isSafeInteger(limit) && limit >= 1) return limit
   throw argumentInvalid(`limit must be a positive integer, got ${String(limit)}`)
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedFlag(flag: boolean, name: string): boolean {
+  if (typeof flag === 'boolean') return flag
+  throw argumentInvalid(`${name} must be true or false, got ${String(flag)}`)
 }

@@ -5,13 +5,15 @@ import type { Cache } from './cache.ts'
 import { type CommandRunner, CountingCache } from './counting.ts'
 import type { Duration } from './duration.ts'
 import { warnOfForeignOptions } from './foreign-options.ts'
-import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
+import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
 import {
   type DelOptions,
+  type GetEntryOptions,
   type GetManyOptions,
   type Key,
+  type Moment,
   type OperationOptions,
   type ReadOptions,
   type ScanOptions,
@@ -24,6 +26,7 @@ import {
   checkedLimit,
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
+import type { InvalidateOptions } from './tags.ts'
 import type { Change, Transacted } from './transaction.ts'
 import { checkedTarget, unprefixedWatch, type Watch, type WatchOptions, type WatchTarget } from './watch.ts'
 
@@ -56,7 +59,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     return this.#cache.get<Value>(this.#key(key), options)
   }
 
-  async getEntry(key: Key, options?: ReadOptions<Duration>): Promise<Entry<Value> | undefined> {
+  async getEntry(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined> {
     return this.#cache.getEntry<Value>(this.#key(key), options)
   }
 
@@ -136,8 +139,24 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     return this.#cache.update<Value>(this.#key(key), change, this.#withTtl(options))
   }
 
-  async getOrSet(key: Key, loader: Loader<Value>, options: GetOrSetOptions<Duration> = {}): Promise<Value> {
-    return this.#cache.getOrSet<Value>(this.#key(key), loader, this.#withTtl(options))
+  async getOrSet<Loaded extends Value | undefined>(
+    key: Key,
+    loader: Loader<Loaded, LoadContext>,
+    options: GetOrSetOptions<Duration> = {},
+  ): Promise<Loaded> {
+    return this.#cache.getOrSet(this.#key(key), loader, this.#withTtl(options))
+  }
+
+  invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void> {
+    return this.#cache.invalidate(tags, options)
+  }
+
+  invalidateAll(options?: OperationOptions<Duration>): Promise<void> {
+    return this.#cache.invalidateAll(options)
+  }
+
+  moment(options?: OperationOptions<Duration>): Promise<Moment> {
+    return this.#cache.moment(options)
   }
 
   scan(prefix?: string, options?: ScanOptions<Duration>): AsyncGenerator<Scanned<Value>, void, undefined>

@@ -1,5 +1,5 @@
 // The results of operations.
-import type { Key } from './options.ts'
+import type { Key, Moment } from './options.ts'
 
 /** The result of a write that took place. */
 export interface Written {
@@ -19,7 +19,7 @@ export type ConditionalResult<Value = unknown> =
       readonly version: number
       /** If the condition did not hold: the current value, if the key exists. */
       readonly value: Value | undefined
-      /** True if a retried write got its saved result, which omits large values. Read the key to see its value. */
+      /** True if a retry's saved result omits a large value, or if the entry's tags could not be checked. Read the key to see its value. */
       readonly valueOmitted?: true
     }
 
@@ -35,10 +35,19 @@ export interface Entry<Value = unknown> {
   readonly ttl?: number
   /** For stale reads only: the entry was current at most this many ms before the call. Missing if the age is unknown. */
   readonly age?: number
+  /** The entry's tags. Missing if it was written without tags. */
+  readonly tags?: readonly string[]
+  /** For a tagged entry: the moment before its value was loaded. */
+  readonly moment?: Moment
+  /** True if the entry was softly invalidated. Only a read with `allowStale` returns such an entry. */
+  readonly stale?: true
 }
 
 /** One entry of a scan. */
-export interface Scanned<Value = unknown, K extends Key = string> extends Omit<Entry<Value>, 'age'> {
+export interface Scanned<Value = unknown, K extends Key = string> extends Omit<
+  Entry<Value>,
+  'age' | 'tags' | 'moment' | 'stale'
+> {
   /** The key: a string, or bytes if the scan's prefix was bytes. */
   readonly key: K
   /** False if the entry was written with `evict: false`. Missing otherwise, and in the answers of older nodes. */

@@ -1,6 +1,6 @@
 // The state of a key at a read, and compare-and-set writes based on that state.
 import type { Value } from '@quorate/protocol'
-import type { EvictOption, OperationOptions, TtlOption } from '../api/options.ts'
+import type { EvictOption, OperationOptions, TagOptions, TtlOption } from '../api/options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import type { Transacted } from '../api/transaction.ts'
 
@@ -15,6 +15,8 @@ export interface KeyState<V = unknown> {
   readonly expiresAt: number
   /** When the key was read, in ms on the log clock. */
   readonly t: number
+  /** The result of checking tags; missing if there were none to check. A dead entry has no `value`. */
+  readonly freshness?: 'fresh' | 'stale' | 'dead'
 }
 
 /** The duration and expiry time of a fill lease. */
@@ -34,7 +36,7 @@ export interface KeyHandle<V = unknown> {
   replace(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
-    options: OperationOptions & TtlOption & EvictOption,
+    options: OperationOptions & TtlOption & EvictOption & TagOptions,
   ): Promise<ConditionalResult>
   /**
    * Like `replace`, but preserves the entry's time to live and `evict` flag. Rejects with `MIXED_VERSIONS` while any node is too old to

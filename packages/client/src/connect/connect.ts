@@ -6,6 +6,7 @@ import type { Cache } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
+import { checkedTagScope } from '../api/tags.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
@@ -19,6 +20,7 @@ import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
 import { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { TagScope } from '../tags/tag-scope.ts'
 import { stallTolerantTimers } from '../time/stall-tolerant-timers.ts'
 import { checkedBytes } from '../values/buffers.ts'
 import { resolveCodec } from '../values/value.ts'
@@ -79,6 +81,7 @@ async function connectTo(
   const codec = resolveCodec(options.codec)
   const bytes = checkedBytes(options.bytes, 'uint8array')
   const consistency = checkedConsistency(options.consistency, 'linearizable')
+  const tagScope = checkedTagScope(options.tagScope)
   const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network } = given
@@ -93,12 +96,13 @@ async function connectTo(
       await calls.close()
       throw error
     })
+  const memory = near === null ? null : new NearCacheReader(near, runtime)
   const operations = new UserOperations({
     calls,
     topology,
     events,
     timeoutMs,
-    memory: near === null ? null : new NearCacheReader(near, runtime),
+    memory,
     observer: options.observer,
   })
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
@@ -123,6 +127,9 @@ async function connectTo(
     consistency,
     isNear: true,
     isFrozen: false,
+    memory,
+    tagScope: new TagScope(tagScope, { runtime, operations, topology, memory }),
+    tags: undefined,
     timeoutMs,
   })
 }

@@ -59,6 +59,20 @@ export function runMany<Item, Result>(
   }).finally(() => operations.closeBatch())
 }
 
+/** Writes each entry with backpressure, and resolves with a result or an error per key. */
+export async function writeMany<K, Result>(
+  operations: UserOperations,
+  entries: readonly (readonly [K, unknown])[],
+  write: (key: K, value: unknown) => Promise<Result>,
+): Promise<Map<K, Result | QuorateError>> {
+  const results = await runMany<readonly [K, unknown], [K, Result | QuorateError]>(operations, entries, {
+    start: async ([key, value]) => [key, await write(key, value)],
+    recover: (error, [key]) => [key, failureOfKey(error)],
+    isQueued: true,
+  })
+  return new Map(results)
+}
+
 /** Returns a `QuorateError` as the result for its key. Any other exception is a programming error, and rejects the whole call. */
 export function failureOfKey(error: unknown): QuorateError {
   if (error instanceof QuorateError) return error

@@ -19,9 +19,16 @@ export interface CallOwner {
 
 /**
  * Converts an answer to the user's result. If the mapper throws, the operation rejects with that error. All operations of a kind use the
- * same mapper. For a near cache hit, the mapper must get the value from `cached`, and must not expose the answer's own value.
+ * same mapper. For a near cache hit, the mapper must get the value from `cached`, and must not expose the answer's own value. A mapper
+ * that makes further requests gets the operation's options, and its deadline in monotonic ms unless the operation has only just begun.
  */
-export type AnswerMapper<T> = (answer: AppliedAnswer, age: Age, cached?: CachedValue) => T
+export type AnswerMapper<T> = (
+  answer: AppliedAnswer,
+  age: Age,
+  cached?: CachedValue,
+  options?: OperationOptions<Duration>,
+  deadlineAt?: number,
+) => T
 
 export class UserCall extends Call {
   declare readonly op: OperationBody['op']
@@ -64,7 +71,7 @@ export class UserCall extends Call {
     this.stopListening?.()
     this.#owner.applied(this, answer, group, age)
     try {
-      this.#resolve(this.#map(answer, age))
+      this.#resolve(this.#map(answer, age, undefined, this.options, this.deadlineAt))
     } catch (error) {
       this.#reject(asError(error))
     }

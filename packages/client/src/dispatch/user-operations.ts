@@ -191,7 +191,7 @@ export class UserOperations implements CallOwner {
       } as const
       this.#notifyObservers(options, age === undefined ? event : { ...event, age })
     }
-    return age === undefined ? map(answer, age, cached) : map(answer, age)
+    return map(answer, age, age === undefined ? cached : undefined, options)
   }
 
   /** Like `run`, but also allowed while the client is closing, so that the client can clean up after itself. */
@@ -201,6 +201,10 @@ export class UserOperations implements CallOwner {
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> {
+    if (commandChannel.hasSubscribers)
+      return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
+        this.#start(bytes, body, tracedOptions, map, true),
+      )
     return this.#start(key, body, options, map, true)
   }
 

@@ -1,18 +1,19 @@
 // Calls a user's loader.
-import type { Loader } from '../api/get-or-set-options.ts'
+import type { LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 
 /** Settles as the loader does, but rejects with the signal's reason as soon as the signal aborts, even if the loader ignores it. */
-export function callLoader<V>(loader: Loader<V>, signal: AbortSignal): Promise<V> {
+export function callLoader<V>(loader: Loader<V, LoadContext>, context: LoadContext): Promise<V> {
+  const { signal } = context
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error)
     if (signal.aborted) return abort()
     const stopListening = onAbort(signal, abort)
-    called(loader, signal).then(resolve, reject).finally(stopListening)
+    called(loader, context).then(resolve, reject).finally(stopListening)
   })
 }
 
 /** Declared `async` so that a synchronous exception from the loader becomes a rejection. */
-async function called<V>(loader: Loader<V>, signal: AbortSignal): Promise<V> {
-  return loader({ signal })
+async function called<V>(loader: Loader<V, LoadContext>, context: LoadContext): Promise<V> {
+  return loader(context)
 }

@@ -1,11 +1,12 @@
 // Ensures that only one loader runs per key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is
 // written only if that entry's version is unchanged (H9, H10). The reasons are in decision 20.
-import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
+import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { isUnavailable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
-import type { DeadlineScope } from '../compound/deadline-scope.ts'
+import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Events } from '../observe/events.ts'
 import { leaseUntilOf } from './lease.ts'
+import type { FillTags } from './load-metadata.ts'
 import { Load } from './load.ts'
 import { checkNotRecursive } from './recursion-guard.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
@@ -14,9 +15,11 @@ import type { Waiter, Waiters } from './waiters.ts'
 export interface Fill<V> {
   readonly key: Uint8Array
   readonly waiters: Waiters
+  readonly scopes: DeadlineScopes
   readonly events: Events
   readonly access: KeyHandle<V>
-  readonly loader: Loader<V>
+  readonly loader: Loader<V, LoadContext>
+  readonly tags: FillTags
   readonly times: FillTimes
   /** Called when the value is in its stale-while-revalidate window. May start a background reload. */
   readonly stale: (seen: KeyState<V>) => void
@@ -51,6 +54,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       if (isFree) {
         const load = new Load({ ...fill, waiter, isAborted: () => scope.isAborted })
         const loading = load.run(seen, readAt, Math.min(scope.remainingMs, times.requestTimeoutMs))
+        if (times.keepMs > 0) keepLoading(fill, loading)
         const loaded = await scope.race(loading, () => loaderTimeout(times.timeoutMs))
         if (loaded === 'late') continue
         if (loaded !== 'lost') return loaded.value
@@ -73,6 +77,20 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   }
 }
 
+/** Waits for the load as one more caller, so that it is not aborted when the real callers give up. */
+function keepLoading<V>({ key, waiters, scopes, times }: Fill<V>, loading: Promise<unknown>): void {
+  const waiter = waiters.join(key, times.keepMs)
+  scopes
+    .run({ timeoutMs: times.keepMs, signal: undefined, isBackground: true }, (scope) => {
+      scope.check()
+      return scope.race(loading, () => loaderTimeout(times.keepMs))
+    })
+    .then(
+      () => waiter.leave(undefined),
+      (error: unknown) => waiter.leave(error),
+    )
+}
+
 /** Reads the key. Resolves with null if the cluster is unavailable and the options allow loading without it. */
 async function tryRead<V>(
   access: KeyHandle<V>,
@@ -87,7 +105,7 @@ async function tryRead<V>(
   }
 }
 
-/** Whether the value is past its `ttl` and inside its stale-while-revalidate window. */
-export function isStale({ expiresAt, t }: KeyState, { staleMs }: FillTimes): boolean {
-  return staleMs > 0 && expiresAt > 0 && t >= expiresAt - staleMs
+/** Whether the value was softly invalidated, or is past its `ttl` and inside its stale-while-revalidate window. */
+export function isStale({ expiresAt, t, freshness }: KeyState, { staleMs }: FillTimes): boolean {
+  return freshness === 'stale' || (staleMs > 0 && expiresAt > 0 && t >= expiresAt - staleMs)
 }

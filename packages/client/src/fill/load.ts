@@ -2,13 +2,14 @@
 // the load continues for the others.
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
-import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
+import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { isUnavailable, isUncacheable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import { callLoader } from './call-loader.ts'
 import { type Fence, isMarkedUncacheable, FillLease, UncacheableMarker } from './lease.ts'
+import { type FillTags, LoadMetadata } from './load-metadata.ts'
 import { whileLoading } from './recursion-guard.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 import { markUncacheable, notCachedError } from './uncacheable.ts'
@@ -20,7 +21,8 @@ export interface LoadDeps<V> {
   readonly waiters: Waiters
   readonly waiter: Waiter
   readonly access: KeyHandle<V>
-  readonly loader: Loader<V>
+  readonly loader: Loader<V, LoadContext>
+  readonly tags: FillTags
   readonly times: FillTimes
   /** Whether the caller that supplied the loader has aborted. */
   readonly isAborted: () => boolean
@@ -35,6 +37,7 @@ export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
 export class Load<V> implements RunningLoad {
   heldAt: number = Number.POSITIVE_INFINITY
   readonly #deps: LoadDeps<V>
+  readonly #metadata: LoadMetadata
   readonly #controller = new AbortController()
   /** The sequence number of this load within the client. */
   #number = 0
@@ -43,6 +46,7 @@ export class Load<V> implements RunningLoad {
 
   constructor(deps: LoadDeps<V>) {
     this.#deps = deps
+    this.#metadata = new LoadMetadata(deps)
   }
 
   abort(reason: unknown): void {
@@ -66,9 +70,10 @@ export class Load<V> implements RunningLoad {
   async #run(seen: KeyState<V>, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, access, times } = this.#deps
     const { clock, timers, random } = waiters.runtime
+    const needsMoment = this.#metadata.needsMoment(seen)
     // Take no lease for an uncacheable value. Other clients would wait for this load, and then have to load the value themselves anyway.
     if (isMarkedUncacheable(seen))
-      return { value: await this.#load(new UncacheableMarker(access, seen.version)) }
+      return { value: await this.#load(new UncacheableMarker(access, seen.version), needsMoment) }
     const { leaseMs } = times
     const leaseUntil = seen.t + leaseMs + random.next()
     // Do not pass the caller's signal. An aborted write could still acquire the lease, and that orphaned lease would block all other
@@ -85,7 +90,10 @@ export class Load<V> implements RunningLoad {
     if (now - readAt >= leaseMs) return 'late'
     this.heldAt = now
     return {
-      value: await this.#load(new FillLease(access, { version: held.version, leaseUntil }, times, timers)),
+      value: await this.#load(
+        new FillLease(access, { version: held.version, leaseUntil }, times, timers),
+        needsMoment,
+      ),
     }
   }
 
@@ -93,10 +101,11 @@ export class Load<V> implements RunningLoad {
    * Runs the loader and replaces the fence entry with the value, or deletes that entry if there is no value. If `fence` is null, nothing is
    * written.
    */
-  async #load(fence: Fence | null): Promise<V> {
+  async #load(fence: Fence | null, needsMoment = false): Promise<V> {
     const { waiters, waiter } = this.#deps
     this.#number = waiters.nextLoadNumber()
     try {
+      if (needsMoment) await this.#metadata.takeMoment()
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
       waiter.ended(this.#number, () => value)
@@ -129,14 +138,21 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Writes the value unless the key was deleted or overwritten during the load. Resolves with the key's resulting value, or null if it has
-   * none. Never rejects.
+   * Writes the value unless the key was deleted or overwritten, or a tag invalidated, during the load. Resolves with the key's resulting
+   * value, or null if it has none. Never rejects.
    */
   async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
     const { access, times } = this.#deps
-    const { requestTimeoutMs, ttl } = times
     try {
-      const stored = await access.replace(await fence.end(), value, { timeout: requestTimeoutMs, ttl })
+      const options = await this.#metadata.writeOptions(false)
+      if (options === null) {
+        await markUncacheable(access, await fence.end())
+        return null
+      }
+      const stored = await access.replace(await fence.end(), value, {
+        ...options,
+        timeout: times.requestTimeoutMs,
+      })
       if (stored.applied) return { value }
       if (stored.value !== undefined) return { value: stored.value as V }
       if (stored.version > 0) this.#wakeAfter(fence.releaseTouched())
@@ -169,7 +185,9 @@ export class Load<V> implements RunningLoad {
     }
     checkDeadline()
     try {
-      return await whileLoading(waiters, key, () => callLoader(loader, this.#controller.signal))
+      return await whileLoading(waiters, key, () =>
+        callLoader(loader, this.#metadata.context(this.#controller.signal)),
+      )
     } finally {
       this.#limit?.cancel()
     }

@@ -41,3 +41,11 @@ export function checkNotRecursive(client: object, key: Uint8Array): void {
         'query the data source directly in the loader, or use a different key',
       )
 }
+
+/** Whether the caller runs inside a loader of any client. */
+export function isInsideLoader(): boolean {
+  if (running === 0) return false
+  for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
+    if (!loading.isOver) return true
+  return false
+}

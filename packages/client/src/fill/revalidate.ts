@@ -1,7 +1,7 @@
 // Reloads a value in the background while the old value is still served. The fill lease is stored under a separate key, so readers do not
 // see it.
 import { FILL_LEASE_PREFIX, limits, QuorateError } from '@quorate/protocol'
-import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
+import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
 import { isUncacheable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
@@ -10,6 +10,8 @@ import { REVALIDATE_PAUSE_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import { callLoader } from './call-loader.ts'
 import { FillLease } from './lease.ts'
+import { type FillTags, LoadMetadata } from './load-metadata.ts'
+import { whileLoading } from './recursion-guard.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 import { markUncacheable, notCachedError } from './uncacheable.ts'
 import type { Waiters } from './waiters.ts'
@@ -31,7 +33,8 @@ export interface Revalidation<V> {
   readonly access: KeyHandle<V>
   /** The handle for the key that stores the lease. */
   readonly lease: KeyHandle
-  readonly loader: Loader<V>
+  readonly loader: Loader<V, LoadContext>
+  readonly tags: FillTags
   readonly times: FillTimes
 }
 
@@ -53,7 +56,7 @@ export class Revalidations {
     const name = keyName(revalidation.key)
     if (this.#keys.has(name)) return
     this.#keys.add(name)
-    const { timeoutMs } = revalidation.times
+    const timeoutMs = maxLoadMs(revalidation.times)
     void this.#scopes
       .run({ timeoutMs, signal: undefined, isBackground: true }, async (scope) => {
         const isDone = await this.#waiters.held(this.#attempt(seen, revalidation, scope))
@@ -69,7 +72,7 @@ export class Revalidations {
     revalidation: Revalidation<V>,
     scope: DeadlineScope,
   ): Promise<boolean> {
-    const { access, loader, times } = revalidation
+    const { access, times } = revalidation
     const { leaseMs } = times
     const { timers, random } = this.#waiters.runtime
     let lease: FillLease | null = null
@@ -79,19 +82,21 @@ export class Revalidations {
       const taken = await revalidation.lease.writeLease(
         { version: 0 },
         { leaseMs, leaseUntil },
-        scope.callOptions(),
+        scope.callOptions(times.timeoutMs),
       )
       if (!taken.applied) return false
       lease = new FillLease(revalidation.lease, { version: taken.version, leaseUntil }, times, timers)
       // Read again, because another client may have reloaded the value before this client acquired the lease.
-      const now = await access.read(scope.callOptions())
+      const now = await access.read(scope.callOptions(times.timeoutMs))
       if (now.version !== seen.version) return true
       // Give up if the lease expired during these requests, because another client may hold it now.
       if (scope.now - heldAt >= leaseMs) return false
-      const value = await loadWithin(scope, loader, times)
+      const metadata = new LoadMetadata({ ...revalidation, events: this.#events, waiters: this.#waiters })
+      if (metadata.needsMoment(seen)) await metadata.takeMoment()
+      const value = await loadWithin(scope, revalidation, metadata)
       // Both writes are conditional on the version that was read, so a concurrent deletion or write wins.
       if (value === undefined) await access.remove(seen.version)
-      else await this.#replace(seen, value, revalidation, scope)
+      else await this.#replace(seen, value, metadata, revalidation, scope)
       return true
     } catch (error) {
       // Closing the client is not a failure, so emit no event for it.
@@ -106,12 +111,15 @@ export class Revalidations {
   async #replace<V>(
     seen: KeyState<V>,
     value: V,
+    metadata: LoadMetadata,
     revalidation: Revalidation<V>,
     scope: DeadlineScope,
   ): Promise<void> {
     const { key, access, times } = revalidation
     try {
-      await access.replace(seen, value, { ...scope.callOptions(), ttl: times.ttl })
+      const options = await metadata.writeOptions(true)
+      if (options === null) await markUncacheable(access, seen)
+      else await access.replace(seen, value, { ...scope.callOptions(times.timeoutMs), ...options })
     } catch (error) {
       if (!isUncacheable(error)) throw error
       this.#events.emitNotCached(notCachedError(key, error))
@@ -124,13 +132,23 @@ export class Revalidations {
  * Runs the loader, and aborts it when the scope ends. No caller waits for a background load, so only the scope's deadline can stop a hung
  * loader.
  */
-async function loadWithin<V>(scope: DeadlineScope, loader: Loader<V>, { timeoutMs }: FillTimes): Promise<V> {
+async function loadWithin<V>(
+  scope: DeadlineScope,
+  { key, loader, times }: Revalidation<V>,
+  metadata: LoadMetadata,
+): Promise<V> {
   scope.check()
   const controller = new AbortController()
   try {
-    return await scope.race(callLoader(loader, controller.signal), () => loaderTimeout(timeoutMs))
+    // The load is its own owner, because it holds no lease at the key, and so may request that key without a deadlock.
+    const loading = whileLoading(controller, key, () =>
+      callLoader(loader, metadata.context(controller.signal)),
+    )
+    return await scope.race(loading, () => loaderTimeout(maxLoadMs(times)))
   } catch (error) {
     controller.abort(error)
     throw error
   }
 }
+
+const maxLoadMs = ({ timeoutMs, keepMs }: FillTimes): number => Math.max(timeoutMs, keepMs)

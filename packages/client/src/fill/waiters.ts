@@ -41,6 +41,8 @@ interface WaitedKey {
  */
 export class Waiters {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
+  /** Whether a loader has added a tag when none was expected. From then on, every load of this client takes a moment first. */
+  hasUnexpectedTags = false
   readonly #keys = new Map<string, WaitedKey>()
   /** The number of loads that this client has started. A call may use the outcome of a load only if that load started after the call. */
   #loads = 0

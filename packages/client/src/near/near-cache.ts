@@ -2,7 +2,13 @@
 // while its lease is valid, it serves `stale` reads while it is recent enough, and all other reads send its version so that the node can
 // omit an unchanged value.
 import { isUtf8 } from 'node:buffer'
-import { type GroupId, isPlaceholder, ownedCopy } from '@quorate/protocol'
+import {
+  decodeTaggedValue,
+  type GroupId,
+  isPlaceholder,
+  ownedCopy,
+  type TaggedValue,
+} from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
 import type { NearReadOptions } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
@@ -51,6 +57,7 @@ export interface FetchedAnswer {
 export class NearCacheEntry extends CachedValue {
   /** The value's bytes are never exposed to the user, who might modify them. */
   readonly answer: AppliedAnswer
+  readonly tagged: TaggedValue | null
   readonly group: GroupId
   /** The entry's size in memory, excluding its decoded value. */
   readonly encodedBytes: number
@@ -78,6 +85,7 @@ export class NearCacheEntry extends CachedValue {
     this.#cache = cache
     // Allocate outside Node's Buffer pool, because a pooled slice would keep its whole 8 KiB slab alive.
     this.answer = copyOf(answer, (value) => new Uint8Array(value))
+    this.tagged = taggedIn(this.answer)
     this.group = group
     this.encodedBytes = bytes
     this.bytes = bytes
@@ -140,7 +148,7 @@ export class NearCache {
     const isUseful = nearLease !== null || (isStale && currentAt > -Infinity) || size >= KNOWN_BYTES_MIN
     if (before === undefined && !isUseful) return
     this.#drop(name)
-    const bytes = name.length + size + OVERHEAD_BYTES
+    const bytes = name.length + size + OVERHEAD_BYTES + parsedTagBytes(answer)
     if (bytes > this.#bytesMax) return
     this.#evictFor(bytes)
     const cached = new NearCacheEntry(this, { ...fetched, nearLease }, bytes)
@@ -205,6 +213,15 @@ const bytesIn = ({ result }: AppliedAnswer): Uint8Array | null =>
   result.type === 'entry' && result.value.type === 'bytes' ? result.value.bytes : null
 
 const valueBytes = (answer: AppliedAnswer): number => bytesIn(answer)?.length ?? 0
+
+function taggedIn(answer: AppliedAnswer): TaggedValue | null {
+  const bytes = bytesIn(answer)
+  return bytes === null ? null : decodeTaggedValue(bytes)
+}
+
+/** Estimates the memory of a parsed tag header: its objects, and a string for each tag. */
+const parsedTagBytes = (answer: AppliedAnswer): number =>
+  taggedIn(answer)?.tags.reduce((sum, tag) => sum + 32 + 2 * tag.length, OVERHEAD_BYTES) ?? 0
 
 function isLoading(answer: AppliedAnswer): boolean {
   const bytes = bytesIn(answer)

@@ -42,6 +42,7 @@ export function traced<T, Options extends OperationOptions<Duration>>(
     if (op === 'get' && event.result !== null) context['quorate.hit'] = isHit(event.result)
     options.observer?.(event)
   }
+  contexts.set(observer, context)
   // `tracePromise` publishes whatever its promise settles with, so it gets another promise than the caller, without the value.
   let operation: Promise<T>
   const result = (): Promise<T> => operation
@@ -50,6 +51,15 @@ export function traced<T, Options extends OperationOptions<Duration>>(
     return operation.then(() => undefined, throwWithoutValue)
   }
   return commandChannel.tracePromise(start, context).then(result, result)
+}
+
+/** The running traces, by the observer that `traced` has put into their operation's options. */
+const contexts = new WeakMap<object, CommandTrace>()
+
+/** Corrects the trace of a read whose entry turned out to be invalidated. */
+export function traceMiss({ observer }: OperationOptions<Duration>): void {
+  const context = observer && contexts.get(observer)
+  if (context !== undefined) context['quorate.hit'] = false
 }
 
 const isHit = (result: Result): boolean =>

@@ -1,6 +1,6 @@
 // A value in the near cache. It is decoded once, and then handed to each reader in the cheapest way that keeps readers from seeing each
 // other's modifications.
-import { ownedCopy, type Value } from '@quorate/protocol'
+import { ownedCopy, type TaggedValue, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isCollection, mapMembers, membersOf } from './collections.ts'
 import { isArrayPrototype, isObjectPrototype, isPlainDate } from './realm.ts'
@@ -22,6 +22,8 @@ export interface DecodePolicy {
 type Strategy = 'share' | 'clone' | 'decode'
 
 export abstract class CachedValue {
+  /** The parsed form of a tagged value; null for any other value. */
+  abstract readonly tagged: TaggedValue | null
   /** The policy for which `#decoded` and `#strategy` were computed. */
   #policy: DecodePolicy | null = null
   #decoded: unknown
@@ -33,7 +35,7 @@ export abstract class CachedValue {
    */
   protected abstract reserve(decoded: unknown): boolean
 
-  /** Returns the value for one reader. `stored` is the same in every call. */
+  /** Returns the value for one reader. `stored` is the same in every call with one policy. */
   valueFor(policy: DecodePolicy, stored: Value): unknown {
     if (this.#policy !== policy) {
       const decoded = decodeCopy(stored, policy.codec)

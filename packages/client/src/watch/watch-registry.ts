@@ -30,7 +30,7 @@ export class WatchRegistry {
   }
 
   /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
-  open(target: WatchTarget<Key>, options: WatchOptions, valueOf: WatchSpec['valueOf']): Watch<unknown, Key> {
+  open(target: WatchTarget<Key>, options: WatchOptions, entries: WatchSpec['entries']): Watch<unknown, Key> {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
     if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
@@ -45,7 +45,7 @@ export class WatchRegistry {
     const emit = (error: QuorateError): void => events.emit('error', { error })
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(
-      { filter, current, cursor, keyOf, valueOf, onUnreadableEntry, onUnreadableChange },
+      { filter, current, cursor, keyOf, entries, onUnreadableEntry, onUnreadableChange },
       { ...this.#deps, page: (spec, abort) => operations.page(spec, { signal: abort }), ended: this.#ended },
     )
     const aborted = (): void =>

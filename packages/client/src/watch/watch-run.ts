@@ -1,5 +1,6 @@
 // The lifecycle of one watch: it starts, emits the current entries if requested, emits changes, and restarts after a gap.
 import {
+  isTagStateKey,
   QuorateError,
   type ScannedEntry,
   slotOfFilter,
@@ -38,8 +39,12 @@ export interface WatchSpec {
   readonly current: boolean
   readonly cursor: Cursor | null
   readonly keyOf: (key: Uint8Array) => Key
-  /** Decodes a value. Returns undefined for a `getOrSet` placeholder. */
-  readonly valueOf: (key: Uint8Array, value: Value) => unknown
+  readonly entries: {
+    /** Decodes a value. Returns undefined for a `getOrSet` placeholder. */
+    valueOf(key: Uint8Array, value: Value): unknown
+    /** Whether the entry's tags allow showing it. */
+    isVisible(entry: ScannedEntry, t: number): boolean | Promise<boolean>
+  }
   /** Handles a current entry that cannot be decoded. If undefined, such an entry ends the watch. */
   readonly onUnreadableEntry: OnUnreadable
   /** Handles a change that cannot be decoded. If undefined, such a change ends the watch. */
@@ -63,6 +68,14 @@ interface Scan {
   isCatchingUp: boolean
 }
 
+/** A tagged entry that was taken from a stream or the scan, but not emitted yet. No later event may overtake it. */
+interface HeldEntry {
+  readonly entry: ScannedEntry
+  readonly t: number
+  readonly onUnreadable: OnUnreadable
+  state: 'checking' | 'failed' | 'visible' | 'hidden'
+}
+
 export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly ready: Promise<void>
   readonly filter: WatchFilter
@@ -77,6 +90,9 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** Non-null while streams that started without a cursor are being aligned. */
   #aligner: StreamAligner | null = null
   #scan: Scan | null = null
+  #held: HeldEntry | null = null
+  /** The cursor from before the held entry was taken, because a cursor must not pass an undelivered change. */
+  #cursorBeforeHeld: () => string = () => ''
   /** Whether to emit a `gap` as soon as the new streams are ready. */
   #hasGap = false
   /** True if a stream was lost but the rest of the current batch has to be emitted first, because a gap must not split a `transact`. */
@@ -104,7 +120,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   get cursor(): string {
-    return this.#lastCursor ?? this.#snapshotCursor()()
+    return this.#lastCursor ?? (this.#held === null ? this.#snapshotCursor() : this.#cursorBeforeHeld)()
   }
 
   [Symbol.asyncIterator](): this {
@@ -245,7 +261,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
         continue
       }
       try {
-        const value = this.#nextEvent()
+        const value = this.#releaseHeld() ?? (this.#held === null ? this.#nextEvent() : null)
         if (value === null) return
         this.#pendingReads.shift()?.resolve({ done: false, value })
       } catch (error) {
@@ -263,9 +279,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       this.#hasGap = false
       return { type: 'gap' }
     }
+    this.#cursorBeforeHeld = this.#snapshotCursor()
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
       const event = this.#eventOf(next.entry, next.t, this.#spec.onUnreadableEntry)
-      if (event !== null || this.#end !== null) return event
+      if (event !== null || this.#end !== null || this.#held !== null) return event
     }
     for (;;) {
       const isScanDue = scan !== null && scan.passed >= RECORDS_BETWEEN_PAGES && streams.isBetweenBatches
@@ -282,7 +299,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       if (scan !== null) scan.passed += 1
       if ('slots' in record || scan?.entries.isNewerThanScan(record) === false) continue
       const event = this.#eventOf(record, t, this.#spec.onUnreadableChange)
-      if (event !== null || this.#end !== null) return event
+      if (event !== null || this.#end !== null || this.#held !== null) return event
     }
   }
 
@@ -321,15 +338,43 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#serve()
   }
 
-  /**
-   * Converts a change to an event, or returns null to skip it. Throws for an undecodable key or value unless `onUnreadable` is given; that
-   * callback may end the watch.
-   */
+  /** Converts a change to an event. Returns null to skip the change, or to hold it while its tags are checked. */
   #eventOf(
     change: ScannedEntry | WatchedChange,
     t: number,
     onUnreadable: OnUnreadable,
   ): AnyWatchEvent | null {
+    if (isTagStateKey(change.key)) return null
+    if ('why' in change) return this.#decode(change, t, onUnreadable)
+    const isVisible = this.#spec.entries.isVisible(change, t)
+    if (typeof isVisible === 'boolean') return isVisible ? this.#decode(change, t, onUnreadable) : null
+    this.#held = { entry: change, t, onUnreadable, state: 'checking' }
+    void this.#awaitCheck(this.#held, isVisible)
+    return null
+  }
+
+  async #awaitCheck(held: HeldEntry, isVisible: Promise<boolean>): Promise<void> {
+    try {
+      held.state = (await isVisible) ? 'visible' : 'hidden'
+      this.#serve()
+    } catch (error) {
+      // The next poll retries, as for a page.
+      held.state = 'failed'
+      if (!(error instanceof QuorateError) || isFinal(error.code)) this.failed(error)
+    }
+  }
+
+  /** Returns the event of the held entry, once its check has passed. */
+  #releaseHeld(): AnyWatchEvent | null {
+    if (this.#held === null || this.#held.state === 'checking') return null
+    const { entry, t, onUnreadable, state } = this.#held
+    this.#held = null
+    if (state === 'failed') return this.#eventOf(entry, t, onUnreadable)
+    return state === 'visible' ? this.#decode(entry, t, onUnreadable) : null
+  }
+
+  /** Throws for an undecodable key or value unless `onUnreadable` is given; that callback may end the watch. */
+  #decode(change: ScannedEntry | WatchedChange, t: number, onUnreadable: OnUnreadable): AnyWatchEvent | null {
     try {
       return 'why' in change ? this.#goneEvent(change) : this.#setEvent(change, t)
     } catch (error) {
@@ -339,7 +384,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): AnyWatchEvent | null {
-    const value = this.#spec.valueOf(key, stored)
+    const value = this.#spec.entries.valueOf(key, stored)
     if (value === undefined) return null
     const cursor = this.#snapshotCursor()
     return {

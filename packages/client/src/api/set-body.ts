@@ -1,0 +1,18 @@
+// Converts the arguments of `set` to its command.
+import type { KeyCommandBody } from '@quorate/protocol'
+import type { Codec } from '../values/codec.ts'
+import { encodeUserValue } from '../values/value.ts'
+import { conditionOf } from './condition.ts'
+import type { Duration } from './duration.ts'
+import type { SetOptions } from './options.ts'
+import { ttlOf } from './ttl.ts'
+
+export type SetBody = Extract<KeyCommandBody, { op: 'set' }>
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `VALUE_INVALID` or `VALUE_TOO_LARGE`; `not-done`. */
+export function setBody(value: unknown, codec: Codec, options: SetOptions<Duration>): SetBody {
+  const condition = conditionOf(options)
+  const encoded = encodeUserValue(value, codec)
+  const evict = options.evict === false ? false : undefined
+  return { op: 'set', value: encoded, condition, ttl: ttlOf(options), evict }
+}

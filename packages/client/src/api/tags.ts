@@ -1,0 +1,61 @@
+// The public types of tags, and the validation of their arguments (docs/guide/tags.md).
+import { ENTRY_TAGS_MAX, TAG_LENGTH_MAX, TAG_SCOPE_BYTES_MAX } from '../limits.ts'
+import { argumentInvalid } from './argument-invalid.ts'
+import type { Duration } from './duration.ts'
+import type { Moment, OperationOptions } from './options.ts'
+
+/** Options of `invalidate`. */
+export interface InvalidateOptions<Time extends Duration = number> extends OperationOptions<Time> {
+  /** `true` invalidates softly: `staleWhileRevalidate` and `allowStale` may still serve the entries. Default `false`. */
+  readonly stale?: boolean | undefined
+}
+
+/** The operations on the tags of a client's or keyspace's `tagScope`. Tags reach across all keyspaces of that scope. */
+export interface Tagging {
+  /**
+   * Invalidates every entry that has one of the tags. A read that begins after the promise has resolved returns no such value whose load
+   * began before the call. Call it after your database has committed. If it rejects, call it again; a duplicate only causes misses.
+   */
+  invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void>
+  /** Invalidates every tag of the scope, for example after `quorate recover`. It is not atomic, and `timeout` applies to each step. */
+  invalidateAll(options?: OperationOptions<Duration>): Promise<void>
+  /** Resolves with the current moment. Take it before you read your database, and pass it to `set` as `since`. */
+  moment(options?: OperationOptions<Duration>): Promise<Moment>
+}
+
+export const NO_TAGS: readonly string[] = []
+
+const LONE_SURROGATE = /\p{Surrogate}/u
+
+/** Returns a copy of the list. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedTags(tags: readonly string[]): string[] {
+  if (!Array.isArray(tags)) throw argumentInvalid(`tags must be an array of strings, got ${typeof tags}`)
+  for (const tag of tags as readonly unknown[]) {
+    if (typeof tag !== 'string') throw argumentInvalid(`a tag must be a string, got ${typeof tag}`)
+    if (tag.length === 0 || tag.length > TAG_LENGTH_MAX)
+      throw argumentInvalid(`a tag must have 1 to ${TAG_LENGTH_MAX} characters, got ${tag.length}`)
+    if (LONE_SURROGATE.test(tag)) throw argumentInvalid('a tag must be well-formed Unicode')
+  }
+  return (tags as readonly string[]).slice()
+}
+
+/** Adds the user's tags to a validated list, without duplicates. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function withTags(known: readonly string[], added: readonly string[] | undefined): readonly string[] {
+  if (added === undefined) return known
+  const checked = checkedTags(added)
+  const all = known.length === 0 && checked.length <= 1 ? checked : [...new Set([...known, ...checked])]
+  if (all.length <= ENTRY_TAGS_MAX) return all
+  throw argumentInvalid(`an entry may have at most ${ENTRY_TAGS_MAX} tags, got ${all.length}`)
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedTagScope(scope: string = ''): string {
+  if (
+    typeof scope !== 'string' ||
+    LONE_SURROGATE.test(scope) ||
+    Buffer.byteLength(scope) > TAG_SCOPE_BYTES_MAX
+  )
+    throw argumentInvalid(`tagScope must be a well-formed string of at most ${TAG_SCOPE_BYTES_MAX} bytes`)
+  if (scope.includes('{}')) throw argumentInvalid('tagScope must not contain "{}", which disables hash tags')
+  return scope
+}

@@ -1,0 +1,105 @@
+// Collects what a loader says about its value, its tags and time to live, and decides whether that value may be stored.
+import { type Duration, durationMs } from '../api/duration.ts'
+import type { FillTimes, LoadContext } from '../api/get-or-set-options.ts'
+import type { TagOptions, TtlOption } from '../api/options.ts'
+import { withTags } from '../api/tags.ts'
+import { checkedTtl } from '../api/ttl.ts'
+import { isUnavailable } from '../calls/failures.ts'
+import type { KeyState } from '../compound/key-handle.ts'
+import type { Events } from '../observe/events.ts'
+import { stateReads } from '../tags/state-store.ts'
+import { type CheckOptions, formatMoment, type TagScope, type TagStamp } from '../tags/tag-scope.ts'
+import type { Waiters } from './waiters.ts'
+
+/** The tags of one `getOrSet` call. */
+export interface FillTags {
+  readonly scope: TagScope
+  /** The tags of the call and of its keyspace. */
+  readonly known: readonly string[]
+  /** Whether the call or its keyspace has the option `tags`, even an empty list. */
+  readonly isDeclared: boolean
+}
+
+export interface LoadMetadataDeps {
+  readonly tags: FillTags
+  readonly times: FillTimes
+  readonly events: Events
+  readonly waiters: Waiters
+  readonly loader: (context: LoadContext) => unknown
+}
+
+export class LoadMetadata {
+  readonly #deps: LoadMetadataDeps
+  #tags: readonly string[]
+  /** Includes the stale-while-revalidate window. Undefined if the entry never expires, and 0 if the value has already expired. */
+  #ttl: number | undefined
+  /** Invariant: taken before the loader started. */
+  #stamp: TagStamp | null = null
+  /** The reason why `takeMoment` failed. */
+  #failure: unknown = null
+
+  constructor(deps: LoadMetadataDeps) {
+    this.#deps = deps
+    this.#tags = deps.tags.known
+    this.#ttl = deps.times.ttl
+  }
+
+  /**
+   * Whether the value is likely to get tags. Other loads must not depend on the shard of the tags. A wrong guess is safe, because a tagged
+   * value without a moment is not stored, and it happens once per client (decision 51).
+   */
+  needsMoment(seen: KeyState): boolean {
+    const { tags, waiters, loader } = this.#deps
+    if (tags.isDeclared || seen.freshness !== undefined || waiters.hasUnexpectedTags) return true
+    return loader.length > 0 && /\btag\b/.test(Function.prototype.toString.call(loader))
+  }
+
+  /** Refills the known tags and takes the moment. Rejects only if the call has tags and must not load without them. */
+  async takeMoment(): Promise<void> {
+    const { tags, times } = this.#deps
+    try {
+      await tags.scope.refill(tags.known, this.#checkOptions())
+      this.#stamp = await tags.scope.moment(stateReads.linearizable, times.requestTimeoutMs)
+    } catch (error) {
+      if (tags.isDeclared && !(times.loadsIfUnavailable && isUnavailable(error))) throw error
+      this.#failure = error
+    }
+  }
+
+  context(signal: AbortSignal): LoadContext {
+    return {
+      signal,
+      tag: (...tags) => {
+        this.#tags = withTags(this.#tags, tags.flat())
+      },
+      setTtl: (ttl: Duration) => {
+        const ms = Math.ceil(durationMs(ttl, 'ttl'))
+        this.#ttl = ms <= 0 ? 0 : checkedTtl(ms + this.#deps.times.staleMs)
+      },
+    }
+  }
+
+  /**
+   * Resolves with the options for writing the loaded value, or null if it must not be stored. Storing a dead value would be safe, but every
+   * waiter would then miss and load in turn. `acceptsStale` also accepts a value that was softly invalidated during its load.
+   */
+  async writeOptions(acceptsStale: boolean): Promise<(TtlOption & TagOptions) | null> {
+    const [tags, ttl, stamp] = [this.#tags, this.#ttl, this.#stamp]
+    if (ttl === 0) return null
+    if (tags.length === 0) return { ttl }
+    if (stamp === null) {
+      if (this.#failure === null) this.#deps.waiters.hasUnexpectedTags = true
+      else if (!isUnavailable(this.#failure)) this.#deps.events.emit('error', { error: this.#failure })
+      return null
+    }
+    const options = this.#checkOptions()
+    const freshness = await this.#deps.tags.scope.check(stamp, tags, { ...options, allowStale: acceptsStale })
+    if (freshness === 'dead') return null
+    return { ttl, tags, since: formatMoment(stamp), allowStale: options.allowStale }
+  }
+
+  #checkOptions(): CheckOptions {
+    const { requestTimeoutMs: timeout, staleMs } = this.#deps.times
+    return { read: stateReads.linearizable, timeout, ttlMs: this.#ttl ?? Infinity, allowStale: staleMs > 0 }
+  }
+}

@@ -1,0 +1,92 @@
+// Starts a `getOrSet`: serves it from the near cache if possible, and otherwise assembles what the `fill` folder needs.
+import { argumentInvalid } from './api/argument-invalid.ts'
+import type { Duration } from './api/duration.ts'
+import {
+  type FillTimes,
+  fillTimes,
+  type GetOrSetOptions,
+  type LoadContext,
+  type Loader,
+} from './api/get-or-set-options.ts'
+import { keyBytes } from './api/key.ts'
+import { checkedTimeout, type Key } from './api/options.ts'
+import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import type { ReadBody } from './calls/operation-body.ts'
+import type { KeyState } from './compound/key-handle.ts'
+import { getOrSet, isStale } from './fill/get-or-set.ts'
+import { leaseKeyOf } from './fill/revalidate.ts'
+import type { KeyAccess } from './key-access.ts'
+import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
+
+export class ReadThrough {
+  readonly #options: QuorateCacheOptions
+  readonly #access: KeyAccess
+  readonly #reads: TaggedReads
+
+  constructor(options: QuorateCacheOptions, access: KeyAccess, reads: TaggedReads) {
+    this.#options = options
+    this.#access = access
+    this.#reads = reads
+  }
+
+  async getOrSet<V>(
+    key: Key,
+    loader: Loader<V, LoadContext>,
+    options: GetOrSetOptions<Duration>,
+  ): Promise<V> {
+    const { timeoutMs, operations } = this.#options
+    const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
+    const body = this.#readBody(options)
+    const known = this.#reads.tagsOf(options)
+    const cached = operations.fromNearCache(key, body, options, this.#reads.seenInMemory(known))
+    // Copy the key before the first `await`, because the caller may modify its array.
+    const copied = typeof key === 'string' ? key : keyBytes(key)
+    const hit = cached === null ? null : await cached
+    if (hit?.value !== undefined && !isStale(hit, times)) return hit.value as V
+    return this.#fill(keyBytes(copied), loader, options, times, body, known)
+  }
+
+  #fill<V>(
+    key: Uint8Array,
+    loader: Loader<V, LoadContext>,
+    options: GetOrSetOptions<Duration>,
+    times: FillTimes,
+    body: ReadBody,
+    known: readonly string[],
+  ): Promise<V> {
+    const { scopes, revalidations, waiters, events, tagScope } = this.#options
+    // Without a lease key there is no background reload, so a softly invalidated value would never be replaced.
+    const leaseKey = times.staleMs > 0 ? leaseKeyOf(key) : null
+    const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
+    const query: TagQuery = { tags: known, allowStale: leaseKey !== null && mayServeStale(), read }
+    const access = this.#access.of<V>(key, options, body, this.#reads.seen(query))
+    const tags = { scope: tagScope, known, isDeclared: (options.tags ?? this.#options.tags) !== undefined }
+    const stale = (seen: KeyState<V>): void => {
+      if (leaseKey === null) return
+      const lease = this.#access.of(leaseKey, options)
+      revalidations.start(seen, { key, access, lease, loader, times, tags })
+    }
+    if (known.length > 0)
+      query.prefetched = tagScope.prefetch(known, {
+        read,
+        timeout: times.requestTimeoutMs,
+        ttlMs: times.ttl ?? 0,
+      })
+    return scopes.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (scope) =>
+      getOrSet({ key, waiters, scopes, events, access, loader, times, tags, stale }, scope),
+    )
+  }
+
+  /** Returns the read that `getOrSet` uses. It is never a stale read, which could reload an existing value or return a deleted one. */
+  #readBody({ consistency }: GetOrSetOptions<Duration>): ReadBody {
+    if (checkedConsistency(consistency, 'lease') === 'stale')
+      throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')
+    const isLease = (consistency ?? this.#options.consistency) === 'lease'
+    return {
+      op: 'get',
+      how: relaxedReadOf({}, isLease ? 'lease' : 'linearizable'),
+      isNear: this.#options.isNear,
+    }
+  }
+}

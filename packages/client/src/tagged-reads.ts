@@ -1,0 +1,291 @@
+// Checks the tags of the entries that a cache or keyspace reads, and hides the dead ones (docs/internals/tags.md, "Reads"). An untagged
+// entry goes straight to the decoder.
+import {
+  decodeTaggedValue,
+  isTagStateKey,
+  type ScannedEntry,
+  type TaggedValue,
+  type Value,
+} from '@quorate/protocol'
+import { AnswerDecoder } from './answer-decoder.ts'
+import type { Duration } from './api/duration.ts'
+import {
+  checkedFlag,
+  checkedTimeout,
+  type GetEntryOptions,
+  type Key,
+  type OperationOptions,
+  type ReadOptions,
+} from './api/options.ts'
+import type { ConditionalResult, Entry } from './api/results.ts'
+import { NO_TAGS, withTags } from './api/tags.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import type { ReadBody } from './calls/operation-body.ts'
+import type { Age, AppliedAnswer } from './calls/outcome.ts'
+import type { KeyState } from './compound/key-handle.ts'
+import type { AnswerMapper } from './dispatch/user-call.ts'
+import { isInsideLoader } from './fill/recursion-guard.ts'
+import { traceMiss } from './observe/tracing.ts'
+import type { FetchedPage } from './scan/scan.ts'
+import { remainingMs, stateReads } from './tags/state-store.ts'
+import { formatMoment, type Freshness, type Prefetched } from './tags/tag-scope.ts'
+import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
+import { resolveCodec } from './values/value.ts'
+
+/** What one read demands of its entry. */
+export interface TagQuery {
+  /** Tags to check besides the entry's own. If there are any, an untagged entry is a miss, because it has no moment. */
+  readonly tags: readonly string[]
+  readonly allowStale: boolean
+  /** Default: derived from the operation's consistency. */
+  readonly read?: ReadBody
+  prefetched?: Prefetched | undefined
+}
+
+/** How one kind of read presents its result. */
+interface ResultShape<T> {
+  readonly decoder: 'value' | 'entry' | 'seen'
+  readonly hit: (decoded: T, tagged: TaggedValue, freshness: Freshness) => T
+  readonly miss: (answer: AppliedAnswer) => T
+}
+
+const shapes = {
+  value: { decoder: 'value', hit: (value) => value, miss: () => undefined } satisfies ResultShape<unknown>,
+  entry: {
+    decoder: 'entry',
+    hit: (entry, tagged, freshness) =>
+      entry && {
+        ...entry,
+        tags: [...tagged.tags],
+        moment: formatMoment(tagged),
+        ...(freshness === 'stale' && { stale: true }),
+      },
+    miss: () => undefined,
+  } satisfies ResultShape<Entry | undefined>,
+  seen: {
+    decoder: 'seen',
+    hit: (seen, _tagged, freshness) => ({ ...seen, freshness }),
+    miss: ({ result, position: { t } }) => {
+      const { version, value: stored, expiresAt } = result as Extract<typeof result, { type: 'entry' }>
+      return { version, value: undefined, stored, expiresAt, t, freshness: 'dead' }
+    },
+  } satisfies ResultShape<KeyState>,
+}
+
+export class TaggedReads {
+  /** The mappers of reads that name no tags. They return a promise if the check needs the network. */
+  readonly value: AnswerMapper<unknown>
+  readonly entry: AnswerMapper<unknown>
+  readonly #options: QuorateCacheOptions
+  readonly #decoder: AnswerDecoder
+  /** Decodes the value inside a tagged one. It has its own policy object, because the near cache keeps one decoded value per policy. */
+  readonly #innerDecoder: AnswerDecoder
+  readonly #defaultQuery: TagQuery
+  /** The raw codec returns the stored bytes unless tags are named, so that tools can copy entries. */
+  readonly #isVerbatim: boolean
+
+  constructor(options: QuorateCacheOptions, decoder: AnswerDecoder, policy: DecodePolicy) {
+    this.#options = options
+    this.#decoder = decoder
+    this.#innerDecoder = new AnswerDecoder({ ...policy })
+    this.#defaultQuery = { tags: options.tags ?? NO_TAGS, allowStale: false }
+    this.#isVerbatim = options.tags === undefined && options.codec === resolveCodec('raw')
+    this.value = this.#isVerbatim ? decoder.value : this.#mapper(shapes.value, this.#defaultQuery)
+    this.entry = this.#isVerbatim ? decoder.entry : this.#mapper(shapes.entry, this.#defaultQuery)
+  }
+
+  /** Returns the tags of the keyspace and of the call. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+  tagsOf({ tags }: Pick<ReadOptions, 'tags'>): readonly string[] {
+    return withTags(this.#defaultQuery.tags, tags)
+  }
+
+  /** Runs a read that names tags or accepts a stale entry. The named tags are looked up in the same round trip as the entry. */
+  read(
+    kind: 'value' | 'entry',
+    key: Key,
+    body: ReadBody,
+    options: GetEntryOptions<Duration>,
+  ): Promise<unknown> {
+    const { operations, tagScope, timeoutMs } = this.#options
+    const allowStale =
+      kind === 'entry' && checkedFlag(options.allowStale ?? false, 'allowStale') && mayServeStale()
+    const query: TagQuery = { tags: this.tagsOf(options), allowStale }
+    const map = this.#mapper(shapes[kind] as ResultShape<unknown>, query)
+    const hit = operations.fromNearCache(key, body, options, map)
+    if (hit !== null) return hit
+    const result = operations.run(key, body, options, map)
+    const timeout = checkedTimeout(options.timeout, timeoutMs)
+    query.prefetched = tagScope.prefetch(query.tags, { read: this.stateRead(options), timeout, ttlMs: 0 })
+    return result
+  }
+
+  /** Returns the mapper for the reads of one `getOrSet`. A dead entry has a version but no value, like a placeholder. */
+  seen(query: TagQuery): AnswerMapper<KeyState | Promise<KeyState>> {
+    return this.#mapper<KeyState>(shapes.seen, query)
+  }
+
+  /** Returns the mapper for a near cache hit of `getOrSet`. It yields null unless memory alone proves that the entry is fresh. */
+  seenInMemory(tags: readonly string[]): AnswerMapper<KeyState | null> {
+    if (tags === this.#defaultQuery.tags) return this.#defaultSeenInMemory
+    return (answer, age, cached, options) => this.#seenInMemory(tags, answer, age, cached, options)
+  }
+
+  readonly #defaultSeenInMemory: AnswerMapper<KeyState | null> = (answer, age, cached, options) =>
+    this.#seenInMemory(this.#defaultQuery.tags, answer, age, cached, options)
+
+  #seenInMemory(
+    tags: readonly string[],
+    answer: AppliedAnswer,
+    age: Age,
+    cached?: CachedValue,
+    options: OperationOptions<Duration> = {},
+  ): KeyState | null {
+    const { result, position } = answer
+    if (result.type !== 'entry') return null
+    const tagged = taggedIn(result.value, cached)
+    if (tagged === null && tags.length === 0) return this.#decoder.seen(answer, age, cached)
+    if (tagged !== null && this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t)))
+      return this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
+    traceMiss(options)
+    return null
+  }
+
+  /** Maps the answer to a conditional write. If the condition failed, the current value is shown only if a read would return it. */
+  readonly conditional: AnswerMapper<ConditionalResult | Promise<ConditionalResult>> = (
+    answer,
+    _age,
+    _cached,
+    options = {},
+    deadlineAt,
+  ) => {
+    const { result } = answer
+    if (result.type !== 'lost' || result.value === null) return this.#decoder.conditional(answer)
+    if (this.#isVerbatim && !('tags' in options)) return this.#decoder.conditional(answer)
+    const tags = this.tagsOf(options as ReadOptions<Duration>)
+    const tagged = taggedIn(result.value)
+    const hidden = { applied: false, version: result.version, value: undefined } as const
+    if (tagged === null) return tags.length === 0 ? this.#decoder.conditional(answer) : hidden
+    return this.#check(tagged, { tags, allowStale: false }, 0, options, deadlineAt).then(
+      (freshness) => (freshness === 'fresh' ? this.#decoder.conditional(unwrapped(answer, tagged)) : hidden),
+      // The write's outcome is known, so a failed check must not reject it.
+      () => ({ ...hidden, valueOmitted: true }),
+    )
+  }
+
+  /** Whether a scan or watch shows the entry, which was read at the log time `t`. */
+  isVisible(
+    { value, expiresAt }: ScannedEntry,
+    t: number,
+    options: OperationOptions<Duration> = {},
+  ): boolean | Promise<boolean> {
+    const query = this.#defaultQuery
+    const tagged = this.#isVerbatim ? null : taggedIn(value)
+    if (tagged === null) return query.tags.length === 0
+    return this.#check(tagged, query, remainingMs(expiresAt, t), options).then(
+      (freshness) => freshness === 'fresh',
+    )
+  }
+
+  /** Removes the entries that a scan does not show. State keys appear only in a scan of their own prefix. */
+  async visiblePage(fetched: FetchedPage, options: OperationOptions<Duration>): Promise<FetchedPage> {
+    const { page, section, t } = fetched
+    if (isTagStateKey(section.prefix)) return fetched
+    const checks = page.entries.map((entry) => !isTagStateKey(entry.key) && this.isVisible(entry, t, options))
+    if (checks.every((check) => check === true)) return fetched
+    const isVisible = await Promise.all(checks.map(async (check) => check))
+    return { ...fetched, page: { ...page, entries: page.entries.filter((_, at) => isVisible[at]) } }
+  }
+
+  /** Decodes the value of a visible entry. */
+  valueOf(key: Uint8Array, stored: Value): unknown {
+    return this.#decoder.valueOf(key, this.#isVerbatim ? stored : (taggedIn(stored)?.value ?? stored))
+  }
+
+  /** Returns how an operation with these options reads tag state. */
+  stateRead({ consistency = this.#options.consistency }: ReadOptions<Duration>): ReadBody {
+    if (consistency === 'linearizable') return stateReads.linearizable
+    return this.#options.isNear ? stateReads.near : stateReads.lease
+  }
+
+  #mapper<T>(shape: ResultShape<T>, query: TagQuery): AnswerMapper<T | Promise<T>> {
+    const decode = this.#decoder[shape.decoder] as AnswerMapper<T>
+    return (answer, age, cached, options, deadlineAt) => {
+      const { result } = answer
+      if (result.type !== 'entry') return decode(answer, age, cached)
+      const tagged = taggedIn(result.value, cached)
+      if (tagged === null && query.tags.length === 0) return decode(answer, age, cached)
+      const ttlMs = remainingMs(result.expiresAt, answer.position.t)
+      return this.#checked(shape, query, { answer, age, cached, tagged, ttlMs }, options ?? {}, deadlineAt)
+    }
+  }
+
+  #checked<T>(
+    shape: ResultShape<T>,
+    query: TagQuery,
+    found: Found,
+    options: OperationOptions<Duration>,
+    deadlineAt: number | undefined,
+  ): T | Promise<T> {
+    const { answer, age, cached, tagged, ttlMs } = found
+    const present = (freshness: Freshness): T => {
+      if (tagged !== null && freshness !== 'dead') {
+        const decoded = this.#innerDecoder[shape.decoder](unwrapped(answer, tagged), age, cached)
+        return shape.hit(decoded as T, tagged, freshness)
+      }
+      traceMiss(options)
+      return shape.miss(answer)
+    }
+    if (tagged === null) return present('dead')
+    const isNear = (query.read ?? this.stateRead(options)).isNear
+    if (isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs)) return present('fresh')
+    return this.#check(tagged, query, ttlMs, options, deadlineAt).then(present)
+  }
+
+  #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number): boolean {
+    return this.#options.tagScope.isFreshInMemory(tagged, union(tagged.tags, named), ttlMs)
+  }
+
+  /** Checks the tags within what remains of the operation's deadline. */
+  #check(
+    tagged: TaggedValue,
+    query: TagQuery,
+    ttlMs: number,
+    options: OperationOptions<Duration>,
+    deadlineAt?: number,
+  ): Promise<Freshness> {
+    const { scopes, tagScope, runtime } = this.#options
+    const timeout = checkedTimeout(options.timeout, this.#options.timeoutMs)
+    const timeoutMs = deadlineAt === undefined ? timeout : deadlineAt - runtime.clock.monotonicMs()
+    const { allowStale, prefetched, read = this.stateRead(options) } = query
+    // A `getOrSet` that reads again must not be held to the result, or the failure, of its first lookups.
+    if (prefetched !== undefined) query.prefetched = undefined
+    const tags = union(tagged.tags, query.tags)
+    return scopes.run({ timeoutMs, signal: options.signal }, (deadline) =>
+      deadline.race(tagScope.check(tagged, tags, { read, timeout, ttlMs, allowStale, prefetched })),
+    )
+  }
+}
+
+/** An entry that needs a check. */
+interface Found {
+  readonly answer: AppliedAnswer
+  readonly age: Age
+  readonly cached: CachedValue | undefined
+  readonly tagged: TaggedValue | null
+  readonly ttlMs: number
+}
+
+/** A loader never gets a softly invalidated value, because its own result would carry that old data under a new moment. */
+export const mayServeStale = (): boolean => !isInsideLoader()
+
+function taggedIn(stored: Value, cached?: CachedValue): TaggedValue | null {
+  if (cached !== undefined) return cached.tagged
+  return stored.type === 'bytes' ? decodeTaggedValue(stored.bytes) : null
+}
+
+/** Returns the answer as it would be for the same entry without tags. */
+const unwrapped = ({ type, position, result }: AppliedAnswer, { value }: TaggedValue): AppliedAnswer =>
+  ({ type, position, result: { ...result, value } }) as AppliedAnswer
+
+const union = (own: readonly string[], named: readonly string[]): readonly string[] =>
+  named.every((tag, at) => own[at] === tag) ? own : [...new Set([...own, ...named])]

@@ -1,0 +1,147 @@
+// Writes tagged entries, and runs the public operations on tags under their deadlines (docs/guide/tags.md).
+import { encodeTaggedValue, type QuorateError, type Value } from '@quorate/protocol'
+import { written } from './answer-decoder.ts'
+import { argumentInvalid } from './api/argument-invalid.ts'
+import type { CommandRunner } from './api/counting.ts'
+import type { Duration } from './api/duration.ts'
+import { keyBytes } from './api/key.ts'
+import {
+  checkedFlag,
+  checkedTimeout,
+  type Key,
+  type Moment,
+  type OperationOptions,
+  type SetOptions,
+  type TagOptions,
+} from './api/options.ts'
+import type { ConditionalResult, Written } from './api/results.ts'
+import { type SetBody, setBody } from './api/set-body.ts'
+import { checkedTags, type InvalidateOptions } from './api/tags.ts'
+import { ttlOf } from './api/ttl.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import type { DeadlineScope } from './compound/deadline-scope.ts'
+import { failureOfKey, writeMany } from './dispatch/run-many.ts'
+import type { TaggedReads } from './tagged-reads.ts'
+import { formatMoment, parseMoment, type TagStamp } from './tags/tag-scope.ts'
+import { encodeUserValue, resolveCodec } from './values/value.ts'
+
+/** Adds the tag header to an encoded value. */
+type Tagger = (value: Value) => Value
+
+export class TaggedWrites {
+  readonly #options: QuorateCacheOptions
+  readonly #reads: TaggedReads
+
+  constructor(options: QuorateCacheOptions, reads: TaggedReads) {
+    this.#options = options
+    this.#reads = reads
+  }
+
+  /** Runs the counting commands of a keyspace. */
+  readonly commands: CommandRunner = {
+    run: (key, body, options, map) => {
+      if (body.op === 'incr') this.refuseUntagged('incr')
+      return this.#options.operations.run(key, body, options, map)
+    },
+  }
+
+  /** Whether a write with these options stores a moment. */
+  applyTo({ tags, since }: TagOptions): boolean {
+    return tags !== undefined || since !== undefined || this.#options.tags !== undefined
+  }
+
+  set(key: Key, body: SetBody, options: SetOptions<Duration>): Promise<ConditionalResult> {
+    // Copy the key and the value, because the caller or the codec may reuse their arrays before the write starts.
+    const bytes = keyBytes(key)
+    const value =
+      body.value.type === 'bytes' ? { ...body.value, bytes: new Uint8Array(body.value.bytes) } : body.value
+    return this.#prepared(options, async (tagger, rest) =>
+      this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, this.#reads.conditional),
+    )
+  }
+
+  /** Writes all entries under one moment. */
+  setMany<K extends Key>(
+    entries: readonly (readonly [K, unknown])[],
+    options: SetOptions<Duration>,
+  ): Promise<Map<K, Written | QuorateError>> {
+    const { operations, codec } = this.#options
+    return this.#prepared(options, (tagger, rest) =>
+      writeMany(operations, entries, (key, value) => {
+        const body = setBody(value, codec, rest)
+        return operations.run(key, { ...body, value: tagger(body.value) }, rest, written)
+      }),
+    ).catch((error: unknown) => {
+      const failure = failureOfKey(error)
+      if (failure.code === 'ARGUMENT_INVALID') throw failure
+      return new Map(entries.map(([key]) => [key, failure]))
+    })
+  }
+
+  /**
+   * Refills the tags and settles the moment, and then calls `write` with options that hold the remaining time.
+   * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+   */
+  #prepared<T>(
+    options: SetOptions<Duration>,
+    write: (tagger: Tagger, rest: SetOptions<Duration>) => Promise<T>,
+  ): Promise<T> {
+    const { tagScope } = this.#options
+    const tags = this.#reads.tagsOf(options)
+    const since = options.since === undefined ? null : parseMoment(options.since)
+    const allowStale = checkedFlag(options.allowStale ?? false, 'allowStale')
+    const ttlMs = ttlOf(options) || Infinity
+    const read = this.#reads.stateRead({})
+    const takeStamp = async (timeout: number): Promise<TagStamp> => {
+      await tagScope.refill(tags, { read, timeout, ttlMs, allowStale })
+      if (since?.origin === tagScope.origin) return since
+      // A lazy client learns its origin only from an answer, so compare again after the read.
+      const now = await tagScope.moment(read, timeout)
+      if (since === null || since.origin === now.origin) return since ?? now
+      throw argumentInvalid(
+        'since is a moment of another tagScope or cluster',
+        'take the moment from the cache or keyspace that writes the entry',
+      )
+    }
+    return this.#withDeadline(options, async (deadline) => {
+      const stamp = await deadline.race(takeStamp(deadline.callOptions().timeout))
+      // The raw codec applies the size limit to the value together with its header.
+      const tagger: Tagger = (value) =>
+        encodeUserValue(encodeTaggedValue({ ...stamp, tags, value }), resolveCodec('raw'))
+      return write(tagger, { ...options, tags, ...deadline.callOptions() })
+    })
+  }
+
+  async invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration>): Promise<void> {
+    const list = checkedTags(typeof tags === 'string' ? [tags] : tags)
+    const { stale = false, ...rest } = options
+    checkedFlag(stale, 'stale')
+    return this.#withDeadline(options, (deadline) =>
+      this.#options.tagScope.invalidate(list, stale, rest, deadline),
+    )
+  }
+
+  async moment(options: OperationOptions<Duration>): Promise<Moment> {
+    const read = this.#reads.stateRead({})
+    return this.#withDeadline(options, async (deadline) =>
+      formatMoment(await deadline.race(this.#options.tagScope.moment(read, deadline.callOptions().timeout))),
+    )
+  }
+
+  /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, in a keyspace with tags, whose reads would never find the untagged result. */
+  refuseUntagged(operation: string): void {
+    if ((this.#options.tags?.length ?? 0) > 0)
+      throw argumentInvalid(
+        `${operation} cannot write values in a keyspace with tags`,
+        'use set or getOrSet, or a keyspace without tags',
+      )
+  }
+
+  #withDeadline<T>(
+    { timeout, signal }: OperationOptions<Duration>,
+    work: (deadline: DeadlineScope) => Promise<T>,
+  ): Promise<T> {
+    const { scopes, timeoutMs } = this.#options
+    return scopes.run({ timeoutMs: checkedTimeout(timeout, timeoutMs), signal }, work)
+  }
+}

@@ -1,0 +1,48 @@
+// Names the keys that hold the tag state of one scope (docs/internals/tags.md, "Stored form").
+import { createHash } from 'node:crypto'
+import { tagStatePrefix } from '@quorate/protocol'
+import { TAG_KEYS_MEMOIZED, TAG_PLAIN_BYTES_MAX } from '../limits.ts'
+
+export class StateKeys {
+  readonly head: string
+  /** The prefixes of all other keys. Families come first, because tags are refilled from them. */
+  readonly prefixes: readonly string[]
+  readonly #prefix: string
+  readonly #tagKeys = new Map<string, string>()
+
+  constructor(scope: string) {
+    this.#prefix = tagStatePrefix(scope)
+    this.head = `${this.#prefix}head`
+    this.prefixes = ['family', 'hard', 'tag'].map((kind) => this.#prefix + kind)
+  }
+
+  tag(tag: string): string {
+    const known = this.#tagKeys.get(tag)
+    if (known !== undefined) return known
+    if (this.#tagKeys.size >= TAG_KEYS_MEMOIZED) this.#tagKeys.clear()
+    const key = this.#key('tag', tag)
+    this.#tagKeys.set(tag, key)
+    return key
+  }
+
+  hard(tag: string): string {
+    return this.#key('hard', tag)
+  }
+
+  /** Tags without a separator share the family with the empty name. */
+  family(tag: string): string {
+    return this.#key('family', tag.slice(0, Math.max(0, tag.search(/[:/]/))))
+  }
+
+  /** Returns the keys that an invalidation of the tags deletes. */
+  invalidatedBy(tags: readonly string[], isSoft: boolean): string[] {
+    const keys = tags.flatMap((tag) => [this.tag(tag), this.family(tag)])
+    return [...new Set(isSoft ? keys : [...keys, ...tags.map((tag) => this.hard(tag))])]
+  }
+
+  /** A hash follows its own separator, so that no short tag can have the key of a long one. */
+  #key(kind: string, name: string): string {
+    if (Buffer.byteLength(name) <= TAG_PLAIN_BYTES_MAX) return `${this.#prefix}${kind}/${name}`
+    return `${this.#prefix}${kind}#${createHash('sha256').update(name).digest('base64url')}`
+  }
+}

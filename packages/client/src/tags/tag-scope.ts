@@ -1,0 +1,169 @@
+// The tags of one scope: takes moments, decides whether an entry is fresh, and invalidates (docs/correctness.md, rule 34).
+import { createHash } from 'node:crypto'
+import { QuorateError, type TagHeader } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
+import type { Duration } from '../api/duration.ts'
+import type { Moment, OperationOptions } from '../api/options.ts'
+import type { ReadBody } from '../calls/operation-body.ts'
+import type { DeadlineScope } from '../compound/deadline-scope.ts'
+import { TAGS_PER_TRANSACTION } from '../limits.ts'
+import type { Topology } from '../route/topology.ts'
+import { StateKeys } from './state-keys.ts'
+import { type LookupOptions, NEW_HEAD, StateLookups, type Validity } from './state-lookups.ts'
+import { StateStore, type StateStoreDeps } from './state-store.ts'
+
+/** `stale` means that all invalidations since the entry's moment were soft. */
+export type Freshness = 'fresh' | 'stale' | 'dead'
+
+/** A moment in its parsed form. */
+export type TagStamp = Pick<TagHeader, 'origin' | 'moment'>
+
+/** Lookups that a read started together with the request for its entry, by tag. */
+export type Prefetched = ReadonlyMap<string, Promise<Validity>>
+
+export interface CheckOptions extends LookupOptions {
+  /** Whether the entry may be served stale. Otherwise a stale entry counts as dead, and the `hard/` keys are not needed. */
+  readonly allowStale: boolean
+  readonly prefetched?: Prefetched | undefined
+}
+
+export class TagScope {
+  readonly #name: string
+  readonly #topology: Topology
+  readonly #keys: StateKeys
+  readonly #store: StateStore
+  readonly #lookups: StateLookups
+  #knownOrigin: string | null = null
+
+  constructor(name: string, deps: StateStoreDeps) {
+    this.#name = name
+    this.#topology = deps.topology
+    this.#keys = new StateKeys(name)
+    this.#store = new StateStore(deps)
+    this.#lookups = new StateLookups(this.#store, deps.operations)
+  }
+
+  /** Empty until a node has answered. A client never changes its cluster afterwards. */
+  get origin(): string {
+    if (this.#knownOrigin !== null) return this.#knownOrigin
+    const { clusterId } = this.#topology
+    if (clusterId === null) return ''
+    this.#knownOrigin = createHash('sha256').update(`${clusterId}\0${this.#name}`).digest('hex').slice(0, 16)
+    return this.#knownOrigin
+  }
+
+  async moment(read: ReadBody, timeout: number): Promise<TagStamp> {
+    const { head } = this.#keys
+    const { validSince } = await this.#lookups.lookup([head], { read, timeout, ttlMs: 0 })
+    // If the lookup could not create `head`, write it here, so that the caller learns the reason.
+    const moment =
+      validSince === Infinity
+        ? (await this.#store.compareAndSet(head, NEW_HEAD, { timeout })).version
+        : validSince
+    return { origin: this.origin, moment }
+  }
+
+  /** Makes the state of the tags exist for `ttlMs`. Do this before taking a moment, because a later refill may exceed that moment. */
+  async refill(tags: readonly string[], options: CheckOptions): Promise<void> {
+    const hard = options.allowStale ? tags.map((tag) => this.#lookup('hard', tag, options)) : []
+    await Promise.all([...tags.map((tag) => this.#lookup('tag', tag, options)), ...hard])
+  }
+
+  prefetch(tags: readonly string[], options: LookupOptions): Prefetched {
+    const prefetched = new Map(tags.map((tag) => [tag, this.#lookup('tag', tag, options)]))
+    // Avoid unhandled rejections, because a read that misses does not need the results.
+    for (const lookup of prefetched.values()) lookup.catch(() => undefined)
+    return prefetched
+  }
+
+  /** Whether the near cache alone proves that the tags are valid since the stamp, and that their state needs no extension. */
+  isFreshInMemory({ origin, moment }: TagStamp, tags: readonly string[], ttlMs: number): boolean {
+    for (const tag of tags) {
+      const state = this.#store.peek(this.#keys.tag(tag))
+      if (state === null || state.validSince === null || state.validSince > moment) return false
+      if (state.ttlMs < ttlMs && !this.#store.isReadOnly) return false
+    }
+    return origin === this.origin
+  }
+
+  async check(
+    { origin, moment }: TagStamp,
+    tags: readonly string[],
+    options: CheckOptions,
+  ): Promise<Freshness> {
+    if (origin !== this.origin) return 'dead'
+    const checkTag = async (tag: string): Promise<Freshness> => {
+      const early = await options.prefetched?.get(tag)
+      const state =
+        early !== undefined && early.ttlMs >= options.ttlMs ? early : await this.#lookup('tag', tag, options)
+      if (state.validSince <= moment) return 'fresh'
+      if (!options.allowStale) return 'dead'
+      return (await this.#lookup('hard', tag, options)).validSince <= moment ? 'stale' : 'dead'
+    }
+    const all = await Promise.all(tags.map(checkTag))
+    return all.includes('dead') ? 'dead' : all.includes('stale') ? 'stale' : 'fresh'
+  }
+
+  async invalidate(
+    tags: readonly string[],
+    isSoft: boolean,
+    options: OperationOptions<Duration>,
+    deadline: DeadlineScope,
+  ): Promise<void> {
+    for (let at = 0; at < tags.length; at += TAGS_PER_TRANSACTION) {
+      const keys = this.#keys.invalidatedBy(tags.slice(at, at + TAGS_PER_TRANSACTION), isSoft)
+      try {
+        await this.#store.advance(this.#keys.head, keys, { ...options, ...deadline.callOptions() })
+      } catch (error) {
+        throw at === 0 ? error : partlyDone(error)
+      }
+    }
+  }
+
+  /** Works from parents to children, because a child that is deleted earlier could be refilled with its parent's old number. */
+  async invalidateAll(options: OperationOptions<Duration>): Promise<void> {
+    const { head, prefixes } = this.#keys
+    await this.#store.advance(head, [], options)
+    try {
+      for (const prefix of prefixes) {
+        const keys: Uint8Array[] = []
+        for await (const key of this.#store.keys(prefix, options))
+          if (keys.push(key) === 3 * TAGS_PER_TRANSACTION)
+            await this.#store.advance(head, keys.splice(0), options)
+        if (keys.length > 0) await this.#store.advance(head, keys, options)
+      }
+    } catch (error) {
+      throw partlyDone(error)
+    }
+  }
+
+  #lookup(kind: 'tag' | 'hard', tag: string, options: LookupOptions): Promise<Validity> {
+    const keys = this.#keys
+    return this.#lookups.lookup([keys[kind](tag), keys.family(tag), keys.head], options)
+  }
+}
+
+/** The version has a fixed width, so that the moments of one scope sort as strings. */
+export const formatMoment = ({ origin, moment }: TagStamp): Moment =>
+  `${origin}-${String(moment).padStart(16, '0')}`
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function parseMoment(text: Moment): TagStamp {
+  const [, origin, digits] = (typeof text === 'string' && /^([\da-f]{16})-(\d{16})$/.exec(text)) || []
+  const moment = Number(digits)
+  if (origin !== undefined && Number.isSafeInteger(moment)) return { origin, moment }
+  throw argumentInvalid(`since must be the result of "await cache.moment()", got ${String(text)}`)
+}
+
+function partlyDone(error: unknown): unknown {
+  if (!(error instanceof QuorateError)) return error
+  return new QuorateError(
+    error.code,
+    'unknown',
+    `only some tags may have been invalidated: ${error.message}`,
+    {
+      cause: error,
+      hint: 'repeat the call',
+    },
+  )
+}

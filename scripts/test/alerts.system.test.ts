@@ -21,7 +21,7 @@ const always = (value: number): string => `${value}x200`
 /** The nodes of each shard, first the one that leads it. */
 const hosts: Readonly<Record<string, readonly string[]>> = { 1: ['n1', 'n2', 'n3'], 2: ['n4', 'n5', 'n1'] }
 
-/** What five nodes tell that are well. */
+/** What five nodes report that are well. */
 function soundCluster(job = 'quorate'): Record<string, string | null> {
   const ofNodes = nodes.flatMap((node) => {
     const labels = `job="${job}",node="${node}"`

@@ -63,7 +63,7 @@ test('addresses are read as people write them', () => {
     expect(() => parseAddress(bad)).toThrow(/not host:port\.$/)
 })
 
-test('what others are told to dial is a place with a port', () => {
+test('an advertised address has a host and a port', () => {
   expect(parseAdvertiseAddress('Cache.example:7400')).toBe('cache.example:7400')
   for (const everywhere of ['0.0.0.0:7400', '[::]:7400', ':7400', '[0:0:0:0:0:0:0:0]:7400'])
     expect(() => parseAdvertiseAddress(everywhere)).toThrow(/wildcard address/)

@@ -75,7 +75,7 @@ const KEYS = 1_200
 
 interface Write {
   readonly value: string
-  /** Null if nobody knows whether it was carried out. */
+  /** Null if nobody knows whether it was executed. */
   readonly version: number | null
 }
 

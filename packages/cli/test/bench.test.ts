@@ -75,7 +75,7 @@ test('counts failures by their code, goes on after them, and exits 1', async () 
   expect([code, figures.failures, figures.operations]).toEqual([1, { TIMEOUT: 10 }, 90])
 })
 
-test('a cluster that does not answer is told as for any command, with its exit code', async () => {
+test('a cluster that does not answer is reported as for any command, with its exit code', async () => {
   terminal.cache.failure = new QuorateError('CANNOT_CONNECT', 'not-done', 'nobody there')
   const { code, out, err } = await terminal.type('bench')
   expect({ code, out }).toEqual({ code: 4, out: '' })

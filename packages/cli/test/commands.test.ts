@@ -20,7 +20,7 @@ test('get prints anything but a string as JSON', async () => {
   expect((await terminal.type('get', 'k')).out).toBe('5\n')
 })
 
-test('get --consistency and --max-age say how to read; an age alone asks for a stale read; -o json tells the age', async () => {
+test('get --consistency and --max-age say how to read; an age alone asks for a stale read; -o json reports the age', async () => {
   terminal.cache.entries.set('k', { value: 'v', version: 4, age: 12.5 })
   await terminal.type('get', 'k')
   await terminal.type('get', 'k', '--consistency', 'lease')
@@ -72,7 +72,7 @@ test('set --json stores what the JSON says and refuses what is none', async () =
   expect(err).toContain('hint: ')
 })
 
-test('a lost condition exits 3 and tells what was seen', async () => {
+test('a lost condition exits 3 and reports what was seen', async () => {
   await terminal.type('set', 'k', 'first')
   expect((await terminal.type('set', 'k', 'second', '--if-absent')).code).toBe(3)
   expect((await terminal.type('set', 'other', 'v', '--if-present')).err).toBe(
@@ -248,7 +248,7 @@ test('what was typed wrongly exits 2 and says what is wanted', async () => {
   }
 })
 
-test('who mistypes a command is told what was meant', async () => {
+test('a mistyped command gets a suggestion', async () => {
   const meant = [
     [['GET', 'user:1'], 'did you mean quorate get user:1?'],
     [['user:1', 'get'], 'the command comes first: quorate get user:1'],
@@ -268,7 +268,7 @@ test('who mistypes a command is told what was meant', async () => {
   expect(await hint('set', 'k', '{name:Ada}', '--json')).toContain('hint: the shell strips double quotes')
 })
 
-test('a miss is told of on a terminal alone', async () => {
+test('a miss is reported on a terminal alone', async () => {
   const screen = openTerminal({ errIsTerminal: true })
   for (const args of [
     ['get', 'k'],

@@ -37,7 +37,7 @@ async function refused(text: string, ...args: string[]): Promise<string> {
 }
 
 describe('settings', () => {
-  test('come from flags over the environment over the file over defaults, and it is told from where', async () => {
+  test('come from flags over the environment over the file over defaults, and it is reported from where', async () => {
     writeFileSync(file, 'id: file\ndata: file\nlisten: 127.0.0.1:1\nshards: 3\nlog:\n  level: warn\n')
     vi.stubEnv('QUORATE_DATA', 'environment')
     vi.stubEnv('QUORATE_LISTEN', '127.0.0.1:2')
@@ -274,7 +274,7 @@ describe('the environment as people have it', () => {
     ])
   })
 
-  test('may tell of a Kubernetes service named quorate, which is said once where it matters', async () => {
+  test('may come from a Kubernetes service named quorate, which is reported once where it matters', async () => {
     const address = 'tcp://10.0.0.1:7400'
     const links = { QUORATE_PORT: address, QUORATE_PORT_7400_TCP: address, QUORATE_SERVICE_HOST: '10.0.0.1' }
     const set = () => {
@@ -351,7 +351,7 @@ test('a data directory without a name is refused, as a flag too', async () => {
     })
 })
 
-test('a failure is told in the form that was asked for', async () => {
+test('a failure is reported in the form that was asked for', async () => {
   writeFileSync(file, 'listn: 127.0.0.1:1\n')
   const { code, err } = await openTerminal().type('config', 'print', '--config', file, '-o', 'json')
   expect([code, JSON.parse(err)]).toEqual([

@@ -39,7 +39,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   fc.constant({ type: 'cut' as const }),
 )
 
-/** Three shards on three nodes. Before each question something may happen. */
+/** Three shards on three nodes. Before each request something may happen. */
 class World {
   readonly map = shardMap([
     ['n1', 'n2', 'n3'],
@@ -155,7 +155,7 @@ test('slots that no shard has end the backup, after a while and with a reason', 
   expect(world.nowMs).toBeLessThan(12_000)
 })
 
-test('a shard that takes longer than the patience is copied anew when its leader is lost near its end', async () => {
+test('a shard that takes longer than the timeout is copied anew when its leader is lost near its end', async () => {
   const world = new World([...Array.from({ length: 10 }, () => null), { type: 'cut' }])
   world.owners.fill(1)
   world.map.slots.fill(1)

@@ -1,4 +1,4 @@
-// Connections for backups: what keeps a node from answering is told in words, and nobody waits for ever.
+// Connections for backups: what keeps a node from answering is reported in words, and nobody waits for ever.
 import {
   type CopyAnswer,
   decodeClientFrame,
@@ -16,7 +16,7 @@ afterEach(() => void vi.useRealTimers())
 const raise = { type: 'raise', group: 1, ahead: 0 } as const
 const clusterId = 'a'.repeat(32)
 
-/** A node that tells these features, and answers questions with what `answer` returns; null for silence. */
+/** A node that reports these features, and answers requests with what `answer` returns; null for silence. */
 function lines(
   features: number,
   answer: (requestId: number) => ServerFrame | 'cut' | null,
@@ -61,7 +61,7 @@ test('an older node is named, and told what to do', async () => {
   })
 })
 
-test('a connection that was cut is a refusal, and the next question dials anew', async () => {
+test('a connection that was cut is a refusal, and the next request dials anew', async () => {
   const answers: (ServerFrame | 'cut')[] = ['cut']
   const { lines: requested, dials } = lines(
     FEATURE_COPIES,

@@ -56,7 +56,7 @@ test('a person is asked before keys with a prefix are deleted', async () => {
   expect(keysOf(terminal)).toEqual(['other'])
 })
 
-test('del tells how many keys it had deleted when one failed', async () => {
+test('del reports how many keys it had deleted when one failed', async () => {
   const terminal = withUsers()
   terminal.cache.failures.set('user:2', new QuorateError('NO_LEADER', 'not-done', 'no leader'))
   const { code, err } = await terminal.type('del', '--prefix', 'user:')

@@ -179,7 +179,7 @@ describe('several nodes on one machine', () => {
     expect(first['bootstrap']).toContainEqual({ name: first['id'], address: first['peerListen'] })
   })
 
-  test('run as a single node does, but for their settings and their share of the memory', () => {
+  test('run as a single node does, except for their settings and their memory quota', () => {
     const lines = (name: string): string[] => read(name).match(/^\w+=.*$/gm) ?? []
     const own = /^(?:Description|Documentation|ExecStart|StateDirectory)=/
     const common = lines('quorate.service').filter((line) => !own.test(line))
@@ -252,7 +252,7 @@ test('alerts.yaml and grafana.json ask for metrics that there are', () => {
   const page = readFileSync(path.join(docs, 'operations/metrics.md'), 'utf8')
   const known = new Set([...page.matchAll(/^\| `(quorate_\w+)`/gm)].map(([, name]) => name))
   const queried = rules.flatMap(({ expr }) => expr.match(/\bquorate_\w+/g) ?? [])
-  // What prom-client tells of every process is not listed one by one.
+  // What prom-client reports of every process is not listed one by one.
   const isKnown = (name: string): boolean =>
     known.has(name.replace(/_bucket$/, '')) || /^quorate_(?:process|nodejs)_/.test(name)
   expect(queried.filter((name) => !isKnown(name))).toEqual([])

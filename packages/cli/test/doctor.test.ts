@@ -311,7 +311,7 @@ test('nodes on loopback share a kernel without a finding, as those of dev do', (
   expect(runChecks(infoWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
 })
 
-test('a node that nobody hears is told of once, and what is wrong comes before advice', () => {
+test('a node that nobody hears is reported once, and what is wrong comes before advice', () => {
   const info = infoWith({
     nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]),
     view: { ...viewOf({ state: 'lost' }).view, replaceAfterMs: 0 },
@@ -385,7 +385,7 @@ describe('the command', () => {
     })
   })
 
-  test('tells of nodes of an older version, and of a plan that is not shown here', async () => {
+  test('reports nodes of an older version, and of a plan that is not shown here', async () => {
     terminal.cache.reports = reports.map((report, at) => ({ ...report, features: at === 0 ? 3 : 19 }))
     terminal.cache.admin.failure = new QuorateError('NOT_ALLOWED', 'not-done', 'only from \u001b[2Jhere')
     const { code, out } = await terminal.type('doctor')

@@ -113,7 +113,7 @@ test.concurrent.each(cases)(
   },
 )
 
-test('a web page is refused on each port, and told of once, unless its origin is allowed', async () => {
+test('a web page is refused on each port, and reported once, unless its origin is allowed', async () => {
   const answer = async (port: number, origin: string): Promise<string> => {
     const seen = hostile(port, upgrade.replace('Host: x', `Host: 127.0.0.1:${port}\r\nOrigin: ${origin}`))
     return until(

@@ -1,4 +1,4 @@
-// The commands that tell of a cluster, with reports that the test makes up.
+// The commands that report a cluster, with reports that the test makes up.
 import { slotOf, encodeKey } from '@quorate/protocol'
 import type { NodeStatus } from '@quorate/node'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
@@ -91,7 +91,7 @@ describe('nodes, shards and ring', () => {
 })
 
 describe('locate', () => {
-  test('tells slot, shard, leader and nodes of keys; equal braces are one slot', async () => {
+  test('reports slot, shard, leader and nodes of keys; equal braces are one slot', async () => {
     const { out } = await terminal.type('locate', '{cart}:1', '{cart}:2', 'user:1', '-o', 'json')
     const [one, other, user] = JSON.parse(out) as { slot: number; shard: number; leader: string }[]
     expect(one?.slot).toBe(other?.slot)
@@ -175,7 +175,7 @@ describe('top', () => {
     ...change,
   })
 
-  test('rates are what happened per second, the busiest shard first; a new life begins anew', () => {
+  test('rates are what happened per second, the busiest shard first; a new run begins anew', () => {
     const rates = ratesBetween({ atMs: 0, nodes: [at(100, 10)] }, { atMs: 2000, nodes: [at(500, 30)] })
     expect(rates.nodes[0]).toMatchObject({
       readsPerSecond: 200,
@@ -195,7 +195,7 @@ describe('top', () => {
     expect(ratesBetween(null, { atMs: 0, nodes: [at(1, 1)] }).nodes[0]?.readsPerSecond).toBe(null)
   })
 
-  test('a node of an older version, which tells of no clients, is shown without them', () => {
+  test('a node of an older version, which reports no clients, is shown without them', () => {
     const { clients: _, ...older } = at(1, 1)
     expect(renderFrame(ratesBetween(null, { atMs: 0, nodes: [older] }), null, false)).toMatch(
       /\nn1 +serving +2 +- +- /,
@@ -250,7 +250,7 @@ describe('top', () => {
   })
 })
 
-test('a connection that takes long is told of on a terminal, until it is there; never in a pipe', async () => {
+test('a connection that takes long is reported on a terminal, until it is there; never in a pipe', async () => {
   for (const errIsTerminal of [true, false]) {
     const slow = openTerminal({ errIsTerminal })
     fill(slow)

@@ -14,7 +14,7 @@ const probe = `
 `
 
 test.runIf(process.platform === 'linux')(
-  'an answer that a full disk has lost is told of and exits 6; a reader that has seen enough is no failure',
+  'an answer that a full disk has lost is reported and exits 6; a reader that has seen enough is no failure',
   () => {
     const shell = (command: string) => spawnSync('sh', ['-c', command], { encoding: 'utf8' })
     const print = `"${process.execPath}" "${binPath}" config print`

@@ -46,7 +46,7 @@ describe('the processes of a job', () => {
     ).toEqual([[20, 30, 40], [30, 41], [42]])
   })
 
-  test('do not include a stranger that got the number of a process or group', () => {
+  test('do not include an unrelated process that reuses a process or group id', () => {
     expect(scans([command, row(40, 20, 40)], [row(20, 1, 7, 500)], [row(40, 1, 40, 600)])).toEqual([
       [20, 40],
       [],
@@ -100,7 +100,7 @@ describe('the processes of a job', () => {
     expect(misses.length).toBe(0)
   })
 
-  test('are looked for without reading a stranger twice', ({ skip }) => {
+  test('are found without reading an unrelated process twice', ({ skip }) => {
     skip(lacks['/proc'], 'this system has no /proc')
     const table = procTable()
     const { started } = table.find(process.pid) as ProcessRow

@@ -46,7 +46,7 @@ describe('the port for operators', () => {
     rmSync(directory, { recursive: true })
   })
 
-  test('tells whether the node lives and is ready, and exits 0 or 5', async () => {
+  test('reports whether the node lives and is ready, and exits 0 or 5', async () => {
     expect(await health('--node', http.address)).toEqual({
       code: 0,
       verdict: 'healthy',

@@ -1,4 +1,4 @@
-// A port for operators whose node has nothing to tell. A test changes what it is about.
+// A port for operators whose node has nothing to report. A test changes what it is about.
 import type { OperatorHttpDeps } from '../src/serve/operator-http.ts'
 import { RecentEvents } from '../src/serve/recent-events.ts'
 

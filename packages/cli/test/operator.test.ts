@@ -256,7 +256,7 @@ describe('rebalance', () => {
     expect(admin.requests).toEqual([{ paused: true }, { paused: false }, { moves: [] }])
   })
 
-  test('status tells settings, nodes and moves', async () => {
+  test('status reports settings, nodes and moves', async () => {
     const { admin } = terminal.cache
     const labelled = nodeView('n1', { labels: { zone: 'a' }, drained: true })
     admin.current = {
@@ -366,7 +366,7 @@ describe('waiting', () => {
 })
 
 describe('shard transfer-leader', () => {
-  test('tells who leads now, and names mistakes', async () => {
+  test('reports who leads now, and names mistakes', async () => {
     const { admin } = terminal.cache
     admin.onTransfer = (shard, node = 'n3') => {
       terminal.cache.reports = names.map((name) =>

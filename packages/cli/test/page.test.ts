@@ -82,7 +82,7 @@ describe('at a node', () => {
       expect((await fetchPath(path, { headers: html })).status, path).toBe(404)
   })
 
-  test('nobody sees the cluster without a token, and each sees it with his own', async () => {
+  test('viewing the cluster needs a token, and each viewer uses its own', async () => {
     expect((await fetchPath('/', { headers: html })).status).toBe(200)
     expect((await fetchPath('/page/picture')).status).toBe(401)
     expect((await fetchPath('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
@@ -214,7 +214,7 @@ describe('at quorate dev', () => {
     expect(orders).toEqual(['kill n2', 'start n1'])
   })
 
-  test('the load writes and reads while somebody looks, and tells what failed', async () => {
+  test('the load writes and reads while somebody looks, and reports what failed', async () => {
     const headers = { 'x-quorate-orders': await secretOf() }
     await fetchOverview()
     await order('/page/load?on=true', headers)
@@ -235,7 +235,7 @@ describe('at quorate dev', () => {
     await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
   })
 
-  test('it tells what all nodes report, and whom it has killed, also when no node is left', async () => {
+  test('it reports what all nodes report, and whom it has killed, also when no node is left', async () => {
     const events = async (): Promise<unknown> => (await fetchPath('/page/events?since=x')).json()
     expect(await events()).toEqual([
       { node: 'n1', events: ['/events?since=x'] },
@@ -283,7 +283,7 @@ describe('at quorate dev', () => {
     expect(demo?.processes).toHaveLength(3)
   })
 
-  test('rates and durations are those between two looks at the same life of a node', async () => {
+  test('rates and durations are those between two looks at the same run of a node', async () => {
     const [first] = cache.reports
     const report = (boot: number, reads: number) => {
       const durations = { read: { counts: [reads, 0], sumMs: reads * 2 }, boundsMs: [] }
@@ -322,7 +322,7 @@ describe('at quorate dev', () => {
     expect([soon, late].map((findings) => findings.some(({ what }) => what === plan))).toEqual([false, true])
   })
 
-  test('a node that was killed is what it tells of first', async () => {
+  test('a node that was killed is what it reports first', async () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
     const { nodes, findings } = await fetchOverview()
     expect(nodes[2]).toMatchObject({ name: 'n3', state: 'unreachable', readsPerSecond: null })

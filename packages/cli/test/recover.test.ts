@@ -22,7 +22,7 @@ test('a dry run shows all of them, and a recovery needs their names', () => {
   expect(() => selectGroups(groups, { shards: ['7'] })).toThrow('shard 7 still has a majority')
 })
 
-test('every node that lives is asked for its map, also those of which only others know', async () => {
+test('every live node is queried for its map, including nodes that only others know', async () => {
   const nodesOf = (...names: readonly string[]) =>
     names.map((name) => ({ name, dirId: name, clientAddress: `${name}:1`, peerAddress: `${name}:2` }))
   const mapOf = (epoch: number, ...names: readonly string[]): ShardMap => ({

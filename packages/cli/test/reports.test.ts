@@ -1,4 +1,4 @@
-// What the port for operators tells in JSON, on a real socket, and the commands that show it.
+// What the port for operators reports in JSON, on a real socket, and the commands that show it.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { ClientReport, HotReport } from '@quorate/node'

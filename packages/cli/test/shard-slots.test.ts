@@ -213,7 +213,7 @@ shard 4 to 1: cleaning up
     )
   })
 
-  test('are waited for, and a line tells of each step', async () => {
+  test('are waited for, and a line reports each step', async () => {
     const { admin } = terminal.cache
     const { current } = admin
     admin.way = [
@@ -229,7 +229,7 @@ shard 4 to 1: cleaning up
     })
   })
 
-  test('that are left when nothing moves any more are told of', async () => {
+  test('that are left when nothing moves any more are reported', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     expect(await terminal.type('rebalance', 'status', '--watch')).toMatchObject({

@@ -3,7 +3,7 @@ import type { ClusterView, ShardMap } from '@quorate/client'
 import { expect, test } from 'vitest'
 import { fetchSizeLimit } from '../src/backup/size-limit.ts'
 
-test('a limit that was changed counts, and the first one where nobody tells another', async () => {
+test('a limit that was changed counts, and the first one where nobody reports another', async () => {
   const options = { timeout: 1_000, signal: new AbortController().signal }
   const shardMap = (): ShardMap => ({ bytesMax: 7 }) as ShardMap
   const kept = (view: () => Promise<Partial<ClusterView>>): Promise<number> =>

@@ -42,7 +42,7 @@ test('the table names the leader of each shard', async () => {
   expect(out).toMatch(/^2 +n2 /m)
 })
 
-test('slots that move are shown, with all of them if the cluster tells its plan', async () => {
+test('slots that move are shown, with all of them if the cluster reports its plan', async () => {
   const { cache } = terminal
   const moves = (left: number): SlotMoveStatus[] => [{ move: 70, from: 2, to: 9, left, back: false }]
   const reportOf = (id: string, role: string, left: number): NodeReport =>
@@ -126,7 +126,7 @@ test('of two nodes that believe to lead, the higher term is named; a leader that
   expect(idle[0]?.leader).toBeNull()
 })
 
-test('a condemned replica is shown with its reason and leads nothing', () => {
+test('a quarantined replica is shown with its reason and leads nothing', () => {
   const [summary] = summariseShards([
     nodeStatus('n1', [shardStatus(1, 'leader', { state: 'condemned', reason: 'damaged row' })]),
   ])

@@ -36,7 +36,7 @@ async function closedPorts(count: number): Promise<string[]> {
   return addresses
 }
 
-test('an address that is none of a node for clients is told with its reason, and exits 4', async () => {
+test('an address that is none of a node for clients is reported with its reason, and exits 4', async () => {
   const [host = '', port = ''] = (cluster.endpoints[0] ?? '').split(':')
   const wrong: readonly (readonly [string, RegExp])[] = [
     [`${host}:${Number(port) + 100}`, /unknown type of server frame/],

@@ -54,7 +54,7 @@ test('watch prints JSON lines with cursors, and stops at its limit', async () =>
   expect(terminal.cache.watch).toHaveBeenCalledWith({ key }, expect.objectContaining({ cursor: 'c' }))
 })
 
-test('watch tells of a gap even if it prints only names', async () => {
+test('watch reports a gap even if it prints only names', async () => {
   expect(await terminalWith().type('watch', '-o', 'name')).toMatchObject({
     out: 'user:1\nuser:1\n',
     err: 'gap: changes may be missing\n',

@@ -171,7 +171,7 @@ test('a change does not go to a node that is silent, nor to one that may not tak
   await until(cache.close())
 })
 
-test('who may not change the cluster may look, and is told all if a single node takes changes from here', async () => {
+test('a caller that may not change the cluster may view it, and sees everything if any node accepts its changes', async () => {
   const shown = { ok: true, view: { ...emptyView, onlyLooks: 'go there' } } as const
   let open = 'n3'
   const { admin, received, cache, changes, until } = await createAdmin((operation, { name }) => {
@@ -263,7 +263,7 @@ test('mistakes are refused before anything is sent', async () => {
   await until(cache.close())
 })
 
-test('settled waits until nothing moves, tells of the way there, and survives an election', async () => {
+test('settled waits until nothing moves, reports the way there, and survives an election', async () => {
   const views: ReturnType<Scripted['cluster']['operate']>[] = [
     { ok: true, view: { ...emptyView, next: [move] } },
     refusal('NO_LEADER'),

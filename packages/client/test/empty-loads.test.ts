@@ -26,7 +26,7 @@ test('of a thousand callers of one client who wait while a loader fails, or find
   }
 })
 
-test('who is called after a loader has begun does not share what that found before the call', async () => {
+test('a call made after a loader has started does not reuse that loader’s empty result', async () => {
   const { cluster, cache, run } = await open()
   const source: { row: string | undefined } = { row: undefined }
   const loader = async (): Promise<string | undefined> => {

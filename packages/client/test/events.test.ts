@@ -15,7 +15,7 @@ function recordEvents(cache: Cache): string[] {
   return observed
 }
 
-test('a client tells of connections, leaders, newer maps and its end', async () => {
+test('a client reports connections, leaders, newer maps and its end', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   const observed = recordEvents(cache)
@@ -170,7 +170,7 @@ test('topology shows the shards with their replicas, slots and leaders as this c
   await cluster.time.until(cache.close())
 })
 
-test('health tells whether all is up, something is down, or a shard has no leader', async () => {
+test('health reports whether all is up, something is down, or a shard has no leader', async () => {
   const { cluster, cache } = await createScripted()
   const shard = (group: number, role: string, extra: object = {}) => ({
     group,

@@ -338,7 +338,7 @@ describe('while the slot of a key moves', () => {
     expect(await time.until(Promise.all(ends))).toEqual([{ code: 'ABORTED', outcome: 'unknown' }, { ok: 1 }])
   })
 
-  test('a client that has not heard of the end of a shard opens no session there, after a few questions', async () => {
+  test('a client that has not heard of the end of a shard opens no session there, after a few requests', async () => {
     const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     go(2)
@@ -353,7 +353,7 @@ describe('while the slot of a key moves', () => {
     expect(cluster.received.length - received).toBeLessThan(10)
   })
 
-  test('a write of which no node knows the shard any more ends as unknown, after a few questions', async () => {
+  test('a write of which no node knows the shard any more ends as unknown, after a few requests', async () => {
     const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     await time.until(cache.set(key, 0))

@@ -16,7 +16,7 @@ async function near(nearCacheBytes = 1_000_000): Promise<Scripted & { readonly r
 
 const within = (maxAge: number) => ({ consistency: 'stale', maxAge }) as const
 
-test('a stale read is answered near as long as that is young enough, and tells its age', async () => {
+test('a stale read is answered near as long as that is young enough, and reports its age', async () => {
   const { cluster, cache, received } = await near()
   const { time } = cluster
   const startedAt = time.nowMs
@@ -45,7 +45,7 @@ test('linearizable reads, those of a lease, and stale ones that name no age ask 
   expect(received()).toBe(4)
 })
 
-test('a miss is kept as well, and what somebody does to his value changes nobody else’s', async () => {
+test('a miss is cached too, and changing a returned value affects no other reader', async () => {
   const { cluster, cache, received } = await near()
   const { time } = cluster
   for (let read = 0; read < 3; read += 1) {

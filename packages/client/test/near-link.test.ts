@@ -85,7 +85,7 @@ test('a grant holds from the moment at which the read was sent', async () => {
   expect(near.read('k')).toBeNull()
 })
 
-test('a renewal holds from its question, and only for the holder that it names', async () => {
+test('a renewal holds from its request, and only for the holder that it names', async () => {
   const near = new Near()
   near.grant('a')
   near.grant('b', { holder: 2, group: 2 })
@@ -113,7 +113,7 @@ test('a machine that slept forgets, and a wall clock that is set back prolongs n
   expect(near.read('k')).toBeNull()
 })
 
-test('a recall takes one key or all, and is confirmed once', () => {
+test('an invalidation takes one key or all, and is confirmed once', () => {
   const near = new Near()
   const keys = ['é', Uint8Array.of(0xe9), 'kept']
   const names = keys.map(nearName)

@@ -1,4 +1,4 @@
-// Names for life, the window of a session, `notAfter`, and what follows a lost session.
+// Sequence numbers that survive retries, the window of a session, `notAfter`, and lost sessions.
 import { limits } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { OpenSessionCall, SessionPool } from '../src/calls/session-pools.ts'

@@ -120,7 +120,7 @@ test('what an older node refuses takes no other operation with it', async () => 
   await cluster.time.until(cache.close())
 })
 
-test('one event tells of all of it', async () => {
+test('one event reports all of it', async () => {
   const { cluster, cache } = await started()
   const events: OperationEvent[] = []
   const observer = (event: OperationEvent): void => void events.push(event)

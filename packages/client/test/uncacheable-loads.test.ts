@@ -18,7 +18,7 @@ test.each([
   ['VALUE_INVALID', { balance: -0 }],
   ['VALUE_INVALID', row],
 ] as const)(
-  'the value itself is returned and not kept, and one event tells of it: %s',
+  'the value itself is returned and not kept, and one event reports it: %s',
   async (code, value) => {
     const { cluster, cache, other, run } = await open()
     const errors = errorsOf(cache)

@@ -198,7 +198,7 @@ test('a start drops the changes of a slot that another shard already has, and wa
   expect([await nowhere.reported(), nowhere.isReady]).toEqual([[], false])
 })
 
-test('a stream asks for no more while its loop does not read, and a gap is told only when the watch is ready again', async () => {
+test('a stream asks for no more while its loop does not read, and a gap is reported only when the watch is ready again', async () => {
   const scene = await Scene.ready({ key: 'k' })
   scene.send(1, set(1, limits.valueBytes), set(2, limits.valueBytes))
   scene.end(1, 'more')
@@ -235,7 +235,7 @@ test.each([
   await expect(scene.loop()).rejects.toMatchObject({ code })
 })
 
-test('a gap at one shard waits until the transact of another is told whole', async () => {
+test('a gap at one shard waits until the transact of another is reported whole', async () => {
   const scene = await Scene.ready({ prefix: '' })
   scene.send(1, set(1), set(2, 0, Uint8Array.of(1)))
   expect((await scene.watch.next()).value).toMatchObject({ version: 1 })

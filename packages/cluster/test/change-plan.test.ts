@@ -46,7 +46,7 @@ describe('a change of the plan', () => {
     expect([codeOf(order(most)), codeOf(order(most + 1))]).toEqual(['changed', 'BAD_REQUEST'])
   })
 
-  it('keeps the last order for a shard: an earlier one would be carried out after it', () => {
+  it('keeps the last order for a shard: an earlier one would be executed after it', () => {
     const nodes = (at: number): string[] => [`n${at}`]
     const moves = [1, 2, 1].map((group, at) => ({ group, nodes: nodes(at + 1) }))
     const result = change(JSON.stringify({ moves }))

@@ -97,7 +97,7 @@ describe('copies', () => {
 })
 
 describe('orders', () => {
-  it('are carried out as they are, and what was moved by one stays where others can make up for it', () => {
+  it('are executed as they are, and what was moved by one stays where others can make up for it', () => {
     const world = worldOf(4, [1, 2, 3], [1, 2, 4], [1, 3, 4], [2, 3, 4])
     world.plan = { ...world.plan, moves: [{ group: 1, nodes: [2, 3, 4].map(dirId) }] }
     expect(world.settle(false).moves).toMatchObject([{ group: 1, why: 'ordered' }])

@@ -1,4 +1,4 @@
-// A cluster in memory whose planned moves are carried out through `changeMembers`, and judged one by one.
+// A cluster in memory whose planned moves are executed through `changeMembers`, and judged one by one.
 import {
   type ClusterPlan,
   type DirId,
@@ -113,7 +113,7 @@ export class PlacementWorld {
     return planPlacement(this.map, this.plan, this.views, isAutomatic)
   }
 
-  /** Carries out a move. */
+  /** Executes a move. */
   take(move: PlannedMove): void {
     this.open(move)
     this.finish(move.group)
@@ -153,7 +153,7 @@ export class PlacementWorld {
     this.underWay.delete(id)
   }
 
-  /** Carries out the whole plan, and expects that nothing is left to do. Returns it. */
+  /** Executes the whole plan, and expects that nothing is left to do. Returns it. */
   settle(isAutomatic = true): PlacementPlan {
     const plan = this.next(isAutomatic)
     for (const move of plan.moves) this.take(move)

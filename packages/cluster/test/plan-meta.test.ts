@@ -1,4 +1,4 @@
-// Plans of who hosts the meta group, carried out one after the other.
+// Plans of who hosts the meta group, executed one after the other.
 import { META_GROUP } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { dirId, hostsOf, mapOf, upTo, PlacementWorld } from './placement-world.t
 
 const planOf = ({ map, plan, views }: PlacementWorld): string[] | null => planMetaMembers(map, plan, views)
 
-/** Carries out plans until there is none. Returns the members. */
+/** Executes plans until there is none. Returns the members. */
 function settle(world: PlacementWorld): string[] {
   let changes = 0
   for (let nodes = planOf(world); nodes !== null; nodes = planOf(world)) {

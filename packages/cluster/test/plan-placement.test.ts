@@ -1,4 +1,4 @@
-// Plans of who hosts what, carried out move by move: each step is safe, they end, and nothing is left to do.
+// Plans of who hosts what, executed move by move: each step is safe, they end, and nothing is left to do.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'

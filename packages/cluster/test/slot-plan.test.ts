@@ -1,4 +1,4 @@
-// Where slots are to be after a change of shards: the fewest that do it move, nothing else does, and it is carried out to the end.
+// Where slots are to be after a change of shards: the fewest that do it move, nothing else does, and it is executed to the end.
 import { limits, type MapNode, serializePlan, type ShardChange, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

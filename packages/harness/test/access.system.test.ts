@@ -119,7 +119,7 @@ describe('a cluster with TLS and tokens', () => {
     connect(node.endpoint, { tls: { ca }, ...(token === undefined ? {} : { token }), ...more })
   const codeOf = (error: QuorateError): string => error.code
 
-  it('lets each caller do what his token says, and nothing else, whatever else he asks for at the same time', async () => {
+  it('allows each caller exactly what its token permits, whatever else it requests at the same time', async () => {
     const node = await closed()
     const first = await opened(node, 'first')
     const seen: Record<string, string> = {}

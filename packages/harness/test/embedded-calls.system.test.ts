@@ -32,7 +32,7 @@ async function clientOf(node: QuorateNode, options: ConnectOptions = {}): Promis
   return cache
 }
 
-test('writes, reads and recalls use no socket, and a client that loops lets a write reach the disk', async () => {
+test('writes, reads and invalidations use no socket, and a client that loops lets a write reach the disk', async () => {
   const node = await started()
   const writer = await clientOf(node)
   const reader = await clientOf(node, { nearCacheBytes: 2 ** 20, consistency: 'lease' })

@@ -10,7 +10,7 @@ import type { Readable, Writable } from 'node:stream'
 import { afterAll, afterEach, expect, it } from 'vitest'
 import { freePorts } from '../src/process/free-ports.ts'
 
-/** Counts once for each line of its input, under a lock, and prints the count as its watch tells it. */
+/** Counts once for each line of its input, under a lock, and prints the count as its watch reports it. */
 const APPLICATION = `
 import { connect } from '@quorate/client'
 import { createNode } from '@quorate/node'

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { NearWorld, type Program } from './near-world.ts'
 
 const SYNC_MS = 10
-/** Writes that wait for no share take a few syncs, however many they are. */
+/** Writes that are not throttled take a few syncs, however many they are. */
 const PROMPT_MS = 4 * SYNC_MS
 const LARGE = new Uint8Array(500_000)
 

@@ -9,7 +9,7 @@ import { LeaderPoller } from '../src/trial/leader-poller.ts'
 
 const TAKES_MS = 700
 
-it('who leads is dated by the answer, not by the question', async () => {
+it('a leader is timestamped by the response, not by the request', async () => {
   let now = 100
   const leading = [{ machine: 'n1', group: '1', term: 2 }]
   const leaders = vi.fn<NonNullable<Store['leaders']>>(async () => {

@@ -156,7 +156,7 @@ describe('a replica', () => {
     },
   )
 
-  it('that an invariant stopped is told, unless its directory was damaged', () => {
+  it('that an invariant stopped is reported, unless its directory was damaged', () => {
     const stopped = node({ state: 'stopped', reason: 'TWO_LEADERS' })
     expect(after(stopped)).toEqual([expect.stringContaining('TWO_LEADERS')])
     expect(after(stopped, false)).toEqual([])
@@ -199,7 +199,7 @@ describe('an acknowledged write', () => {
     expect(both).toEqual({ judged: 1, violations: [] })
   })
 
-  it('is told when too few disks hold it, and one disk twice is one', () => {
+  it('is reported when too few disks hold it, and one disk twice is one', () => {
     const one = judge(write, ['n1', 'c1.23'], ['n1', 'c1.23'], ['n2', 'c1.22 c11.23'])
     expect(one.violations).toEqual(['c1.23 was acknowledged while durable on n1, but the quorum is 2'])
   })

@@ -17,7 +17,7 @@ test('a control: the checker finds two holders if the clocks are slower', async 
   ])
 })
 
-test('a holder counts from the question, not from an answer that has waited', async () => {
+test('a holder counts from the request, not from an answer that has waited', async () => {
   const { near, holder, lock } = await holding()
   // The first renewal has just left.
   await near.pass(TTL / 12 + INSTANT_MS)

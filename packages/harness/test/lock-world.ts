@@ -40,7 +40,7 @@ export async function holding(
   return { near, holder, other, lock: await near.wait(holder.cache.lock(NAME, { ttl: TTL })) }
 }
 
-/** Asks for the lock, and lets enough time pass for the question to arrive. */
+/** Asks for the lock, and lets enough time pass for the request to arrive. */
 export async function queue(near: NearWorld, { cache }: Program, options: LockOptions = {}): Promise<Wait> {
   const wait: Wait = { lock: null, error: null, endedAt: Infinity }
   void cache

@@ -91,7 +91,7 @@ it('a read from memory may not show an entry that somebody has seen expired, wha
   expect(judgeHistory([brief, read('brief-0', 0, 4, 20, 100), old])).not.toEqual([])
 })
 
-it('a read from memory may estimate a later time than that of a miss which still waits at the gate after an eviction', () => {
+it('a read from memory may estimate a later time than that of a miss which still waits at the barrier after an eviction', () => {
   const before = [{ ...write('brief-0', 1, 0), ttl: 1_000 }, eviction('brief-0', 1, 5, 10)]
   const old = { ...fromMemory('brief-0', 1, 1, 30, 35), expiresAt: 1_000 }
   const miss = read('brief-0', 0, 5, 20, 21)

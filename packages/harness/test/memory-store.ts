@@ -77,7 +77,7 @@ export class MemoryStore {
     }
   }
 
-  /** Carries out an operation at this moment. */
+  /** Executes an operation at this moment. */
   execute({ f, key, argument, expectedVersion, ttl, how }: PlannedOperation): Outcome {
     this.#tick()
     const found = this.read(key)

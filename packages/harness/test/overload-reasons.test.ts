@@ -52,7 +52,7 @@ test('a read of too many large values is counted, and succeeds in parts', async 
   expect(counted('read_too_large')).toBe(1)
 })
 
-test('a client that has waited too long for its share is told so', async () => {
+test('a client that has waited too long in the fair queue gets that reason', async () => {
   // Without a size limit, as eviction would refuse these writes first.
   near = await NearWorld.start()
   program = await near.program()
@@ -64,7 +64,7 @@ test('a client that has waited too long for its share is told so', async () => {
   const write = () => program.cache.set('large', new Uint8Array(500_000), { timeout: 1_400 })
   while (writes.push(write()) < 30) await near.pass(0.1)
   const ended = Promise.allSettled(writes)
-  // A client that is alone gets a larger share.
+  // A client that is alone gets a larger quota.
   for (let ms = 0; ms < 1_400; ms += 100) {
     await near.wait(other.cache.get('other', { consistency: 'lease' }))
     await near.pass(100)

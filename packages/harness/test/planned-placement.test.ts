@@ -1,4 +1,4 @@
-// When a healed cluster is as its plan says: each breach is told, and what cannot be better is none.
+// When a healed cluster is as its plan says: each breach is reported, and what cannot be better is none.
 import type { NodeStatus } from '@quorate/node'
 import type { ClusterView, MoveView } from '@quorate/protocol'
 import { expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { placementProblems } from '../src/check/planned-placement.ts'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 
-/** Returns nodes of which the first of `hosts` leads shard 1; the others hold a live copy, but for those that are condemned. */
+/** Returns nodes of which the first of `hosts` leads shard 1; the others hold a live copy, but for those that are quarantined. */
 const statuses = (hosts: readonly string[], quarantined: readonly string[] = []): NodeStatus[] =>
   NODES.map((id) => {
     const isLeader = id === hosts[0]

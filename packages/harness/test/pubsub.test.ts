@@ -90,7 +90,7 @@ test.each([1])(
   },
 )
 
-test('a node that is cut off delays a publisher only until its link breaks, and tells its subscriptions afterwards', async () => {
+test('a node that is cut off delays a publisher only until its link breaks, and reports its subscriptions afterwards', async () => {
   const near = await NearWorld.start()
   const subscriber = await subscribe(near, open(near, 'n3'), 'old')
   const publisher = open(near, 'n1')
@@ -122,7 +122,7 @@ test('the first message of a restarted node arrives, its old subscribers are for
   expect(await near.wait(publisher.client.events())).toBe(parseKeyspaceEvents('EA'))
 })
 
-test('the leader tells each change once, whichever node was configured, also across a change of leader', async () => {
+test('the leader reports each change once, whichever node was configured, also across a change of leader', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const [one = '', other = ''] = others(near)

@@ -85,7 +85,7 @@ it('not without a token, nor with a wrong one', async () => {
     [undefined, 'NOAUTH'],
     ['wrong', 'WRONGPASS'],
   ] as const) {
-    // ioredis ends a connection whose first command is refused, and tells why in an event.
+    // ioredis ends a connection whose first command is refused, and reports why in an event.
     const client = redis({ ...(password !== undefined && { password }) })
     const [error] = (await once(client, 'error')) as [Error]
     expect(error.message).toMatch(new RegExp(`^${refusal} `))

@@ -142,7 +142,7 @@ it('an error says that nothing was done only where that is so', async () => {
   expect(await redis.exists('kept')).toBe(1)
 })
 
-it('all answers come, also in front of a command that is too long, and to who has ended his side', async () => {
+it('all replies arrive, also before a command that is too long and after the client has half-closed', async () => {
   expect(await answersTo('SET h 1\r\nGET h\r\n')).toBe('+OK\r\n$1\r\n1\r\n')
   const long = `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$6000000\r\n${'x'.repeat(6_000_000)}\r\n`
   expect(await answersTo(`INCR n\r\n${long}INCR n\r\n`)).toMatch(/^:1\r\n-ERR Protocol error: [^\r]*\r\n$/)

@@ -22,7 +22,7 @@ let beforeRead: (key: unknown) => Promise<void> = noWriter
 /** No read is late, so that reads which begin together share a request. */
 let isPunctual = false
 
-/** Lets one of four reads be late, in front of its question or behind its answer, as where it is repeated after a change of leader. */
+/** Lets one of four reads be late, in front of its request or behind its answer, as where it is repeated after a change of leader. */
 const late = (cache: Cache): Cache => {
   const getEntry = async (...given: Parameters<Cache['getEntry']>): Promise<unknown> => {
     if (isPunctual) return cache.getEntry(...given)

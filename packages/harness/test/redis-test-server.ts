@@ -1,4 +1,4 @@
-// A node with a door for Redis clients, in this process.
+// A node with a Redis server, in this process.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -15,7 +15,7 @@ export interface TestRedisServer {
   close(): Promise<void>
 }
 
-/** A door with clients, which end with it. */
+/** A server with clients, which end with it. */
 export interface ServerWithClients extends TestRedisServer {
   readonly redis: Redis
   /** Has a connection of its own. */
@@ -24,7 +24,7 @@ export interface ServerWithClients extends TestRedisServer {
 }
 
 export interface TestServerOptions {
-  /** Stands between the door and its client of Quorate. */
+  /** Stands between the server and its client of Quorate. */
   readonly withSnapshot?: (cache: Cache) => Cache
   readonly maxBytes?: number
 }

@@ -1,4 +1,4 @@
-// The checker of watches passes what a right store may tell, and names each kind of wrong stream.
+// The checker of watches passes what a right store may report, and names each kind of wrong stream.
 import { describe, expect, it } from 'vitest'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../src/check/watch/gaps.ts'
 import type { ReceivedEvent, Stream, GoneEvent } from '../src/check/watch/stream.ts'
@@ -90,7 +90,7 @@ const [briefX, renewal] = [set(A, 'x', 1, true), set(A, 'x', 2, true)]
 
 type Case = [what: string, history: Operation[], streams: Stream[], finals?: Operation[]]
 
-describe('a right store may tell', () => {
+describe('a right store may report', () => {
   it.each<Case>([
     ['every change', three, [stream([x, y, z])], [read(A, 'z', 3, 99), read(C, null, null, 99)]],
     ['only the watched key', three, [stream([y], { keys: [B] })]],

@@ -25,7 +25,7 @@ async function expectValues(
   expect(listener.values).toEqual(values)
 }
 
-test('the next leader tells a cursor what it has applied as a follower', async () => {
+test('the next leader delivers to a cursor the changes that it applied as a follower', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const { watch } = await listen(near, cache.watch({ key: 'k' }))
@@ -118,7 +118,7 @@ test('a watch of one key gets no gap at a shard that nobody has watched', async 
   ])
 })
 
-test('a change is not told while a near cache has the old value, by its leader or by the next', async () => {
+test('a change is not reported while a near cache has the old value, by its leader or by the next', async () => {
   const near = await NearWorld.start()
   const [reader, writer, program] = [await near.reader(), await near.program(), await near.program()]
   const listener = await listen(near, program.cache.watch({ key: 'k' }))

@@ -31,7 +31,7 @@ export class Listener {
     return event !== undefined && 'cursor' in event ? event.cursor : expect.fail(`no change at ${place}`)
   }
 
-  /** Returns the values that each key was set to, in the order in which they were told. */
+  /** Returns the values that each key was set to, in the order in which they were reported. */
   get values(): Record<string, unknown[]> {
     const values: Record<string, unknown[]> = {}
     for (const event of this.events) if (event.type === 'set') (values[event.key] ??= []).push(event.value)

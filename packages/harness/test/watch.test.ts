@@ -1,4 +1,4 @@
-// What a watch tells, with real nodes and clients in virtual time (docs/guide/watch.md).
+// What a watch reports, with real nodes and clients in virtual time (docs/guide/watch.md).
 import { beforeAll, describe, expect, test } from 'vitest'
 import { NearWorld, type Program } from './near-world.ts'
 import { countUp, expectLines, listen, Listener } from './watch-world.ts'
@@ -17,7 +17,7 @@ const set = (key: string, value: unknown, ttl?: number): Promise<unknown> =>
   near.wait(writer.cache.set(key, value, { ttl }))
 
 describe('a watch', () => {
-  test('of a key tells its changes with their versions, and none of a longer key', async () => {
+  test('of a key reports its changes with their versions, and none of a longer key', async () => {
     const one = await listen(near, program.cache.watch({ key: 'k' }))
     const { version } = await near.wait(writer.cache.set('k', 1, { ttl: 60_000 }))
     await set('k2', 0)
@@ -28,7 +28,7 @@ describe('a watch', () => {
     expect(one.events[0]).toMatchObject({ version, ttl: expect.closeTo(60_000, -3) })
   })
 
-  test('tells a longer time to live only if asked to, and a shorter one always', async () => {
+  test('reports a longer time to live only if asked to, and a shorter one always', async () => {
     const plain = await listen(near, program.cache.watch({ prefix: 'ttl:' }))
     const all = await listen(near, program.cache.watch({ prefix: 'ttl:' }, { renewals: true }))
     await set('ttl:a', 1, 50_000)
@@ -48,7 +48,7 @@ describe('a watch', () => {
     await expectLines(near, listener, ['filled=loaded', 'filled deleted'])
   })
 
-  test('of a keyspace tells keys without the prefix, by the codec of the keyspace', async () => {
+  test('of a keyspace reports keys without the prefix, by the codec of the keyspace', async () => {
     const space = program.cache.keyspace('space:', { codec: 'json' })
     const listener = await listen(near, space.watch({ prefix: '' }))
     await near.wait(writer.cache.keyspace('spac', { codec: 'json' }).set('e:', 'outside'))

@@ -182,7 +182,7 @@ describe('a time to live', () => {
   })
 })
 
-describe('what fails is told', () => {
+describe('what fails is reported', () => {
   const reads: Record<string, (keyv: Keyv) => Promise<unknown>> = {
     get: (keyv) => keyv.get('key'),
     getMany: (keyv) => keyv.getMany(['key']),

@@ -53,7 +53,7 @@ describe('without --tokens', () => {
       open.callerOf({ remote: here }),
     )
     expect(rightsOf(accessWith({ isRequired: false, allowAdmin: true }), elsewhere)).toBe('read,write,admin')
-    // Somebody has his token already, and the nodes do not ask for it yet.
+    // A client already has a token, but the nodes do not require one yet.
     expect(rightsOf(open, elsewhere, 'revoked')).toBe('read,write')
   })
 })
@@ -72,7 +72,7 @@ describe('with --tokens', () => {
   })
 })
 
-it('a caller may write a section if he may write each of its keys, and read keys in the same way', () => {
+it('a caller may write a section if it may write each of its keys, and likewise for reads', () => {
   const key = fc.stringMatching(/^[ab]{1,3}$/)
   fc.assert(
     fc.property(

@@ -92,7 +92,7 @@ const shard = (group: number, state: 'live' | 'condemned'): NodeStatus['shards']
 })
 
 describe('the status document', () => {
-  it('of more shards than fit a frame tells of those in trouble, of as many as fit, and how many it left out', () => {
+  it('of more shards than fit a frame reports those in trouble, of as many as fit, and how many it left out', () => {
     const status: NodeStatus = {
       id: 'n1',
       dirId: 'd'.repeat(32),

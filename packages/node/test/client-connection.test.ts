@@ -309,7 +309,7 @@ it('counts how long a request took from its arrival to its reply, by kind, unles
   expect(read.counts[durationBoundsMs.indexOf(25)]).toBe(1)
 })
 
-it('gives a sign of life to a client that waits for an answer and has heard nothing for a while', () => {
+it('sends a keep-alive to a client that waits for an answer and has received nothing for a while', () => {
   const { connection, sendRequest, heard, settle } = connected()
   const atFirst = heard()
   connection.sendKeepalive(NOW)
@@ -344,7 +344,7 @@ it.each<[string, Partial<Caller>, number]>([
   expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { resetCount } }])
 })
 
-it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown recall', () => {
+it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown invalidation', () => {
   const { connection, sendRequest, nearCallers, heard } = connected()
   sendRequest([[remembering]])
   const atFirst = heard()

@@ -1,4 +1,4 @@
-// Requests that wait for their client's share, between the socket and the shard.
+// Fair queuing of requests between the socket and the shard.
 import {
   type ClientReply,
   decodeServerFrame,
@@ -249,7 +249,7 @@ it.each(['room', 'stop'])('a Redis connection that fills its port is resumed aft
   expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.metrics.waiting]).toEqual([true, 10, 0])
 })
 
-it('Redis clients may connect while the node starts, and have their shares afterwards', async () => {
+it('Redis clients may connect while the node starts, and are queued fairly afterwards', async () => {
   const cluster = new TestCluster({ names: ['n1'], shards: 1 })
   const machine = cluster.machine('n1')
   machine.start()

@@ -85,7 +85,7 @@ describe('a heartbeat', () => {
     expect(follower.receiver.isQuiesced(GROUP)).toBe(false)
   })
 
-  it('D4: tells how old a state may be, with the time in which nobody has confirmed its leader', () => {
+  it('D4: reports how old a state may be, with the time in which nobody has confirmed its leader', () => {
     const follower = new Follower()
     const { receiver, raft } = follower
     raft.durableTerm = 3

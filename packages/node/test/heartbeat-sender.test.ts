@@ -64,7 +64,7 @@ describe('pair heartbeats', () => {
     expect(again.commits).toMatchObject([{ group: 1, commitIndex: 5 }])
   })
 
-  it('tell how long a peer takes to answer, and that one is of no use that does not confirm all', () => {
+  it('report how long a peer takes to answer, and that one is of no use that does not confirm all', () => {
     const sender = new Sender()
     expect(sender.pairs.latencyOf('p')).toBe(Infinity)
     sender.pairs.lead(1, [led(1)])
@@ -194,7 +194,7 @@ describe('pair heartbeats', () => {
     expect(after.sequence).toBe(5)
   })
 
-  it('tell a commit index again that was told, superseded unanswered, and is the old one again', () => {
+  it('report a commit index again that was reported, superseded unanswered, and is the old one again', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1, 1, 5, true)])
     sender.pairs.answered('p', answerTo(sender.beat()))

@@ -216,7 +216,7 @@ describe('a peer that is known', () => {
   })
 
   it.each(['excluded', 'claim', 'settle'] as const)(
-    'is a stranger, and nothing comes of its %s',
+    'is an unknown peer, and nothing comes of its %s',
     async (what) => {
       const { cluster, leader, facts } = await formed()
       const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
@@ -243,7 +243,7 @@ describe('a peer that is known', () => {
     },
   )
 
-  it('is a stranger, and nobody follows the newer map that it brings; a member is believed', async () => {
+  it('is an unknown peer, and nobody follows the newer map that it brings; a member is believed', async () => {
     const { cluster, leader, absent } = await formed()
     const held = cluster.machine(leader).status()
     const { clusterId, mapEpoch } = held ?? { clusterId: null, mapEpoch: 0 }
@@ -258,7 +258,7 @@ describe('a peer that is known', () => {
     expect(await bring(peerHello(cluster, absent, leader, { clusterId: null }))).toBe(mapEpoch + 1_000)
   })
 
-  it('a sighting makes a node dial its address only if a member sends it', async () => {
+  it('an address hint makes a node dial its address only if a member sends it', async () => {
     const { cluster, leader, absent } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
     const dirId = nodes.find(({ name }) => name === absent)?.dirId ?? ''
@@ -279,7 +279,7 @@ describe('a peer that is known', () => {
     expect(await dialsAfter(peerHello(cluster, absent, leader))).toBeGreaterThan(0)
   })
 
-  it('may not make a stranger of its own choice join', async () => {
+  it('may not make an unknown peer of its own choice join', async () => {
     const { cluster, leader } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
     const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }

@@ -193,7 +193,7 @@ function createChains(world: World): readonly { readonly chain: HostileChain; re
   ])
 }
 
-/** Returns whether the frame is a hello of n3 in a later life, which would shut out the chain of links in its name. */
+/** Returns whether the frame is a hello of n3 in a later run, which would shut out the chain of links in its name. */
 function isLaterRun(bytes: Uint8Array, dirId: string): boolean {
   try {
     const frame = decodePeerFrame(bytes)
@@ -262,7 +262,7 @@ async function reply(
 const valueOf = async (world: World, key: string): Promise<string | null> =>
   valueIn(await reply(world, (one) => one.get(key)))
 
-/** Lets another client write and read. Returns how many of its writes were certainly carried out. */
+/** Lets another client write and read. Returns how many of its writes were certainly executed. */
 async function othersAreServed(world: World, batch: number): Promise<number> {
   const [key, value] = [`key ${batch % 10}`, `value ${batch}`]
   if (!written(await reply(world, (one) => one.set(key, value)))) {

@@ -1,4 +1,4 @@
-// What a node tells of its busiest and largest keys, in a cluster of real nodes.
+// What a node reports of its busiest and largest keys, in a cluster of real nodes.
 import { expect, it, vi } from 'vitest'
 import { prefixesOf } from '../src/observability/hot/key-name.ts'
 import { TestCluster } from './support/cluster.ts'
@@ -25,7 +25,7 @@ it('a leader counts keys only while somebody asks, and finds the largest ones of
   for (let at = 0; at < 250; at += 1) await set(`small:${at}`, 'x')
   for (const [at, key] of ['big:a', 'big:b', 'big:c'].entries()) await set(key, 'x'.repeat(50_000 - at))
   const counted = node.hotKeys(3_000)
-  // A second question meanwhile waits for the same report.
+  // A second request meanwhile waits for the same report.
   const same = node.hotKeys(60_000)
   for (let at = 0; at < 9; at += 1) await cluster.wait(client.get('small:7'))
   for (let at = 0; at < 4; at += 1) await set('small:8', 'y')
@@ -48,7 +48,7 @@ it('a leader counts keys only while somebody asks, and finds the largest ones of
   expect((await cluster.wait(node.hotKeys(100))).operations).toBe(0)
 })
 
-it('a node that does not lead has nothing to tell, and one that stops does not wait for its count', async () => {
+it('a node that does not lead has nothing to report, and one that stops does not wait for its count', async () => {
   const cluster = new TestCluster()
   await cluster.formed()
   const [follower] = cluster.followers()

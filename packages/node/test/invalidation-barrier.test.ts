@@ -1,4 +1,4 @@
-// The gate of a leader lets an answer leave only when no near cache contradicts it (rule 28).
+// The barrier of a leader lets an answer leave only when no near cache contradicts it (rule 28).
 import { limits, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { NearRequests, type NearRequestsDeps } from '../src/server/native/near-requests.ts'
@@ -28,7 +28,7 @@ async function following(): Promise<BarrierWorld> {
   return world
 }
 
-/** Asks to freeze the slot of the key. `proposed` has the requester of the freeze once the gate lets it into the log. */
+/** Asks to freeze the slot of the key. `proposed` has the requester of the freeze once the barrier lets it into the log. */
 function vacate({ barrier }: BarrierWorld, key: string): { outcome: Outcome; proposed: Requester[] } {
   const [outcome, proposed] = [new Outcome(), [] as Requester[]]
   barrier.drainSlots([slotOf(bytesOf(key))], outcome, (requester) => proposed.push(requester))
@@ -48,7 +48,7 @@ describe('answers', () => {
     expect(waiting.map(({ is }) => is)).toEqual(['answered', 'answered'])
   })
 
-  test('a key is recalled when its write arrives, and granted to nobody until the write is applied', () => {
+  test('a key is invalidated when its write arrives, and granted to nobody until the write is applied', () => {
     const { world, near } = remembering('k')
     const write = world.propose(['k'])
     expect(near.invalidated).toEqual(['k'])
@@ -59,7 +59,7 @@ describe('answers', () => {
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a key that is granted while its write is in the log is recalled when the write is applied', () => {
+  test('a key that is granted while its write is in the log is invalidated when the write is applied', () => {
     const { world, near } = remembering()
     const write = world.propose(['k'])
     expect(isGranted(world.read('k', near))).toBe(true)
@@ -76,14 +76,14 @@ describe('answers', () => {
     expect(read).toMatchObject({ is: 'answered', grant: undefined })
   })
 
-  test('an answer passes the recalls to its own client, and no others', () => {
+  test('an answer passes the invalidations to its own client, and no others', () => {
     const { world, near } = remembering('k')
     expect(world.write(['k'], near).is).toBe('answered')
     expect(world.read('k', world.near()).is).toBe('waiting')
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a confirmation ends no later recall, and one of a recall that was never sent is refused', () => {
+  test('a confirmation ends no later invalidation, and one of an invalidation that was never sent is refused', () => {
     const { world, near } = remembering('a', 'b')
     const writes = [world.write(['a']), world.write(['b'])]
     expect(near.client.confirm(3)).toBe(false)
@@ -91,13 +91,13 @@ describe('answers', () => {
     expect(writes.map(({ is }) => is)).toEqual(['answered', 'waiting'])
   })
 
-  test('an evicted key is recalled', () => {
+  test('an evicted key is invalidated', () => {
     const { world, near } = remembering('k')
     world.applyEntry({ evicts: ['k'] })
     expect([near.invalidated, world.read('k').is]).toEqual([['k'], 'waiting'])
   })
 
-  test.each(['read', 'scan'] as const)('an expired key is recalled before a %s misses it', (kind) => {
+  test.each(['read', 'scan'] as const)('an expired key is invalidated before a %s misses it', (kind) => {
     const { world, near } = remembering()
     world.entries.set('k', { version: 1, expiresAt: 100 })
     world.read('k', near)
@@ -107,7 +107,7 @@ describe('answers', () => {
     expect([world[kind]('k').is, near.invalidated]).toEqual(['waiting', ['k']])
   })
 
-  test('a transaction ties its slot until its recalls have ended', () => {
+  test('a transaction ties its slot until its invalidations have ended', () => {
     const { world, near } = remembering('{t}a')
     world.write(['{t}a', '{t}b'])
     const read = world.read('{t}b')
@@ -116,7 +116,7 @@ describe('answers', () => {
     expect([read.is, world.read('{t}b').is]).toEqual(['answered', 'answered'])
   })
 
-  test('a page waits for the recalls of its prefix, and later writes wait with it', () => {
+  test('a page waits for the invalidations of its prefix, and later writes wait with it', () => {
     const { world, near } = remembering('user:a')
     world.write(['user:a'])
     expect([world.scan('page:').is, world.write(['user:b']).is]).toEqual(['answered', 'answered'])
@@ -214,7 +214,7 @@ describe('holders', () => {
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a full table recalls its oldest keys', () => {
+  test('a full table invalidates its oldest keys', () => {
     const keys = Array.from({ length: 1_000 }, (_, at) => String(at).padEnd(800, '.'))
     const { world, near } = remembering(...keys)
     expect(near.invalidated.length).toBeGreaterThan(100)
@@ -337,7 +337,7 @@ describe('the mark', () => {
 })
 
 describe('slots that leave', () => {
-  test('a slot is frozen after its recalls, and nothing is granted until then', () => {
+  test('a slot is frozen after its invalidations, and nothing is granted until then', () => {
     const { world, near } = remembering('k', 'stays')
     const { proposed } = vacate(world, 'k')
     expect([near.invalidated, proposed.length]).toEqual([['k'], 0])

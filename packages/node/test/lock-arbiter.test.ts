@@ -42,7 +42,7 @@ class Scene {
     this.keeper.changed(this.#lock)
   }
 
-  /** Returns the list that gets the answers to this question. */
+  /** Returns the list that gets the answers to this request. */
   sendRequest(request: (reply: LockReply) => void): LockOutcome[] {
     const refusals = new Refusals(new OverloadCounts())
     const outcomes: LockOutcome[] = []
@@ -87,7 +87,7 @@ class Scene {
   }
 }
 
-test('the questions of one turn share a read, so that a crowd leaves room for the reads of others', async () => {
+test('the requests of one turn share a read, so that a crowd leaves room for the reads of others', async () => {
   const scene = new Scene()
   const answers = [1, 2, 3].map((name) => scene.acquire(name))
   await scene.time.run(1)
@@ -98,19 +98,19 @@ test('the questions of one turn share a read, so that a crowd leaves room for th
   expect(late).toEqual([])
 })
 
-test('a question that has not had its read is refused when the term ends', () => {
+test('a request that has not had its read is refused when the term ends', () => {
   const scene = new Scene()
   const renewal = scene.sendRequest((reply) => scene.keeper.renewAfterRead(1, reply))
   scene.keeper.end('NOT_LEADER')
   expect(renewal).toMatchObject([{ type: 'refused', code: 'NOT_LEADER' }])
 })
 
-test('a waiter hears of its turn although the read of an overtaken question finds the grant first', async () => {
+test('a waiter hears of its turn although the read of an overtaken request finds the grant first', async () => {
   const scene = new Scene()
   scene.acquire(1)
   await scene.time.run(1)
   const newest = scene.acquire(1)
-  // After `queued` the client listens to its newest question only.
+  // After `queued` the client listens to its newest request only.
   await scene.answerRead(1)
   await scene.release(0)
   const answerProposal = scene.apply()

@@ -1,4 +1,4 @@
-// The door in front of the locks: rights, versions and the bound on waiters.
+// The handler of lock requests: rights, versions and the limit on waiters.
 import type { ErrorCode, LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { Caller } from '../src/server/access/caller.ts'
@@ -29,7 +29,7 @@ const acquire = (number: number): LockRequest => ({
   waits: true,
 })
 
-/** Returns a door with room for two waiters, in front of a lock whose reads never end. */
+/** Returns a handler that allows two waiters, for a lock whose reads never end. */
 function openHandler(levelRefusal: ErrorCode | null = null): {
   handler: LockRequests
   keeper: LockArbiter
@@ -60,7 +60,7 @@ function openHandler(levelRefusal: ErrorCode | null = null): {
   return { handler, keeper, answers }
 }
 
-test('every question needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
+test('every request needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
   const { handler, keeper, answers } = openHandler()
   const renew: LockRequest = { ...about, number: 2, type: 'renew', token: 5 }
   const release: LockRequest = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
@@ -75,7 +75,7 @@ test('every question needs the right to write the key, and a waiter that loses t
   )
 })
 
-test('a waiter beyond the bound fails, a repeated question takes no room, and a closed connection leaves none behind', () => {
+test('a waiter beyond the bound fails, a repeated request takes no room, and a closed connection leaves none behind', () => {
   const { handler, keeper, answers } = openHandler()
   handler.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
   expect([keeper.waiters, answers]).toMatchObject([

@@ -128,7 +128,7 @@ describe('the log clock', () => {
     let worst = 0
     for (let right = 0; right <= 60_000; right += gapMs) {
       const now = right * rate
-      // The others tell their clocks with each heartbeat. In between the leader carries them on by its own clock.
+      // The others report their clocks with each heartbeat. In between the leader carries them on by its own clock.
       if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, receivedAt: now }))
       const stamp = clock.stamp(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
       worst = Math.max(worst, stamp - right)

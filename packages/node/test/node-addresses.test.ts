@@ -64,7 +64,7 @@ async function kept(cluster: TestCluster): Promise<string | null> {
   return value
 }
 
-/** Makes this node greet as a release that cannot read sightings, until the test ends. */
+/** Makes this node greet as a release that cannot read address hints, until the test ends. */
 function predateAddressHints(name: string): void {
   const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
   const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
@@ -156,7 +156,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     const cluster = await withBystander()
     const reported = new Set<string>()
     cluster.hub.setFault((_from, to, bytes) => {
-      if (bytes[0] === peerFrameTypes.sighting) reported.add(to)
+      if (bytes[0] === peerFrameTypes.addressHint) reported.add(to)
       return [1]
     })
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
@@ -230,7 +230,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
   })
 })
 
-/** Checks that the cluster is as it would be without the stranger at one of its old addresses. */
+/** Checks that the cluster is as it would be without the unknown peer at one of its old addresses. */
 async function areUnmoved(cluster: TestCluster, unknownPeer: Machine): Promise<void> {
   expect(await kept(cluster)).toBe('yes')
   await cluster.run(3_000)
@@ -297,7 +297,7 @@ describe('an old address', () => {
   })
 })
 
-describe('a node that tells a wrong address of itself', () => {
+describe('a node that reports a wrong address of itself', () => {
   it.each(['nowhere', 'n2'])('(%s) is found all the same, also by who comes back later', async (wrong) => {
     const cluster = await withValue()
     const [first, second, third] = cluster.machines

@@ -54,7 +54,7 @@ async function foundedWithCrash(nth: number, powerLoss: boolean): Promise<boolea
 }
 
 describe('bootstrap', () => {
-  it('that waits for others tells for whom', async () => {
+  it('that waits for others reports for whom', async () => {
     const cluster = new TestCluster()
     const machine = cluster.machine('n1')
     machine.start()
@@ -94,7 +94,7 @@ describe('bootstrap', () => {
     // The victim crashes before the wiped node can have become a voter of the meta group in its own right.
     victim?.crash({ powerLoss: false })
     await cluster.run(5_000)
-    // One voter of three and a stranger are left, so nobody may lead.
+    // One voter of three and an unknown peer are left, so nobody may lead.
     expect(cluster.leader()).toBe(null)
     expect(cluster.leader(0)).toBe(null)
     expect(incarnations.length).toBe(2)
@@ -266,14 +266,14 @@ describe('a node started from an older copy of its directory', () => {
   it('that was made while it was blank is told RESTORED and halts (rule 10)', async () => {
     const cluster = new TestCluster()
     await cluster.formed()
-    // Until it is let in, the fourth node waits at a closed door.
+    // The fourth node waits until it is admitted.
     cluster.isolate('n4')
     const victim = cluster.join('n4')
     await cluster.run(500)
     const copy = victim.backup()
     cluster.heal()
     await cluster.until('it is in', () => isIn(cluster, 'n4'))
-    // The members have met later lives than that of the copy, so that none of them takes it for the fourth node and calls it.
+    // The members have met later runs than that of the copy, so that none of them takes it for the fourth node and calls it.
     for (let restarts = 0; restarts < 3; restarts += 1) {
       victim.crash({ powerLoss: false })
       victim.start()

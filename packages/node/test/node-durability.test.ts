@@ -95,7 +95,7 @@ describe('acknowledgement', () => {
 })
 
 describe('a disk that fails', () => {
-  it('G4: halts the node at a failed sync; nothing more is said and the halt is told', async () => {
+  it('G4: halts the node at a failed sync; nothing more is said and the halt is reported', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const leader = await cluster.served()

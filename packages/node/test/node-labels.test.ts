@@ -79,7 +79,7 @@ describe('labels in the settings of a node', () => {
     expect(labels).toEqual({ zone: 'East' })
   })
 
-  it('that the cluster does not take are told once, and the node serves', async () => {
+  it('that the cluster does not take are reported once, and the node serves', async () => {
     const cluster = new TestCluster({ shards: 1 })
     await cluster.formed()
     const machine = cluster.machine('n2')

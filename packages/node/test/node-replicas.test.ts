@@ -1,4 +1,4 @@
-// One bad replica on a good node is stopped or condemned. These tests say what it still may do.
+// One bad replica on a good node is stopped or quarantined. These tests say what it still may do.
 import { decodePeerFrame } from '@quorate/protocol'
 import { rowKind } from '@quorate/state-machine'
 import { DamagedRowError } from '@quorate/storage'
@@ -160,7 +160,7 @@ describe('E8: an exception in a leader that holds what others lack', () => {
 })
 
 describe('G2: a damaged row', () => {
-  it('condemns its replica, which stays silent also after a restart (rule 10)', async () => {
+  it('quarantines its replica, which stays silent also after a restart (rule 10)', async () => {
     const { cluster, leader, victim, other, client } = await scene(rot)
     expect(written(await cluster.wait(client.set('a', '2')))).toBe(true)
     await cluster.until('it is condemned', () => victim.shard(1)?.state === 'condemned')
@@ -170,7 +170,7 @@ describe('G2: a damaged row', () => {
     victim.start()
     await cluster.until('it is back', () => victim.shard(1) !== null)
     expect(victim.shard(1)?.state).toBe('condemned')
-    // The condemned replica does not acknowledge, so nothing is committed with it alone.
+    // The quarantined replica does not acknowledge, so nothing is committed with it alone.
     other.crash({ powerLoss: false })
     let answered = false
     void client.set('a', '3').then((reply) => {
@@ -178,10 +178,10 @@ describe('G2: a damaged row', () => {
     })
     await cluster.until('the leader gives up', () => leader.shard(1)?.role !== 'leader')
     expect(answered).toBe(false)
-    // The condemned replica does not vote, so nobody is elected with it alone.
+    // The quarantined replica does not vote, so nobody is elected with it alone.
     await cluster.run(3_000)
     expect(cluster.leader()).toBe(null)
-    // The condemned replica does not refuse either, so it is not in the way.
+    // The quarantined replica does not refuse either, so it is not in the way.
     other.start()
     const next = await cluster.served()
     const reader = await cluster.client(next.name)
@@ -189,7 +189,7 @@ describe('G2: a damaged row', () => {
     expect(victim.halted).toBe(null)
   })
 
-  it('met by a read of the leader condemns it: it refuses, leads nobody and another takes over', async () => {
+  it('met by a read of the leader quarantines it: it refuses, leads nobody and another takes over', async () => {
     const { cluster, leader, victim, other, client } = await scene(rot)
     other.crash({ powerLoss: false })
     // The victim holds more of the log than the follower that is away, so that leadership is handed to it.
@@ -207,7 +207,7 @@ describe('G2: a damaged row', () => {
     expect(valueIn(await cluster.wait(reader.get('a')))).toBe('1')
   })
 
-  it('met by a snapshot that its leader sends condemns the leader, which sends nothing more (rule 10)', async () => {
+  it('met by a snapshot that its leader sends quarantines the leader, which sends nothing more (rule 10)', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 4_096 } })
     const leader = await cluster.formed()
     const client = await cluster.client(leader.name)
@@ -229,7 +229,7 @@ describe('G2: a damaged row', () => {
   })
 })
 
-describe('a condemned leader', () => {
+describe('a quarantined leader', () => {
   it('goes on with no snapshot that it was sending (rule 10)', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 4_096 } })
     const leader = await cluster.formedBefore()
@@ -257,7 +257,7 @@ describe('a condemned leader', () => {
     const before = chunks
     await cluster.run(3_000)
     expect(chunks).toBe(before)
-    // After the restart only the record of the condemnation is left to tell.
+    // After the restart only the record of the quarantine is left to tell.
     leader.crash({ powerLoss: true })
     leader.storeFault = () => null
     leader.start()

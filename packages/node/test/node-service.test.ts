@@ -55,7 +55,7 @@ describe('requests', () => {
     const client = await leaderWithClient(cluster)
     const other = await cluster.client((await cluster.served()).name)
     await cluster.wait(other.open())
-    // The shares keep a shard's queue short, unless a client is alone and commits are so slow that its requests stop counting.
+    // Fair queuing keeps a shard’s queue short, unless a client is alone and commits are so slow that its requests stop counting.
     await cluster.run(1_000)
     for (const machine of cluster.machines) machine.disk.syncLatencyMs = [900, 900]
     const long = new Uint8Array(200_000)

@@ -149,7 +149,7 @@ describe('the plan that a node knows', () => {
     first.offer(withToken)
     const again = holderOf(file)
     expect(again.record).toEqual(withToken)
-    // Replicated state that was just recovered is older than the file; a leader is believed, whatever he counts from.
+    // Freshly recovered replicated state is older than the file; a leader is trusted whatever its index.
     again.offer(planOf(4, true))
     expect([again.isFromDisk, again.record]).toEqual([true, withToken])
     again.offer(planOf(4, true), true)

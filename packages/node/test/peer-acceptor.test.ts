@@ -155,7 +155,7 @@ describe('a caller', () => {
     expect(world.left).toHaveLength(1)
   })
 
-  it('of the same boot in another life is an old copy, though nothing was heard of the life before but its hello, and stays one when it starts again (A11, rule 10)', async () => {
+  it('of the same boot in another run is an old copy, though nothing was heard of the run before but its hello, and stays one when it starts again (A11, rule 10)', async () => {
     const world = await listening()
     const first = await greeted(world, 7)
     const copies = [await greeted(world, 1, { runId: 2 }), await greeted(world, 8, { runId: 2 })]
@@ -189,13 +189,13 @@ describe('a caller', () => {
     const older = await greeted(world, 1, { boot: 2, runId: 20 })
     const same = await greeted(world, 5, { boot: 3, runId: 30 })
     expect([copy, older, same].map(({ control }) => control.refusal)).toEqual(['RESTORED', 'RESTORED', null])
-    // Nothing is kept of strangers, as there may be any number.
+    // Nothing is kept of unknown peers, as there may be any number.
     const unknownPeer = await greeted(world, 1, { boot: 1, runId: 1 }, dirIdOf(7))
     expect(unknownPeer.control.refusal).toBe(null)
     expect(world.met?.length).toBeLessThan(100)
   })
 
-  it('that has begun more lives than it tells is believed: the one in which it was met may be among them', async () => {
+  it('that has begun more runs than it tells is believed: the one in which it was met may be among them', async () => {
     const world = await listening()
     await greeted(world, 1, { boot: 3, runId: 30 })
     const runIds = (newest: number, count: number) =>
@@ -206,13 +206,13 @@ describe('a caller', () => {
     expect([copy, original].map(({ control }) => control.refusal)).toEqual(['RESTORED', null])
   })
 
-  it('that in a new boot lacks what it told to be synced is an old copy (A11, rule 10)', async () => {
+  it('that in a new boot lacks what it reported to be synced is an old copy (A11, rule 10)', async () => {
     const world = await listening()
     const { control } = await greeted(world, 1)
     control.send({ ...heartbeat(1), syncedLog: 50 } as PeerFrame)
     await world.time.run(10)
     const old = await greeted(world, 1, { boot: 2, recoveredLog: 49 })
-    // When the copy starts again, it knows the life that was met, and its log has grown by its own starts.
+    // When the copy starts again, it knows the run that was met, and its log has grown by its own starts.
     const again = await greeted(world, 1, {
       boot: 3,
       recoveredLog: 99,
@@ -276,7 +276,7 @@ describe('a caller', () => {
     link.append.send({ type: 'probe', sent: 2 * length })
     await world.time.run(10)
     expect(link.append.heard.at(-1)).toEqual({ type: 'progress', received: 2 * length + 9, done: 2 * length })
-    // Large steps are told without a question, and now and then that frames arrive.
+    // Large steps are reported without a request, and now and then that frames arrive.
     world.syncs = false
     for (let at = 0; at < 2; at += 1) {
       await world.time.run(PROGRESS_MS)
@@ -307,11 +307,11 @@ describe('what is kept of callers', () => {
     expect((await greeted(world, 1)).bulk.closed).toBe(false)
   })
 
-  it('are so many strangers, the oldest of which is forgotten with its connections; and every member of the map', async () => {
+  it('are so many unknown peers, the oldest of which is forgotten with its connections; and every member of the map', async () => {
     const world = await listening()
     const member = dirIdOf(1)
     world.members.add(member)
-    // The member was here in its second boot and has left; the stranger is still here.
+    // The member was here in its second boot and has left; the unknown peer is still here.
     await greeted(world, 1, { boot: 2 }, member)
     new RawPeer(world.hub, 'gone').send(helloOf(member, 2, { boot: 2 }))
     await world.time.run(10)

@@ -65,14 +65,14 @@ describe('a link to a peer', () => {
       if (frame.type !== 'heartbeat') frames += 1
     })
     await world.time.run(10_000)
-    // Each connection has a question and an answer.
+    // Each connection has a request and an answer.
     expect(frames).toBeLessThanOrEqual((10_000 / IDLE_PROBE_MS) * 6)
     frames = 0
     for (let at = 1; at <= 10_000 / limits.heartbeatMs; at += 1) {
       link.send(heartbeat(at))
       await world.time.run(limits.heartbeatMs)
     }
-    // Heartbeats are questions enough, so that few probes are needed.
+    // Heartbeats are requests enough, so that few probes are needed.
     expect(frames).toBeLessThanOrEqual(150)
     expect([world.lost, link.ready]).toEqual([[], true])
   })

@@ -1,11 +1,11 @@
-// What a node keeps of the lives that it has met if its disk does not take it.
+// What a node keeps of the runs that it has met if its disk does not take it.
 import { DiskError } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { type PeerRunId, PeerRunIds } from '../src/replication/links/peer-run-ids.ts'
 
 const RUN_IDS: readonly PeerRunId[] = [['a'.repeat(32), 2, 7]]
 
-/** Keeps the same lives twice. `first` is the error of the first write, if it fails. */
+/** Keeps the same runs twice. `first` is the error of the first write, if it fails. */
 async function keptTwice(
   first: Error | null,
 ): Promise<{ readonly writes: number; readonly failures: Error[] }> {
@@ -35,7 +35,7 @@ it.each(['ENOSPC', 'EDQUOT'])('writes again what a full disk did not take (%s)',
   expect(await keptTwice(new DiskError(code, 'full'))).toEqual({ writes: 2, failures: [] })
 })
 
-it('tells of any other failure, and does not try it again', async () => {
+it('reports any other failure, and does not try it again', async () => {
   const broken = new DiskError('EIO', 'broken')
   expect(await keptTwice(broken)).toEqual({ writes: 1, failures: [broken] })
 })

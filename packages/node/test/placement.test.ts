@@ -44,7 +44,7 @@ class Leader {
     })
   }
 
-  /** Tells that the meta group has refused the newest command. */
+  /** Reports that the meta group has refused the newest command. */
   refuse(): void {
     const { map } = this.world
     this.placement.applied({ map, refused: 'NODE_LEAVES' } as MetaState)
@@ -108,7 +108,7 @@ it('moves a copy off a machine that has two of three once no older node is heard
   expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
 })
 
-describe('new nodes that may still tell their labels', () => {
+describe('new nodes that may still report their labels', () => {
   const awaiting = (): Leader => {
     const leader = new Leader(
       mapOf(

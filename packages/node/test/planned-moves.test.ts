@@ -51,7 +51,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   expect(new Set(open).size).toBe(2)
 })
 
-it('the rest of a plan is not carried out once a node falls silent, as it may have been the copy that was relied on', () => {
+it('the rest of a plan is not executed once a node falls silent, as it may have been the copy that was relied on', () => {
   const shards = upTo(4).map(() => [1, 2, 3])
   const world = new PlacementWorld(mapOf(4, shards, [1, 2, 3]), { movesAtOnce: 1 })
   const { isReachable, mayJoin } = world.views

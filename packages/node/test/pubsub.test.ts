@@ -232,7 +232,7 @@ test.each<[Partial<EntryChange>, string]>([
   [{ kind: 'expired', before: 'placeholder', after: 'nothing', deadlineBefore: 100 }, ''],
   [{ before: 'nothing', after: 'placeholder', deadline: 200 }, ''],
   [{ before: 'placeholder' }, 'new set'],
-])('at log time 100, the change %j is told as "%s"', (facts, events) => {
+])('at log time 100, the change %j is reported as "%s"', (facts, events) => {
   const plain = {
     kind: 'set',
     key: Buffer.from('k'),

@@ -88,7 +88,7 @@ describe('quiet groups', () => {
     expect(seen.steps[0]).toBeLessThan((seen.steps[1] ?? 0) / 2)
   })
 
-  test('tell an age of what they would show to stale reads that no commit anywhere contradicts', () => {
+  test('report an age of what they would show to stale reads that no commit anywhere contradicts', () => {
     const ages: number[] = []
     fc.assert(
       fc.property(scenario, (given) => {
@@ -100,7 +100,7 @@ describe('quiet groups', () => {
     expect(ages.toSorted((left, right) => left - right)[ages.length >> 1]).toBeLessThan(200)
   })
 
-  test('of a calm cluster are not stepped at all, however many they are', () => {
+  test('of an idle cluster are not stepped at all, however many they are', () => {
     const world = new QuietWorld(7, true, 40, 0)
     world.run(3_000)
     const before = world.steps

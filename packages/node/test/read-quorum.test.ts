@@ -104,7 +104,7 @@ it('asks the others at once when the one that it asked is slow, and prefers them
 })
 
 it('asks the nearer one after a while without reads, in which answers took their time', async () => {
-  // Answers to a calm node come with the next heartbeat, so they tell when the others tick.
+  // An idle node gets its answers with the next heartbeat, so they reveal when the others tick.
   for (const offsetMs of [7, 19, 31, 43]) {
     const world = await started(offsetMs)
     const { cluster, leader } = world

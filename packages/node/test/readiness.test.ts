@@ -89,7 +89,7 @@ describe('readiness', () => {
       .filter(({ ok }) => !ok)
       .map(({ name, detail }) => `${name}: ${detail}`)
 
-  it('tells every way in which a node is not ready by its own line', () => {
+  it('reports every way in which a node is not ready by its own line', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
     expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
@@ -224,7 +224,7 @@ describe('the measures of a node', () => {
     expect(measures?.peers.map(({ name }) => name)).toHaveLength(cluster.machines.length - 1)
   })
 
-  it('tell of copies that are missing, of shards that others host, too', async () => {
+  it('report copies that are missing, of shards that others host, too', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4 })
     await cluster.formed()
     const counts = (name: string): number[] =>

@@ -1,7 +1,7 @@
 /**
  * A slot moves between shards, and one or two of them go on with what one replica had, at any moment and as of any moment before
- * (docs/internals/shards.md, "Slots after a recovery"). All states that this can lead to are looked at: the census gives the slot to a shard
- * that has the newest of the rows that are left, and leaves nobody else with it.
+ * (docs/internals/shards.md, "Slots after a recovery"). All states that this can lead to are looked at: the reconciliation gives the slot
+ * to a shard that has the newest of the rows that are left, and leaves nobody else with it.
  */
 import { resolveSlotOwners } from '@quorate/cluster'
 import { emptyShardMap, type GroupId, limits, type MapGroup, type ReportedSlots } from '@quorate/protocol'
@@ -42,7 +42,7 @@ interface World {
 }
 
 const ids: readonly Id[] = [1, 2, 3]
-/** Number of the census. */
+/** Number of the reconciliation. */
 const RECONCILIATION = 100
 
 const doubtOf = (id: Id): number => limits.moveMax + id
@@ -133,7 +133,7 @@ function* worldsAfter(world: World, recoveries: number, movesMax: number): Gener
 /** A recovered meta group asks all shards for all slots. */
 const ofAll = { number: RECONCILIATION, shards: ids.map((group) => ({ group, recoveryId: 0 })), slots: [0] }
 
-/** Returns the meta group's state in this world, with the census that begins now. */
+/** Returns the meta group's state in this world, with the reconciliation that begins now. */
 function counted({ recovered: shards, owner, move }: World, isMetaOld: boolean): SlotFields {
   const group = (id: GroupId): MapGroup => ({
     group: id,
@@ -158,7 +158,7 @@ function counted({ recovered: shards, owner, move }: World, isMetaOld: boolean):
   }, fields)
 }
 
-/** Returns what is wrong with what comes of a census that begins now; null if nothing is. */
+/** Returns what is wrong with what comes of a reconciliation that begins now; null if nothing is. */
 function wrongAfterReconciliation(world: World, isMetaOld: boolean): string | null {
   const { copies, owner } = world
   const { map, slots } = counted(world, isMetaOld)

@@ -91,7 +91,7 @@ test('a recovered target does not end a move whose source still has rows', async
   expect(source.state.slotsIn('gone')).toEqual(moved)
 })
 
-test('a census begins once all nodes know its questions', async () => {
+test('a reconciliation begins once all nodes know its requests', async () => {
   const time = new VirtualTime()
   const requested: PeerFrame[] = []
   const group = {
@@ -136,7 +136,7 @@ test('a census begins once all nodes know its questions', async () => {
   part.close()
 })
 
-test('a recovered shard believes only a census that knows of its recovery, and then serves what it is told', async () => {
+test('a recovered shard believes only a reconciliation that knows of its recovery, and then serves what it is told', async () => {
   const world = new MovingWorld({ seed: 1, nodes: 1, shards: 1 })
   const group = world.group(1)
   await world.time.run(100)

@@ -166,7 +166,7 @@ it('is looked at again once it has applied what it had to wait for: something ma
 })
 
 it.each([false, true])(
-  'rule 10: a vote leaves when it is on disk, unless that condemns: %s',
+  'rule 10: a vote leaves when it is on disk, unless that quarantines: %s',
   (quarantines) => {
     const hardState = { currentTerm: 3, votedFor: 2 }
     const reply = { to: 2, message: { type: 'voteReply', term: 3, preVote: false, granted: true } } as const

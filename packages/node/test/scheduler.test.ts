@@ -1,4 +1,4 @@
-// The shares of one port, without a node: whatever clients ask for, in whatever order the answers come.
+// The fair queue of one port, without a node, for any requests and any order of answers.
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -15,7 +15,7 @@ interface Submission {
   period: number
 }
 
-/** The shares with their clock, and a record of all that they did. */
+/** The fair queue with its clock, and a record of all that it did. */
 class Bench {
   now = 0
   readonly requested: Submission[] = []

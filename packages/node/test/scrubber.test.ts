@@ -16,7 +16,7 @@ function lastRow(world: ScrubWorld, group: number, kind: number) {
 }
 
 describe('the scrubber', () => {
-  it('G2: condemns no healthy replica while checkpoints go on, pass after pass', async () => {
+  it('G2: quarantines no healthy replica while checkpoints go on, pass after pass', async () => {
     const world = await ScrubWorld.open([META_GROUP, 1, 2])
     const scrubber = world.scrubber()
     scrubber.start()
@@ -42,7 +42,7 @@ describe('the scrubber', () => {
   })
 
   it.each(kinds)(
-    'G2: a row of kind %i that was changed and sealed anew condemns its replica and no other',
+    'G2: a row of kind %i that was changed and sealed anew quarantines its replica and no other',
     async (kind) => {
       const world = await ScrubWorld.open([1, 2])
       const { key, sealed } = lastRow(world, 2, kind)
@@ -57,7 +57,7 @@ describe('the scrubber', () => {
     },
   )
 
-  it.each(kinds)('G2: a lost row of kind %i condemns its replica, wherever it was', async (kind) => {
+  it.each(kinds)('G2: a lost row of kind %i quarantines its replica, wherever it was', async (kind) => {
     for (const at of [0, -1]) {
       const world = await ScrubWorld.open([1])
       const row = world.rowsOf(1, kind).at(at)
@@ -68,7 +68,7 @@ describe('the scrubber', () => {
     }
   })
 
-  it('G2: a row that came back from an older checkpoint, its seal intact, condemns its replica', async () => {
+  it('G2: a row that came back from an older checkpoint, its seal intact, quarantines its replica', async () => {
     const world = await ScrubWorld.open([1])
     const old = lastRow(world, 1, rowKind.entry)
     world.write(world.replica(1), KEYS, 2)
@@ -80,7 +80,7 @@ describe('the scrubber', () => {
     expect(world.replica(1).reasons).toEqual([expect.stringMatching(/^scrubber: slot \d+: found 1 entries/)])
   })
 
-  it('G2: a row that fails its checksum condemns its replica', async () => {
+  it('G2: a row that fails its checksum quarantines its replica', async () => {
     const world = await ScrubWorld.open([1, 2])
     const { key } = lastRow(world, 1, rowKind.entry)
     expect(world.states.flipBit(DIRECTORY, (each) => Buffer.compare(each, key) === 0)).toBe(true)
@@ -103,7 +103,7 @@ describe('the scrubber', () => {
     expect(lost.replica(META_GROUP).reasons).toEqual(['scrubber: no map in the meta group'])
   })
 
-  it('G2: a bad file of the store condemns every replica of the node, one that stopped applying included', async () => {
+  it('G2: a bad file of the store quarantines every replica of the node, one that stopped applying included', async () => {
     const world = await ScrubWorld.open([META_GROUP, 1, 2])
     world.replica(2).condition = 'stopped'
     const { store } = world
@@ -146,7 +146,7 @@ describe('the scrubber', () => {
     }
   })
 
-  it('replicas without a checkpoint, stopped and condemned ones are left alone', async () => {
+  it('replicas without a checkpoint, stopped and quarantined ones are left alone', async () => {
     const world = await ScrubWorld.open([1, 2])
     world.replica(1).condition = 'stopped'
     world.replica(2).condition = 'condemned'
@@ -286,14 +286,14 @@ describe('stopping the scrubber', () => {
 })
 
 describe('a store that cannot be read', () => {
-  it('halts the node and condemns nobody', async () => {
+  it('halts the node and quarantines nobody', async () => {
     const world = await ScrubWorld.open([1])
     await world.pass({ store: failing(world, new StoreFailedError('EIO')) })
     expect(world.halts).toEqual([new StoreFailedError('EIO')])
     expect(world.replica(1).condition).toBe('live')
   })
 
-  it('G2: condemns the replica where LevelDB itself finds a row damaged', async () => {
+  it('G2: quarantines the replica where LevelDB itself finds a row damaged', async () => {
     const world = await ScrubWorld.open([1])
     await world.pass({ store: failing(world, new DamagedRowError(1, 'LevelDB: corruption')) })
     expect(world.halts).toEqual([])

@@ -73,7 +73,7 @@ it('rows of a state that a snapshot has replaced meanwhile answer nothing (rule 
   expect(await outcome).toBe('NOT_LEADER')
 })
 
-it('rows that come when the replica is stopped or condemned answer nothing', async () => {
+it('rows that come when the replica is stopped or quarantined answer nothing', async () => {
   const { replica, outcome, arrive } = waitingRead()
   replica.condition = 'condemned'
   arrive()

@@ -18,7 +18,7 @@ it('pauses after each eviction that made it smaller than it was at the last paus
   expect([125, 400, 410, 400, 390, 100].map(pauseMs)).toEqual([0, SHRINK_PAUSE_MS, 0, 0, SHRINK_PAUSE_MS, 0])
 })
 
-it('is told beforehand: what goes, how long it takes, and how much must stay', () => {
+it('is reported beforehand: what goes, how long it takes, and how much must stay', () => {
   const stats = { slots: 8_192, keys: 5_120, bytes: 512_000, pinnedBytes: 10_000 } as ShardStats
   expect(forecast(stats, 512_000, 1)).toEqual({
     maxBytesLeast: 200_000,

@@ -146,19 +146,19 @@ it.each([
   ['keys that the leader refuses at once', { said: 'MOVED' }, read(['a', 'b']), slotsOf('a', 'b')],
   ['keys', { said: [done, moved] }, read(['a', 'b']), slotsOf('b')],
   ['a page', { said: [moved] }, scan(4_711), [4_711]],
-] as const)('tells where the slots went of %s', (_what, options, request, slots) => {
+] as const)('reports where the slots went of %s', (_what, options, request, slots) => {
   const [first, second, ...more] = notify({ ...options, features }, request)
   expect([first, second?.type, more]).toEqual([hint(slots), 'replies', []])
 })
 
-it('tells of a shard that is no more where its slots are now, whatever else comes for it', () => {
+it('reports of a shard that is no more where its slots are now, whatever else comes for it', () => {
   const rubbish = { type: 'write', requestId: 2, group: 7, section: bytes('rubbish') } as const
   const [first, second] = notify({ features }, write(7, ['a']), rubbish)
   expect(first).toEqual(hint(slotsOf('a'), 7))
   expect(second).toMatchObject({ replies: [{ code: 'WRONG_SHARD' }, { code: 'WRONG_SHARD' }] })
 })
 
-it('tells nothing that it does not know, and nothing to a client that knows no hints', () => {
+it('reports nothing that it does not know, and nothing to a client that knows no hints', () => {
   expect(notify({ features, said: [moved] }, read(['lost'])).map(({ type }) => type)).toEqual(['replies'])
   expect(notify({ features: 0, said: [moved] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
   expect(notify({ features, said: [done] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])

@@ -22,7 +22,7 @@ const node = (at: number): MapNode => ({
 const MINUTE_MS = 60_000
 const RETIRE_MS = 2 * MINUTE_MS
 
-/** A cluster of three nodes and three shards. Its moves are carried out by `report`. */
+/** A cluster of three nodes and three shards. Its moves are executed by `report`. */
 class Cluster {
   readonly state: MetaState = MetaState.create('c'.repeat(32))
   /** Numbers of the nodes that can take a replica now. */

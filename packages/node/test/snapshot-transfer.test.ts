@@ -59,7 +59,7 @@ describe('a snapshot', () => {
     }
     await installed(world)
     expect(new Set(world.chunks.map(({ snapshot }) => snapshot.id)).size).toBe(1)
-    // Each interruption cost its window, and a few questions.
+    // Each interruption cost its window, and a few requests.
     expect(world.chunks.length).toBeLessThan(CHUNKS + 4 * 18)
   })
 
@@ -367,7 +367,7 @@ describe('the snapshots of a node', () => {
     expect(traffic.throttle(1, 5_000)).toBe(0)
   })
 
-  it('leave as fast as an operator allows, from the moment on at which he says so', () => {
+  it('are sent at the rate that an operator allows, as soon as it is set', () => {
     let bytesPerSecond = 1_048_576
     const traffic = new SnapshotThrottle(() => bytesPerSecond)
     expect(traffic.throttle(100 * 1_048_576, 1_000)).toBe(0)

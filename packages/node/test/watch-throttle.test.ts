@@ -24,7 +24,7 @@ class FakeNode {
     this.wave(0)
   }
 
-  /** `load` is the share of the time in which the node works. */
+  /** `load` is the fraction of time in which the node is busy. */
   pass(ms: number, load: number): void {
     this.#now += ms
     this.#busyMs += ms * load

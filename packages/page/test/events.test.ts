@@ -27,7 +27,7 @@ test('events of all nodes are one list, the newest first, none twice and not too
   expect([kept.length, kept[0]]).toEqual([EVENTS_MAX, many.at(-1)])
 })
 
-test('events are found by words, and told as a person would', () => {
+test('events are found by words, and reported as a person would', () => {
   const events = [
     event(1, 'n1', 'leads', { group: 3, term: 2 }),
     event(1, 'n2', 'leads', { group: 0 }),

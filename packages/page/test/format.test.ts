@@ -48,7 +48,7 @@ test('the command of a sentence is what a person can type, and nothing behind it
   expect(adviceOf('wait a moment')).toEqual({ before: 'wait a moment', command: '', after: '' })
 })
 
-test('the time that is left is told in one unit, and never as nothing', () => {
+test('the time that is left is reported in one unit, and never as nothing', () => {
   expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(formatTtl)).toEqual([
     '1 s',
     '45 s',

@@ -35,7 +35,7 @@ test('many nodes have three lines', () => {
   ])
 })
 
-test('the load is told per second, and failures have a line of their own', () => {
+test('the load is reported per second, and failures have a line of their own', () => {
   const moments = [
     [0, 10, 0],
     [2, 210, 1],

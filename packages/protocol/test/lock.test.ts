@@ -31,7 +31,7 @@ const answers: LockAnswer[] = [
   { number: 7, type: 'failed', code: 'NOT_A_LOCK', message: 'why' },
 ]
 
-test('questions and answers come back as they were, and no shorter frame decodes', () => {
+test('requests and answers come back as they were, and no shorter frame decodes', () => {
   const requested = encodeClientFrame({ type: 'locks', requests })
   const answered = encodeServerFrame({ type: 'locks', answers })
   expect(decodeClientFrame(requested)).toEqual({ type: 'locks', requests })

@@ -1,4 +1,4 @@
-// Random questions about slots between nodes, and their answers.
+// Random requests about slots between nodes, and their answers.
 import fc from 'fast-check'
 import { limits, type PeerFrame, type SlotAnswer, type SlotRequest } from '../src/index.ts'
 import {

@@ -96,7 +96,7 @@ describe('replication', () => {
     ).toEqual([[2]])
   })
 
-  test('a compacted log is told once, and appends go on where an answer reconnects', () => {
+  test('a compacted log is reported once, and appends go on where an answer reconnects', () => {
     const lone = settled()
     lone.step({ type: 'propose', bytes: 1 })
     lone.accepted(2, 2)
@@ -380,7 +380,7 @@ describe('transfers (3.10)', () => {
     expect(lone.step({ type: 'propose', bytes: 1 }).dropped).toBe(null)
   })
 
-  test('a learner, a stranger and the leader itself are no targets', () => {
+  test('a learner, an unknown peer and the leader itself are no targets', () => {
     const lone = settled({ configuration: configurationOf([1, 2, 3], [4]) })
     for (const to of [1, 4, 9]) expect(messages(lone.step({ type: 'transferLeadership', to }))).toEqual([])
     expect(lone.step({ type: 'propose', bytes: 1 }).dropped).toBe(null)

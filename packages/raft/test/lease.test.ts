@@ -164,7 +164,7 @@ describe('a lease', () => {
   })
 })
 
-/** A calm time with a leader, then a few steps that may end its leadership while its lease lasts. */
+/** A fault-free period with a leader, then a few steps that may end its leadership while its lease lasts. */
 type Trial = readonly Step[]
 
 interface Step {

@@ -1,4 +1,4 @@
-// The port lets each command begin when the share of its connection allows it.
+// The port starts each command when fair queuing allows it.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
@@ -6,7 +6,7 @@ import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { openRedisServer } from '../src/server/server.ts'
 
-test('a command waits for the share, which knows the token and ends with the connection', async () => {
+test('a command waits for its flow, which knows the token and ends with the connection', async () => {
   const flow = {
     heldMs: 7,
     useToken: vi.fn<CommandFlow['useToken']>(),
@@ -30,7 +30,7 @@ test('a command waits for the share, which knows the token and ends with the con
   onTestFinished(() => server.close())
   const socket = connect(Number(server.address.split(':').at(-1)), '127.0.0.1').setEncoding('latin1')
   socket.write('AUTH secret\r\nECHO hello\r\n')
-  // A stranger's command does not count.
+  // The command of an unauthenticated client does not count.
   expect(await once(socket, 'data')).toEqual(['+OK\r\n'])
   await vi.waitUntil(() => flow.mayBegin.mock.calls.length > 0)
   expect(flow.useToken).toHaveBeenLastCalledWith('secret')

@@ -1,4 +1,4 @@
-// A web page can let its visitor's browser send something to any port. Nothing of it may be carried out, whatever it looks like.
+// A web page can let its visitor's browser send something to any port. Nothing of it may be executed, whatever it looks like.
 import { once } from 'node:events'
 import { connect as dial } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -55,7 +55,7 @@ async function answerTo(...parts: readonly (string | Buffer)[]): Promise<string>
 
 const SET = 'SET from-page 1\r\nFLUSHALL\r\n'
 
-describe('nothing is carried out of', () => {
+describe('nothing is executed of', () => {
   it.each(['POST', 'PUT', 'DELETE', 'SET', 'DEL', 'flushall'])('fetch with the method %s', async (method) => {
     const reply = await fetch(`http://127.0.0.1:${port}/key`, { method, body: SET })
     expect([reply.status, await reply.text()]).toEqual([

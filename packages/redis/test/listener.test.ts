@@ -12,7 +12,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).toReversed()) await end()
 })
 
-/** Connects to a door of its own, says `words`, and returns the connection and what was answered, if there is something to wait for. */
+/** Connects to a server of its own, says `words`, and returns the connection and what was answered, if there is something to wait for. */
 async function talk(
   words: string,
   options: Partial<RedisServerOptions>,
@@ -85,7 +85,7 @@ it('a client without TLS is told that it is needed', async () => {
   expect(answer).toBe('-ERR this port requires TLS\r\n')
 })
 
-it('the port tells who is connected, and how much he has asked', async () => {
+it('the port reports the connected clients and their request counts', async () => {
   const { server, socket } = await talk('PING\r\nAUTH secret\r\n', {})
   socket.write('ECHO again\r\n')
   await vi.waitUntil(() => server.clients()[0]?.done === 3)

@@ -56,7 +56,7 @@ it('keeps the order of each key, lets others pass, and lets nothing pass a comma
   )
 })
 
-it('carries out fewer at a time where answers are long', async () => {
+it('executes fewer at a time where answers are long', async () => {
   const mostWith = async (replyBytes: number, commands: number): Promise<number> => {
     let [underWay, most] = [0, 0]
     const run = async (): Promise<number> => {

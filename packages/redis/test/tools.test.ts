@@ -57,14 +57,14 @@ describe('INFO', () => {
     expect(text).toContain('maxmemory_policy:noeviction\r\n')
   })
 
-  it('tells one section, and in cluster mode the keys of the own slots', async () => {
+  it('reports one section, and in cluster mode the keys of the own slots', async () => {
     expect(await sendRequest(contextOf({ isCluster: true }), 'info', 'keyspace')).toBe(
       '$45\r\n# Keyspace\r\ndb0:keys=50,expires=0,avg_ttl=0\r\n\r\n',
     )
   })
 })
 
-it('COMMAND tells where the keys of each command are', async () => {
+it('COMMAND reports where the keys of each command are', async () => {
   const context = contextOf()
   const all = await executeCommand(requestOf([Buffer.from('COMMAND')]), context)
   const places = new Map(

@@ -1,4 +1,4 @@
-// The share of a connection beside which nobody else asks.
+// The flow of a connection that has no competitors.
 import type { CommandFlow } from '@quorate/protocol'
 
 export const unthrottledFlow = (): CommandFlow => ({

@@ -50,7 +50,7 @@ test('the oldest of those that have said nothing makes room', async () => {
   expect(await isAnswered(await dial(second))).toBe(true)
 })
 
-test('where all have said something the new one goes, and that is told once', async () => {
+test('where all have said something the new one goes, and that is reported once', async () => {
   let reported = 0
   const port = await portOf(new OpenSockets(100), { connectionsMax: 2, full: () => (reported += 1) })
   const kept = [await dial(port), await dial(port)]

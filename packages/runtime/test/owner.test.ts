@@ -32,7 +32,7 @@ test.runIf(isRoot)('what root makes in the directory of another user belongs to 
   expect(['state', 'state/LOCK'].map(ownerOf)).toEqual([SERVICE, SERVICE])
 })
 
-test('what a user makes for himself stays his', () => {
+test('files that a user creates stay owned by that user', () => {
   createRealDisk().create(path.join(directory, 'file')).close()
   chownAllToParent(directory)
   expect(ownerOf('file')).toBe(process.getuid?.() ?? 0)

@@ -1,4 +1,4 @@
-// The memory of this process, as the system tells it.
+// The memory of this process, as the system reports it.
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { expect, test } from 'vitest'
 import { createRealProcessMemory } from '../src/real/process-memory.ts'

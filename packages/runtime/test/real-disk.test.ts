@@ -34,7 +34,7 @@ function sizes(): number[] {
   return [disk.freeBytes(directory), disk.totalBytes(directory)]
 }
 
-test('blocks are counted in `frsize` where Node tells it', () => {
+test('blocks are counted in `frsize` where Node reports it', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, frsize: 4096 } as fs.StatsFs)
   expect(sizes()).toEqual([FREE, TOTAL])
 })
@@ -50,7 +50,7 @@ test('an older Node asks the system for the size of blocks, once', () => {
   expect(fs.readFileSync(calls, 'utf8')).toBe(`-f -c %S ${directory}\n`)
 })
 
-test('where nothing tells it blocks are as large as transfers', () => {
+test('where nothing reports it blocks are as large as transfers', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue(virtiofs)
   process.env['PATH'] = directory
   expect(sizes()).toEqual([FREE * 256, TOTAL * 256])
@@ -96,7 +96,7 @@ test('a file system without hard links is one that cannot lock, and no foreign o
   }
 })
 
-test('zeros follow each other where the system takes only a part of them at once, and its refusal is told', async () => {
+test('zeros follow each other where the system takes only a part of them at once, and its refusal is reported', async () => {
   const { write } = fs
   const file = createRealDisk().create(path.join(directory, 'a'))
   const taken: number[] = []

@@ -68,7 +68,7 @@ describe('events', () => {
     expect(seen).toEqual(['sleeper 50'])
   })
 
-  test('are told to the trace before they run, but for those that are no part of it', async () => {
+  test('are reported to the trace before they run, but for those that are no part of it', async () => {
     const reported: unknown[][] = []
     const time = new VirtualTime({ event: (...event) => reported.push(event) })
     const owner: EventOwner = { name: 'n1', alive: true, defer: () => false }

@@ -236,7 +236,7 @@ describe('what large values cost', () => {
     return { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }
   }
 
-  test('lost conditions tell of no more than some frames, and where nobody waits of nothing', () => {
+  test('lost conditions report no more than some frames, and where nobody waits of nothing', () => {
     const [one = key] = keys
     const answersOf = (isAnswered: boolean): { bytes: number; omitted: number } => {
       const replica = holding(100_000_000)

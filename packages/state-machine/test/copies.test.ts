@@ -51,7 +51,7 @@ test('the first entry behind a place is found, although a row between them was d
   expect(replica.copy({ ...page, after: place, limit: 1 }).entries.map(({ key }) => key)).toEqual([wanted])
 })
 
-test('a slot that is deleted in part is given back by a census only as an empty one', () => {
+test('a slot that is deleted in part is given back by a reconciliation only as an empty one', () => {
   const replica = frozen()
   purge(replica, keys.slice(0, 10))
   const step = (name: 'fence' | 'own'): unknown =>

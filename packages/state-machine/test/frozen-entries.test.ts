@@ -17,7 +17,7 @@ const bitsOf = (slots: readonly number[]): Uint8Array => {
 const compared = (left: CheckpointRow, right: Pick<CheckpointRow, 'kind' | 'slot' | 'key'>): number =>
   left.kind - right.kind || left.slot - right.slot || Buffer.compare(left.key, right.key)
 
-/** Copies a stored checkpoint as a node does, and tells how many rows it has read. */
+/** Copies a stored checkpoint as a node does, and reports how many rows it has read. */
 function copy({ storedRows, storedMachine }: StateTestReplica, wanted: Uint8Array, pageRows: number) {
   const left = storedRows.toSorted(compared)
   const frozen = new FrozenEntries(storedMachine ?? new Uint8Array(0), wanted)

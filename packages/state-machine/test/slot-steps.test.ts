@@ -24,7 +24,10 @@ interface World {
   readonly moves: readonly Move[]
 }
 
-/** Steps of a move. Those of a census are in packages/cluster/test/census.test.ts; what only a census sees is in copies.test.ts. */
+/**
+ * Steps of a move. Those of a reconciliation are in packages/cluster/test/reconciliation.test.ts; what only a reconciliation sees is in
+ * copies.test.ts.
+ */
 type MovingStep = Exclude<SlotStep, 'fence' | 'own' | 'break'>
 
 type Rule = (step: MovingStep) => boolean

@@ -45,7 +45,7 @@ describe('a guard against web pages', () => {
     expect(guard.refusalOf({ 'sec-websocket-origin': 'http://evil' })).toContain('http://evil')
   })
 
-  test('tells once of each origin, in letters that a terminal can show, and not for ever', () => {
+  test('reports once of each origin, in letters that a terminal can show, and not for ever', () => {
     const reported: string[] = []
     const guard = new OriginGuard([], (origin) => reported.push(origin))
     for (let round = 0; round < 3; round += 1) guard.refusalOf({ origin: 'http://evil\u009B31m' })

@@ -76,7 +76,7 @@ function tried(network: Network, address: string): Promise<string> {
 }
 
 describe('a port for nodes', () => {
-  it('tells for which nodes the certificates of both sides speak', async () => {
+  it('reports for which nodes the certificates of both sides speak', async () => {
     const both = await certified({
       uris: ['quorate:node:n2', 'quorate:node:*', 'https://n3'],
       hosts: ['a.example'],
@@ -144,7 +144,7 @@ describe('a port for clients', () => {
     expect(await tried(between('clients', { ca }), plain)).toContain('does not speak TLS')
   })
 
-  it('gives nobody more time to begin than the handshake may take, whatever he sends first', async () => {
+  it('allows no more time than the handshake timeout, whatever the client sends first', async () => {
     const address = await listening(between('clients', node))
     const port = Number(address.split(':')[1])
     const ended = (first: Uint8Array | null): Promise<string> =>
@@ -245,7 +245,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
   ): readonly string[] => new Credentials(files, { presentedTo, trusted: ca }, at(wallMs)).objections
   const root = createAuthority({ name: 'root', days: 9, pathLength: 1 })
 
-  it('is found fit exactly if TLS takes it on both sides, and what is wrong is told beforehand', async () => {
+  it('is found fit exactly if TLS takes it on both sides, and what is wrong is reported beforehand', async () => {
     const above = await root
     const middle = await createCertificate(above, { name: 'middle', hosts: [], days: 8, isAuthority: true })
     const signed = await certified({}, middle)

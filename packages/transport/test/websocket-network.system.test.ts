@@ -61,7 +61,7 @@ test('a frame above the limit closes its connection, and sending one is a progra
   await listener.close()
 })
 
-test('an accepted connection tells the one address that the port is open at, and none for a port at all of them', async () => {
+test('an accepted connection reports the one address that the port is open at, and none for a port at all of them', async () => {
   const addresses = new Map([
     ['127.0.0.1', '127.0.0.1'],
     ['localhost', expect.stringMatching(/^(?:127\.0\.0\.1|::1)$/)],
@@ -86,7 +86,7 @@ test('an accepted connection tells the one address that the port is open at, and
   }
 })
 
-test('a connection says that it is ending by the time that its end is told', async () => {
+test('a connection says that it is ending by the time that its end is reported', async () => {
   let accepted: (connection: Connection) => void = () => undefined
   const far = new Promise<Connection>((resolve) => (accepted = resolve))
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', (connection) => {
@@ -160,7 +160,9 @@ test('a server that sends its answer byte by byte does not hold a dial beyond it
   slow.close()
 })
 
-test('where nobody listens at any address of a name, the reason tells which were tried', async ({ skip }) => {
+test('where nobody listens at any address of a name, the reason reports which were tried', async ({
+  skip,
+}) => {
   skip(process.platform !== 'linux', 'only Linux has all of 127.0.0.0/8 on its loopback interface')
   const addresses = ['127.0.0.2', '127.0.0.3'].map((address) => ({ address, family: 4 }))
   const resolver = vi.spyOn(dns, 'lookup').mockImplementation(((_name, _options, found) => {
@@ -219,7 +221,7 @@ test('an address that cannot be bound is a typed error', async () => {
   ).rejects.toBeInstanceOf(NetworkError)
 })
 
-test('a web page is refused with 403 and told of once, unless its origin is allowed', async () => {
+test('a web page is refused with 403 and reported once, unless its origin is allowed', async () => {
   const refused: RefusedPage[] = []
   const listener = await createWebSocketNetwork({
     allowOrigins: ['http://localhost:3000'],
@@ -246,7 +248,7 @@ test('a web page is refused with 403 and told of once, unless its origin is allo
   await listener.close()
 })
 
-test('one connection more than there is room for is closed at once and told of; others go on', async () => {
+test('one connection more than there is room for is closed at once and reported; others go on', async () => {
   // Descriptors must remain: a log that finds none for its next segment halts its node.
   expect(webSocketSettings({}).connectionsMax).toBeLessThanOrEqual(0.8 * openFilesMax())
   const dropped: unknown[] = []

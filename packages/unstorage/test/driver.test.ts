@@ -126,7 +126,7 @@ test(
 )
 
 test(
-  'a ttl is in seconds, of the item before that of the driver, and the item’s meta tells it',
+  'a ttl is in seconds, of the item before that of the driver, and the item’s meta reports it',
   inTime(async () => {
     const brief = createStorage({ driver: quorateDriver(virtual.cache, { base: 'brief', ttl: 3_600 }) })
     await brief.setItem('long', 1)

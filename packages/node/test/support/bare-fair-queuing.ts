@@ -1,4 +1,4 @@
-// The shares of a node that has no ticks of its own.
+// Fair queuing for a node that has no ticks of its own.
 import { FairQueuing, type FairQueuingDeps } from '../../src/server/fairness/fair-queuing.ts'
 
 /** The defaults are for tests with one client, which never waits. */

@@ -1,4 +1,4 @@
-// The gates of one replica, with near caches as the node sees them. The test decides when the log moves and what clients confirm.
+// The barriers of one replica, with near caches as the node sees them. The test decides when the log moves and what clients confirm.
 import {
   type Answer,
   type Command,
@@ -64,7 +64,7 @@ export class TestNear {
     this.client = new NearClient({ address: 'program:1', token, wire: this.wire, notify }, clients)
   }
 
-  /** The keys of all recalls so far; null stands for all keys. */
+  /** The keys of all invalidations so far; null stands for all keys. */
   get invalidated(): (string | null)[] {
     return this.notices.flatMap((notice) =>
       notice.type === 'invalidation' ? [notice.key === null ? null : textOf(notice.key)] : [],

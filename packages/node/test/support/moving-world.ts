@@ -347,7 +347,7 @@ export class MovingNode {
           const moving = groups[group - 1]?.replicas[this.at]
           return moving === undefined ? undefined : { shard: { moving } }
         },
-        // Only reports of recovered shards look at all, and this world has no census.
+        // Only reports of recovered shards look at all, and this world has no reconciliation.
         all: () => [],
         leaderOf: (group) => {
           const { leader, replicas } = this.#world.group(group)

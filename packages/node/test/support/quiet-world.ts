@@ -165,7 +165,7 @@ export class QuietWorld {
   readonly trace = new Map<number, string[]>()
   /** How many steps all cores took. */
   steps = 0
-  /** Ages that were told to stale reads, each checked against what was committed. */
+  /** Ages that were reported to stale reads, each checked against what was committed. */
   readonly ages: number[] = []
   now = 0
   #loss: number
@@ -249,11 +249,11 @@ export class QuietWorld {
     trace.push(`${this.now} ${JSON.stringify(seen)}`)
   }
 
-  /** Returns who leads, in which term, and when each replica loses patience with its leader. */
+  /** Returns the leader, its term, and when each replica’s election timeout ends. */
   facts(): unknown[] {
     return this.nodes.flatMap(({ replicas }) =>
       [...replicas.values()].map((replica) => {
-        // A condemned replica acts no more, so its timers do not matter.
+        // A quarantined replica acts no more, so its timers do not matter.
         if (replica.condition === 'condemned') return [replica.incarnation]
         replica.catchUp()
         const { role, currentTerm, leader, commitIndex, lastIndex, silentAt } = replica.raft
@@ -322,7 +322,7 @@ export class QuietWorld {
       if (replica.condition === 'live' && !replica.installing) replica.step({ type: 'tick' })
   }
 
-  /** Checks the age that a replica tells: everything that was committed anywhere before that time must be applied there. */
+  /** Checks the age that a replica reports: everything that was committed anywhere before that time must be applied there. */
   #checkAge(quiet: Quiescence<TestReplica>, replica: TestReplica): void {
     const { group, incarnation, raft } = replica
     const age = quiet.staleAge(replica, raft.commitIndex)

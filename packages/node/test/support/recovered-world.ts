@@ -38,7 +38,7 @@ interface Sent {
 /** One leader of the meta group, with the state that it believes to be the newest. */
 interface Counter {
   view: SlotFields
-  /** By census, shard and doubt. */
+  /** By reconciliation, shard and doubt. */
   readonly reported: Map<string, readonly ReportedSlots[]>
 }
 
@@ -278,7 +278,7 @@ export class RecoveredWorld {
     return lastMove > limits.moveMax ? lastMove : 0
   }
 
-  /** Returns what leaders of the meta group do in a census: the present one, and others that have not heard of it. */
+  /** Returns what leaders of the meta group do in a reconciliation: the present one, and others that have not heard of it. */
   #count(mayFail: boolean): Action[] {
     const actions: Action[] = []
     if (mayFail || this.#counters.length === 0)

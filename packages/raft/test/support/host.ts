@@ -104,7 +104,7 @@ export class Host {
     this.raft = null
   }
 
-  /** Carries out the effects; returns the messages that may leave now. */
+  /** Executes the effects; returns the messages that may leave now. */
   take(effects: Effects, payloads: ReadonlyMap<number, string>): Envelope[] {
     const { persist } = effects
     if (persist !== null) this.pending.push(this.#remember(persist, payloads))

@@ -118,7 +118,7 @@ class Script {
     lease: ([id]) => this.#say(this.#lease(Number(id))),
     /** Delivers and syncs among some until nothing is left between them; `without` leaves one type of message out. */
     among: (words) => this.#among(words),
-    /** Lets calm milliseconds pass for some: heartbeats, ticks, and everything between them delivered. The others stand still. */
+    /** Advances time for some replicas without faults, delivering all heartbeats, ticks and messages between them. The others are paused. */
     pass: ([ms, ...words]) => {
       const end = this.#world.now + Number(ms)
       const split = words.indexOf('without')

@@ -33,7 +33,7 @@ export interface WorldOptions {
 /** The rate of heartbeats between nodes. */
 const SETTLE_TICK_MS = 50
 
-/** More messages than any calm exchange needs. */
+/** More messages than any fault-free exchange needs. */
 const ENDLESS = 20_000
 
 export function configurationOf(voters: readonly number[], learners: readonly number[] = []): Configuration {
@@ -249,7 +249,7 @@ export class RaftTestCluster {
     }
   }
 
-  /** Lets a calm time pass: heartbeats, prompt disks, a network without faults. */
+  /** Advances time with heartbeats, prompt disks and a network without faults. */
   settle(ms: number): void {
     const end = this.now + ms
     while (this.now < end) {

@@ -1,4 +1,4 @@
-// Textbook eviction policies, to compare the one of this package with. Each tells for every access whether it was a hit.
+// Textbook eviction policies, to compare the one of this package with. Each reports for every access whether it was a hit.
 
 export interface Policy {
   /** Returns whether the key was there. A missing key is fetched and kept. */

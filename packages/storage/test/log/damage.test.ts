@@ -88,7 +88,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
   expect(outcomes.quarantined).toBeGreaterThan(200)
 })
 
-test('G2: damage in a batch condemns the replicas that its header names, and no other', async () => {
+test('G2: damage in a batch quarantines the replicas that its header names, and no other', async () => {
   const { rig } = await twoGroups()
   const at = rig.world
     .readFile(FIRST)
@@ -121,13 +121,13 @@ test('a hard state is written in two blocks: losing either loses nothing', async
   }
 })
 
-test('an unreadable header condemns every replica of the node, and is not forgotten', async () => {
+test('an unreadable header quarantines every replica of the node, and is not forgotten', async () => {
   const { rig } = await twoGroups()
   rig.world.flipBits(FIRST, 3 * BLOCK, 1)
   const storage = await rig.open()
   expect(storage.replicas.map(({ log }) => log.state)).toEqual(['condemned', 'condemned'])
   expect(storage.damage).toContain('cannot be read')
-  // The same damage, read again, does not condemn their successors.
+  // The same damage, read again, does not quarantine their successors.
   await rig.put(storage, { kind: 'removed', ...key(1) }, created(1, 2), entries(1, 1, 1, 1, 10, 2))
   await rig.idle()
   for (let boot = 0; boot < 2; boot += 1) {
@@ -139,7 +139,7 @@ test('an unreadable header condemns every replica of the node, and is not forgot
   }
 })
 
-test('a condemned replica stays condemned', async () => {
+test('a quarantined replica stays quarantined', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), { kind: 'condemned', ...key(1), reason: 'its state differs' })
@@ -227,7 +227,7 @@ test('entries that rot while the log is open are a DamageError', async () => {
   expect(() => second.log.entries(1, 1, 3, 1000)).toThrow(DamageError)
 })
 
-test('a lost segment condemns, or refuses where nothing is left', async () => {
+test('a lost segment quarantines, or refuses where nothing is left', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), created(2))
@@ -264,7 +264,7 @@ test('a checkpoint that names a log position beyond what is readable is damage',
   expect(replicaOf(corrupted, 1)?.state).toBe('condemned')
 })
 
-test('C5: a compaction point that the state store does not cover condemns', async () => {
+test('C5: a compaction point that the state store does not cover quarantines', async () => {
   const open = async (change: (rig: Rig) => void): Promise<Storage> => {
     const rig = new Rig()
     const storage = await rig.open()

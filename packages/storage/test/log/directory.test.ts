@@ -139,7 +139,7 @@ test('a small file that rots is a DamageError, one that is missing is null', asy
   expect(() => storage.readFile('node.json')).toThrow(RangeError)
 })
 
-test('A11: what a directory tells of its log does not grow by starts that speak to nobody', async () => {
+test('A11: what a directory reports of its log does not grow by starts that speak to nobody', async () => {
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), hardState(1, 5, 1))
@@ -159,7 +159,7 @@ test('A11: what a directory tells of its log does not grow by starts that speak 
   expect((await rig.open()).recoveredPosition).toBeGreaterThan(reported[0] ?? Infinity)
 })
 
-test('an older copy of the directory comes up with a lower boot number and log position than it told before', async () => {
+test('an older copy of the directory comes up with a lower boot number and log position than it reported before', async () => {
   const rig = new Rig()
   await rig.put(await rig.open(), created(1))
   rig.world.crash({ powerLoss: true })

@@ -51,7 +51,7 @@ test('a sync that fails while the directory is opened rejects and leaves nothing
   }
 })
 
-test('G10: low space is told before it is missing, and the log goes on for what it has prepared', async () => {
+test('G10: low space is reported before it is missing, and the log goes on for what it has prepared', async () => {
   const rig = new Rig({ capacityBytes: 8 * 64 * 1024 })
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -108,7 +108,7 @@ test('the ballast is given back so that a segment can still be made', async () =
   expect(rig.world.paths().filter((path) => path.endsWith('ballast'))).toHaveLength(0)
 })
 
-test('A15: how long a write or sync has been in flight is told', async () => {
+test('A15: how long a write or sync has been in flight is reported', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.idle()
@@ -120,7 +120,7 @@ test('A15: how long a write or sync has been in flight is told', async () => {
   expect(storage.log.stats.busySince).toBeNull()
 })
 
-test('a replica that was condemned is left out of what a later removal and creation make', async () => {
+test('a replica that was quarantined is left out of what a later removal and creation make', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), { kind: 'condemned', ...key(1), reason: 'diverged' })

@@ -10,7 +10,7 @@ interface BadSector {
   at: number
 }
 
-/** Makes reads of `bad` fail from now on; `open` tells how many files of the log are open. */
+/** Makes reads of `bad` fail from now on; `open` reports how many files of the log are open. */
 function spoil(rig: Rig, bad: BadSector): { readonly open: () => number } {
   let open = 0
   const { disk } = rig.world
@@ -51,7 +51,7 @@ async function filled(rig: Rig): Promise<void> {
   await storage.close()
 }
 
-test('a sector that cannot be read at a start condemns the replica whose entries it held, and the others live', async () => {
+test('a sector that cannot be read at a start quarantines the replica whose entries it held, and the others live', async () => {
   const rig = new Rig()
   await filled(rig)
   const bad = { file: rig.segments().at(-2) ?? '', at: 40 * 1024 }

@@ -76,7 +76,7 @@ describe('memory twin of the state store', () => {
     expect(['1', '2']).toContain(await valueOf(again, 1, generation, 'a'))
   })
 
-  it('G9: what a checkpoint changes is told when it is down, and never if it fails', async () => {
+  it('G9: what a checkpoint changes is reported when it is down, and never if it fails', async () => {
     const world = newWorld(7)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()

@@ -43,7 +43,7 @@ export function writeTypeProjects(directory: string, options: object = {}): stri
     mkdirSync(project, { recursive: true })
     const compilerOptions = { target: 'es2022', strict: true, ...resolution, ...options }
     writeFileSync(path.join(project, 'package.json'), JSON.stringify({ type }))
-    writeFileSync(path.join(project, 'client-process.ts'), PROGRAM)
+    writeFileSync(path.join(project, 'program.ts'), PROGRAM)
     writeFileSync(path.join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
     return project
   })

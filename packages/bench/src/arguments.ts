@@ -6,24 +6,26 @@ import { type SystemName, systemNames, type LoadSpec } from './measurement.ts'
 import { type Build, findBaseline } from './quorate/build.ts'
 import type { Point } from './sizing/metrics.ts'
 
-/** One Quorate and one Redis are enough: the idle servers of others would take a little from all. */
+/** Only one variant each of Quorate and Redis runs by default, because more idle servers would slow every system down slightly. */
 const DEFAULT_SYSTEMS: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
 const NATIVE_LINES = 'write-1,write-256,write-1024,write-16x64,read-1,lease-1,read-256,mix-256'
-/** `--lines redis` stands for these. */
+/** The workloads that `--lines redis` expands to. */
 const REDIS_LINES = 'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50'
-/** One client, 16 clients and a Redis pipeline, each with 1,024 writes in flight. */
+/** The default workloads of `--alone-too`: one client, 16 clients and a Redis pipeline, each with 1,024 writes in flight. */
 const ALONE_TOO_LINES = 'write-1024,write-16x64,redis-pipeline-1024'
-/** Two builds are compared under full load, where the CPU time is that of operations and not that of waiting. */
+/** Two builds are compared under full load, so that CPU time reflects the cost of operations rather than idle overhead. */
 const BASELINE_LINES = 'write-256,read-256'
-/** Keys, bytes of a value and shards each vary alone. The values of 100 KB are more than eight shards keep in memory. */
+/**
+ * Key count, value size and shard count are varied one at a time. The data set with 100 KB values exceeds what eight shards keep in memory.
+ */
 const SIZING_POINTS = '10000x100x8,500000x100x8,100000x1000x8,6000x100000x8,10000x100x64,15000x10000x64'
 const SIZING_CHECK = '150000x1000x24'
 
-/** The Quorate that is measured in turns with this one, as the system `baseline`. */
+/** A second Quorate to compare against, reported as the system `baseline`. The two are measured alternately. */
 export interface Baseline {
   /** Default: this build. */
   readonly build: Build | undefined
-  /** The commit that has to be built first, if `--against` names no directory. */
+  /** The commit to build first, if `--against` does not name a directory. */
   readonly commit?: string
   readonly shards: number
 }
@@ -32,9 +34,9 @@ export interface BenchOptions {
   readonly systems: readonly SystemName[]
   readonly against: Baseline | undefined
   readonly loadSpecs: readonly LoadSpec[]
-  /** Whether loads run beside a client that reads ten times a second. */
+  /** Whether a background client reads ten times a second during each workload. */
   readonly lightClient: boolean
-  /** Whether each run is also made without the light client. */
+  /** Whether each run is repeated without the light client. */
   readonly aloneToo: boolean
   readonly runs: number
   readonly measuredMs: number
@@ -45,7 +47,7 @@ export interface BenchOptions {
   readonly valueBytes: number
   readonly shards: number
   readonly seed: number
-  /** How many leaders are killed, to see how long their shards stand still. */
+  /** How many leaders to kill, to measure how long their shards are unavailable. */
   readonly kills: number
   readonly json: string | undefined
   readonly directory: string | undefined
@@ -53,7 +55,7 @@ export interface BenchOptions {
   readonly profile: string | undefined
   /** Whether missing packages may be installed. */
   readonly install: boolean
-  /** Whether an unmet first target is a failure. */
+  /** Whether the benchmark fails if a performance target misses its `first` goal. */
   readonly check: boolean
   readonly scale: boolean
   readonly scaleShards: readonly number[]
@@ -62,13 +64,13 @@ export interface BenchOptions {
   readonly restartKeys: number
   readonly moveKeys: number
   readonly sizing: boolean
-  /** The formulas are fitted to these points. */
+  /** The data points that the sizing formulas are fitted to. */
   readonly sizingPoints: readonly Point[]
-  /** These points are measured too, and only compared with the formulas. */
+  /** Extra data points that are measured to validate the sizing formulas, but not used for the fit. */
   readonly sizingChecks: readonly Point[]
 }
 
-/** The longest time that a flag may ask for. It bounds the loops that measure. */
+/** The longest duration that a flag accepts, which bounds the measurement loops. */
 const SECONDS_MAX = 60
 
 const flags = {
@@ -102,7 +104,7 @@ const flags = {
   'sizing-check': { type: 'string', default: SIZING_CHECK },
 } as const
 
-/** @throws on a flag that is unknown or has no sense. */
+/** @throws if a flag is unknown or invalid. */
 export function parseBenchOptions(args: readonly string[]): BenchOptions {
   const { values } = parseArgs({
     args: [...args],
@@ -121,7 +123,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
   const isComparison = against !== undefined || aloneToo
   const comparedLines = aloneToo ? ALONE_TOO_LINES : BASELINE_LINES
   const lines = values.lines ?? (isComparison ? comparedLines : `${NATIVE_LINES},redis`)
-  // The usual run has many lines, so each of its measurements is shorter.
+  // The default run has many workloads, so each one is measured for a shorter time.
   const seconds = values.lines === undefined && !isComparison && !values.scale ? '3' : '4'
   return {
     systems:

@@ -1,5 +1,5 @@
-// Measures Quorate beside other systems, or beside another build. They take turns under the same load, so that what else the
-// computer does falls on all of them.
+// Compares Quorate with other systems or with another build. The systems take turns running the same workload, so that background load on
+// the machine affects all of them equally.
 import path from 'node:path'
 import { missingPackages, ensurePackages, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
@@ -15,15 +15,15 @@ import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
 import { redisPackages, startRedis } from './systems/redis.ts'
 
-/** Nodes of 66dfe779 treat a client as alone only 5 s after the last request of another. */
+/** A 0.3.0 node only treats a client as its sole client once no other client has sent a request for 5 s. */
 const ALONE_AFTER_MS = 5_500
 
 interface Starter {
-  /** Resolves when the servers run and have all keys. */
+  /** Resolves when the servers are running and all keys are loaded. */
   readonly start: (directory: string, options: BenchOptions) => Promise<System>
-  /** Debian packages, with a program or file of each by which it is found. */
+  /** The required Debian packages, each mapped to a program or file that shows whether it is installed. */
   readonly packages?: Readonly<Record<string, string>>
-  /** Returns whether the system runs a line. Default: it runs all. */
+  /** Returns whether the system supports a workload. By default it supports all of them. */
   readonly runs?: (work: LoadSpec) => boolean
 }
 
@@ -59,7 +59,7 @@ export async function compare(given: BenchOptions, directory: string, results: R
   try {
     for (const name of options.systems) {
       const loadSpecs = linesOf(name, options.loadSpecs)
-      // Without any line, Quorate is still needed for the kills.
+      // Quorate is started even if it has no workload, because the failover measurement needs it.
       if ((loadSpecs.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
       const system = await starters[name].start(path.join(directory, name), { ...options, loadSpecs })
       systems.push(system)
@@ -81,7 +81,7 @@ export async function compare(given: BenchOptions, directory: string, results: R
   if (options.aloneToo) printLine(`\n${aloneTable(results, options.loadSpecs, options.systems)}`)
 }
 
-/** Every second run goes through the systems backwards, as a system is measured while the one before it still tidies up. */
+/** Every second run reverses the order of the systems, because each system is measured while the previous one is still cleaning up. */
 async function runInterleaved(
   systems: readonly System[],
   work: LoadSpec,
@@ -90,7 +90,7 @@ async function runInterleaved(
 ): Promise<void> {
   const withLightClient = options.aloneToo ? [true, false] : [options.lightClient]
   const turns = systems.flatMap((system) => withLightClient.map((lightClient) => ({ system, lightClient })))
-  /** The systems whose last load was this line, without the light client. */
+  /** The systems that most recently ran this workload without the light client. */
   const alone = new Set<System>()
   for (let run = 1; run <= options.runs; run++)
     for (const { system, lightClient } of run % 2 === 1 ? turns : turns.toReversed()) {
@@ -107,7 +107,7 @@ async function runInterleaved(
     }
 }
 
-/** Keeps Quorate under an unmeasured load until its nodes have forgotten the clients of earlier loads. */
+/** Runs an unmeasured load on Quorate until its nodes no longer consider the clients of earlier loads active. */
 async function loadUntilAlone(system: System, work: LoadSpec, options: BenchOptions): Promise<void> {
   if (system instanceof QuorateSystem)
     await system.load({
@@ -118,7 +118,7 @@ async function loadUntilAlone(system: System, work: LoadSpec, options: BenchOpti
     })
 }
 
-/** Leaves out the lines of `redis-benchmark` if that program is missing. */
+/** Drops the workloads that need `redis-benchmark` if it is not installed. */
 function withInstalledLines(options: BenchOptions): BenchOptions {
   const { loadSpecs, install } = options
   if (!loadSpecs.some(usesRedisBenchmark) || hasPackages('redis-benchmark', redisBenchmarkPackages, install))
@@ -128,13 +128,13 @@ function withInstalledLines(options: BenchOptions): BenchOptions {
 
 function isInstalled(name: SystemName, install: boolean): boolean {
   if (name !== 'valkey') return hasPackages(name, starters[name].packages ?? {}, install)
-  // Debian 12 has no such package, so the benchmark never tries to install it.
+  // Debian 12 has no Valkey package, so the benchmark never tries to install it.
   const isFound = missingPackages([{ name, packages: { 'valkey-server': 'valkey-server' } }]).length === 0
   if (!isFound) progress('no comparison with Valkey: valkey-server is not on the PATH')
   return isFound
 }
 
-/** Installs packages only on request, as a benchmark does not change the computer that it runs on. */
+/** Installs missing packages only if `install` is set, because a benchmark should not modify its host. */
 function hasPackages(name: string, packages: Readonly<Record<string, string>>, install: boolean): boolean {
   const needs = [{ name, packages }]
   if (install) ensurePackages(needs, true)

@@ -1,4 +1,4 @@
-// Kills a server that leads (`kill -9`), and measures for how long each of its shards answers no write.
+// Kills a leader with `kill -9` and measures how long each of its shards is unavailable for writes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
 import { progress, type QuorateCluster } from '@quorate/harness'
@@ -7,20 +7,20 @@ import { keyName } from './load/keys.ts'
 import { shardsLed } from './quorate/cluster.ts'
 import type { Results } from './report/results.ts'
 
-/** How long writes flow before a kill. */
+/** How long the writers run before each kill. */
 const WARMUP_MS = 500
-/** How long the shards are watched at least. One that stands still shows it within this time. */
+/** The minimum time to observe the shards after a kill. It is long enough for an outage to become visible. */
 const OBSERVATION_MS_MIN = 2_000
 const RECOVERY_TIMEOUT_MS = 60_000
 const POLL_MS = 50
-/** A shard is back if its last answer is no older than this. */
+/** A shard has recovered if its last successful write is at most this old. */
 const RECOVERED_WITHIN_MS = 250
-/** A single writer that waits for its deadline would hide that the shard is back. */
+/** A single writer could be stuck waiting for its timeout and miss the moment when the shard recovers. */
 const WRITERS_PER_SHARD = 2
-/** Bounds the search for one key of every shard. So many keys are enough, however the hash spreads them. */
+/** Bounds the search for one key in each shard. This many tries per shard are enough even if the keys hash unevenly. */
 const KEYS_PER_SHARD = 64
 
-/** Adds one measurement per kill. Its `gapsMs` has a number for every shard that the killed server led. */
+/** Adds one measurement per kill. Its `gapsMs` holds the outage duration of each shard that the killed server led. */
 export async function measureFailover(
   cluster: QuorateCluster,
   { kills, keys, shards }: BenchOptions,
@@ -45,16 +45,16 @@ export async function measureFailover(
   }
 }
 
-/** A steady pulse of writes to every shard. */
+/** Writes continuously to every shard to detect outages. */
 class AvailabilityProbe {
   readonly #cache: Cache
-  /** When each group last answered, and the longest time between two of its answers since `resetGaps`. */
+  /** The time of each group's last successful write. `#longestMs` holds the longest gap between two such writes since `resetGaps`. */
   readonly #lastMs = new Map<number, number>()
   readonly #longestMs = new Map<number, number>()
   readonly #writers: Promise<void>[] = []
   #running = true
 
-  /** `keys` has a key of each group. */
+  /** `keys` maps each group to a key that it owns. */
   private constructor(cache: Cache, keys: ReadonlyMap<number, string>) {
     this.#cache = cache
     for (const [group, key] of keys) {
@@ -82,7 +82,7 @@ class AvailabilityProbe {
     this.#longestMs.clear()
   }
 
-  /** Returns the longest time without an answer, in ms. The time since the last answer counts too. */
+  /** Returns the longest gap between successful writes in ms, including the gap that is still open. */
   longestMs(group: number): number {
     return Math.max(this.#longestMs.get(group) ?? 0, this.#silentMs(group))
   }
@@ -111,7 +111,7 @@ class AvailabilityProbe {
       try {
         await this.#cache.set(key, 1)
       } catch {
-        // A failure is no answer: the shard stands still.
+        // A failed write does not end the gap, because the shard is still unavailable.
         continue
       }
       this.#longestMs.set(group, this.longestMs(group))

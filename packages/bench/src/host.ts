@@ -1,4 +1,4 @@
-// The computer that the figures are from: where it has a real disk, and what Linux tells of its CPUs, processes and disks.
+// Inspects the benchmark host: finds a disk-backed directory, and reads Linux's CPU, process and disk statistics.
 import { cpuMsOf } from '@quorate/harness'
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,16 +6,18 @@ import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** File systems in memory, as linux/magic.h numbers them: TMPFS_MAGIC, RAMFS_MAGIC. */
+/** The magic numbers of in-memory file systems, from linux/magic.h: TMPFS_MAGIC and RAMFS_MAGIC. */
 const MEMORY_FILE_SYSTEMS = new Set([0x0102_1994, 0x8584_58f6])
 const SAMPLE_MS = 300
-/** The place of the sectors written in /sys/dev/block/MAJOR:MINOR/stat. They have 512 bytes, whatever the disk has. */
+/**
+ * The index of the "sectors written" field in /sys/dev/block/MAJOR:MINOR/stat. Its unit is 512 bytes, regardless of the disk's sector size.
+ */
 const SECTORS_WRITTEN = 6
 const SECTOR_BYTES = 512
 
 /**
- * Returns `wanted`, or without it the first of the usual directories that is not in memory.
- * @throws if `wanted` is in memory: a sync there costs nothing.
+ * Returns `wanted` if given, or else the first default directory that is backed by a disk.
+ * @throws if `wanted` is on an in-memory file system, where a sync costs nothing.
  */
 export function diskBackedDirectory(wanted: string | undefined): string {
   const candidates = wanted === undefined ? [tmpdir(), '/var/tmp', process.cwd()] : [wanted]
@@ -27,7 +29,7 @@ export function diskBackedDirectory(wanted: string | undefined): string {
   return candidate
 }
 
-/** Returns which share of all CPUs is in use during a third of a second, 0 to 1. Null where there is no /proc. */
+/** Samples the utilization of all CPUs for a third of a second, as a fraction from 0 to 1. Returns null without /proc. */
 export async function backgroundCpuLoad(): Promise<number | null> {
   const before = readTimes()
   await sleep(SAMPLE_MS)
@@ -36,14 +38,14 @@ export async function backgroundCpuLoad(): Promise<number | null> {
   return (after.busy - before.busy) / Math.max(1, after.all - before.all)
 }
 
-/** Returns the CPU time of a process since its start, in ms. NaN if it does not run, and where there is no /proc. */
+/** Returns the total CPU time of a process in ms, or NaN if the process is not running or there is no /proc. */
 export function cpuMsOrNaN(pid: number | null): number {
   return pid !== null && existsSync(`/proc/${pid}`) ? cpuMsOf([pid]) : Number.NaN
 }
 
 /**
- * Returns how many bytes the disk below a directory has written since its start, by whomever. Null where Linux does not tell.
- * The kernel's counter for a process would count whole folios of its page cache, up to twenty times as much.
+ * Returns the total bytes that all processes have written to the disk that holds `directory`, or null if Linux does not report it. The
+ * kernel's per-process counter is unsuitable because it adds up whole page cache folios, which overstates writes by up to twenty times.
  */
 export function writtenToDisk(directory: string): number | null {
   const { dev } = statSync(directory, { bigint: true })
@@ -53,7 +55,7 @@ export function writtenToDisk(directory: string): number | null {
   return stat === null ? null : Number(stat.trim().split(/\s+/)[SECTORS_WRITTEN]) * SECTOR_BYTES
 }
 
-/** Returns what the files below a directory take on their disk, as `du` does. A file that is deleted meanwhile counts nothing. */
+/** Returns the disk usage of the files under a directory, like `du`. Files deleted during the scan are ignored. */
 export function allocatedBytes(directory: string): number {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .map((name) => statSync(path.join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0)
@@ -68,7 +70,7 @@ function isOnDisk(candidate: string): boolean {
   }
 }
 
-/** Reads the first line of /proc/stat, as proc(5) says it: user, nice, system, idle, iowait, irq, softirq, steal. */
+/** Parses the first line of /proc/stat. According to proc(5), its fields are user, nice, system, idle, iowait, irq, softirq and steal. */
 function readTimes(): { busy: number; all: number } | null {
   const times = readKernelFile('/proc/stat')?.split(/\s+/).slice(1, 9).map(Number)
   if (times === undefined) return null

@@ -1,4 +1,4 @@
-// The parts that tests use. The programs are `main-bench` and the processes that it starts.
+// Exports for tests. The package's entry points are `main-bench` and the processes that it starts.
 export { parseBenchOptions } from './arguments.ts'
 export { lineName } from './lines.ts'
 export { everyKeyOnce, randomKeys, skewedKeys } from './load/keys.ts'

@@ -1,7 +1,7 @@
-// A line is one kind of load, such as `write-256`. This file has the names of lines (docs/contributing/performance.md, "Lines").
+// Parses and formats the names of lines. A line is a benchmark workload, such as `write-256` (docs/contributing/performance.md, "Lines").
 import { type LoadKind, loadKinds, type LoadSpec } from './measurement.ts'
 
-/** The test of `redis-benchmark` that makes each of these loads. */
+/** Maps each load kind to the `redis-benchmark` test that generates it. */
 export const redisBenchmarkTests: Readonly<Partial<Record<LoadKind, string>>> = {
   'redis-set': 'set',
   'redis-get': 'get',
@@ -15,13 +15,13 @@ export const usesRedisProtocol = (work: LoadSpec): boolean =>
 
 export const clientsOf = ({ clients = 1 }: LoadSpec): number => clients
 
-/** Returns true if one client only writes or only reads. Every system runs such lines. */
+/** Returns true for a workload with a single client that only writes or only reads. Every system supports these. */
 export const isPlain = (work: LoadSpec): boolean =>
   clientsOf(work) === 1 && work.kind !== 'mix' && !usesRedisProtocol(work)
 
 /**
- * Parses `write-256` (256 operations in flight) and `write-16x64` (16 clients with 64 each). A single number counts the connections of
- * `redis-benchmark`, as its flag `-c` does. Returns null for any other name.
+ * Parses names such as `write-256` (256 operations in flight) and `write-16x64` (16 clients with 64 each). For `redis-benchmark` workloads,
+ * a single number is the connection count, like its `-c` flag. Returns null for an invalid name.
  */
 export function parseLine(name: string): LoadSpec | null {
   const [, given, first, second] = /^([a-z-]+)-([1-9]\d{0,8})(?:x([1-9]\d{0,5}))?$/.exec(name) ?? []
@@ -31,7 +31,7 @@ export function parseLine(name: string): LoadSpec | null {
   return { kind, outstanding: Number(first) * Number(second ?? 1), clients: Number(first) }
 }
 
-/** Returns the name that `--lines` takes. */
+/** Returns the workload's name in the format that `--lines` accepts. */
 export function lineName(work: LoadSpec): string {
   const clients = clientsOf(work)
   const each = work.outstanding / clients

@@ -1,6 +1,6 @@
-// `npm run bench` measures Quorate beside other systems, with `--against` beside another build, or with `--scale` at other sizes; `--sizing`
-// measures what a node needs. It prints tables and the targets, and with `--json FILE` writes a line of JSON per measurement. It
-// asserts nothing without `--check`.
+// `npm run bench` compares Quorate with other systems, with another build (`--against`) or across sizes (`--scale`). `--sizing` measures
+// the resources that a node needs. The command prints result tables and the performance targets, and `--json FILE` writes one JSON line per
+// measurement. The targets are only enforced with `--check`.
 import { mkdirSync } from 'node:fs'
 import { arch, availableParallelism, platform } from 'node:os'
 import path from 'node:path'
@@ -63,7 +63,7 @@ function withBaselineBuilt(options: BenchOptions): BenchOptions {
   return { ...options, against: { ...against, build: cachedBuildOf(against.commit) } }
 }
 
-/** Ends the process if a flag is wrong, with the reason and without a stack. */
+/** If a flag is invalid, prints the reason without a stack trace and exits. */
 function readFlags(): BenchOptions {
   try {
     return parseBenchOptions(process.argv.slice(2))

@@ -1,7 +1,7 @@
-// `main-ceiling` is one server of the ceiling: a ruler that shows what this machine allows without consensus, and no store. The
-// leader passes batches of the client's operations to two followers. Each server makes one synced write per batch, and the client
-// has its answer when a majority has done so. The state is a `Map`. There are no terms, no elections, no recovery and no
-// confirmed reads. Arguments: its own address, then for the leader those of the followers.
+// `main-ceiling` is one server of the ceiling, a reference system that shows how fast this machine can replicate without consensus. It is
+// not a usable store. The leader sends batches of client operations to two followers. Each server does one synced write per batch, and the
+// leader responds once a majority has done so. The state is a `Map`. There are no terms, elections, recovery or read confirmations. The
+// arguments are the server's own address and, for the leader, the followers' addresses.
 import { once } from 'node:events'
 import process from 'node:process'
 import { WebSocket, WebSocketServer } from 'ws'
@@ -15,7 +15,7 @@ import {
   unpackOperations,
 } from './ceiling/wire.ts'
 
-/** How many batches may be on their way at once. */
+/** The maximum number of batches in flight. */
 const WINDOW = 2
 const MAJORITY = 2
 

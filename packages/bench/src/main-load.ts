@@ -1,4 +1,4 @@
-// `main-load` is a load process. Its parent gives it one order at a time, over the channel of `fork`.
+// `main-load` is the entry point of a load process. The parent sends it one request at a time over the IPC channel of `fork`.
 import process from 'node:process'
 import type { LoaderResponse, LoaderRequest } from './load/load-process.ts'
 import { LoadGenerator } from './load/load-generator.ts'

@@ -1,6 +1,6 @@
-// The measurements. Each is one line of JSON in the file of `--json`.
+// The measurement types. Each measurement is written as one line of the `--json` file.
 
-/** `quorate-even` is Quorate with its leaders spread over the nodes, `quorate-tls` with TLS and tokens. */
+/** `quorate-even` is Quorate with its leaders spread over the nodes. `quorate-tls` is Quorate with TLS and tokens. */
 export const systemNames = [
   'quorate',
   'quorate-even',
@@ -11,13 +11,13 @@ export const systemNames = [
   'redis-benchmark',
   'valkey',
 ] as const
-/** `baseline` is the Quorate that `--against` and `--against-shards` describe. */
+/** `baseline` is the second Quorate cluster, configured by `--against` and `--against-shards`. */
 export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**
- * A `read` is linearizable, except at the ceiling, which confirms nothing. A `lease` read is one that Quorate's leader answers by its lease;
- * to all others it is a read. A `mix` has nine reads for each write, on skewed keys. The other kinds speak the Redis protocol, to Quorate
- * too: `redis-pipeline` writes through ioredis with automatic pipelining, and the rest are tests of `redis-benchmark`.
+ * A `read` is linearizable, except on the `ceiling` system, which does not confirm reads. `lease` is a leader lease read on Quorate and a
+ * plain read elsewhere. A `mix` has nine reads per write, on skewed keys. The other kinds use the Redis protocol, even for Quorate:
+ * `redis-pipeline` writes through ioredis with automatic pipelining, and the rest are `redis-benchmark` tests.
  */
 export const loadKinds = [
   'write',
@@ -31,7 +31,7 @@ export const loadKinds = [
 ] as const
 export type LoadKind = (typeof loadKinds)[number]
 
-/** The load on a system: `outstanding` operations are in flight at all times, and each is followed by the next at once. */
+/** A closed-loop workload: `outstanding` operations are always in flight, and a new one starts as soon as one completes. */
 export interface LoadSpec {
   readonly kind: LoadKind
   readonly outstanding: number
@@ -40,11 +40,11 @@ export interface LoadSpec {
 }
 
 export interface LoadTask extends LoadSpec {
-  /** The number of the run, from 1; 0 for a load whose result is thrown away. */
+  /** The run number, starting at 1. It is 0 for a load whose result is discarded. */
   readonly run: number
   readonly keys: number
   readonly valueBytes: number
-  /** How long the load runs before the measured time. */
+  /** How long the load runs before the measurement starts. */
   readonly warmMs: number
   readonly measuredMs: number
   readonly seed: number
@@ -60,33 +60,33 @@ export interface LoadResult {
   readonly failed: number
 }
 
-/** Figures from inside Quorate's servers and its client. */
+/** Statistics collected inside Quorate's servers and client. */
 export interface ServerStats extends WriteStats, UtilizationStats {
-  /** CPU time of the client's process per operation, in microseconds. Both figures are NaN (null in JSON) for `redis-benchmark`. */
+  /** The client process's CPU time per operation, in microseconds. Both client fields are NaN (null in JSON) for `redis-benchmark`. */
   readonly clientCpuUs: number
   readonly clientLoopUtilization: number
 }
 
-/** What the servers wrote, over the whole load. */
+/** Statistics on the servers' disk writes during the whole load. */
 export interface WriteStats {
-  /** Operations of the whole cluster per sync of one node (mean of the nodes); null unless all operations are writes. */
+  /** Cluster-wide operations divided by the mean number of syncs per node. Null unless all operations are writes. */
   readonly operationsPerSync: number | null
   readonly operationsPerEntry: number | null
-  /** Entries of all groups, led or followed, per batch appended to a node's log. */
+  /** Log entries per batch appended to a node's log, across all groups that the node leads or follows. */
   readonly entriesPerAppend: number | null
-  /** Bytes of one node's log per byte of keys and values. */
+  /** Bytes written to one node's log per byte of keys and values. */
   readonly logBytesPerUserByte: number | null
   /**
-   * Bytes that the disk wrote for one node per byte of keys and values, with checkpoints, zeros written beforehand, and the file system's
-   * own. Null for reads, and where nobody tells.
+   * Bytes written to disk per node, per byte of keys and values. Includes checkpoints, zero-filled preallocation and file system overhead.
+   * Null for reads, or if the OS does not report it.
    */
   readonly diskBytesPerUserByte: number | null
 }
 
-/** How busy the servers were, over the measured time. Lists have one number per server. */
+/** Server utilization during the measured interval. Each array has one element per server. */
 export interface UtilizationStats {
   readonly eventLoopUtilization: readonly number[]
-  /** Shares of one core. */
+  /** CPU usage as a fraction of one core. */
   readonly cpu: readonly number[]
   readonly gcShare: readonly number[]
   readonly gcMaxMs: number
@@ -96,26 +96,26 @@ export interface UtilizationStats {
 /** One run of a load on a system. */
 export interface Measurement extends LoadSpec, LoadResult {
   readonly system: SystemName
-  /** The number of the run, from 1. */
+  /** The run number, starting at 1. */
   readonly run: number
-  /** Whether the load ran beside the light client, or alone. */
+  /** Whether the light client was reading in the background during the load. */
   readonly lightClient: boolean
-  /** How many reads of the light client succeeded, also during the warm-up. */
+  /** The number of the light client's successful reads, including the warm-up. */
   readonly lightReads: number
-  /** How many shards each server leads. For etcd and the ceiling it is the one group that they have. */
+  /** How many shards each server leads. The etcd and `ceiling` systems have a single group, which is treated as one shard. */
   readonly leaders: readonly number[]
   readonly shards: number
   readonly keys: number
   readonly servers: ServerStats | null
-  /** Share of all CPUs in use just before the run, while every system was idle; null where there is no /proc. */
+  /** The fraction of all CPUs in use just before the run, while every system was idle. Null without /proc. */
   readonly foreignCpu: number | null
-  /**
-   * CPU time of all three servers per operation, in microseconds. This figure holds on a busy machine too. Null where there is no /proc.
-   */
+  /** CPU time of all three servers per operation, in microseconds. It is reliable even on a busy machine. Null without /proc. */
   readonly serverCpuUs: number | null
 }
 
-/** A measurement without a load of its own: the gaps after a kill, the CPU time of idle shards, the time of a restart, a point of `--sizing`. */
+/**
+ * A measurement that is not tied to a workload: outages after a kill, CPU time of idle shards, restart time, or a `--sizing` data point.
+ */
 export interface ScalarMeasurement {
   readonly system: SystemName
   readonly kind: 'gap' | 'idle' | 'restart' | 'moves' | 'sizing'

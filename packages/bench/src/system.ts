@@ -1,5 +1,5 @@
-// A system under measurement: its servers on the machines of a lab, and a client that loads them. Every system is measured in the
-// same way, by the functions here.
+// A benchmarked system consists of servers on test machines and a client that generates load. The functions in this file measure every
+// system in the same way.
 import type { Machine } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { cpuMsOrNaN, backgroundCpuLoad } from './host.ts'
@@ -11,24 +11,24 @@ export interface System {
   /** The version of the software, for the report. */
   readonly version: string
   readonly machines: readonly Machine[]
-  /** Loads the servers, which are at rest before and afterwards. */
+  /** Runs a workload. The servers are idle before and after it. */
   load(task: LoadTask): Promise<SystemLoadResult>
   stop(): Promise<void>
 }
 
 export interface SystemLoadResult {
   readonly result: LoadResult
-  /** How many operations succeeded in all, also before and after the measured time. */
+  /** The total number of successful operations, including those outside the measured interval. */
   readonly operations: number
   readonly lightReads: number
   readonly leaders: readonly number[]
   /** Default: 1. */
   readonly shards?: number
-  /** Only Quorate has them. */
+  /** Only Quorate provides these statistics. */
   readonly servers?: ServerStats
 }
 
-/** Loads that pass all code that the measured loads pass. */
+/** These workloads exercise all code paths that the measured workloads use. */
 const WARMUP_LOADS: readonly LoadSpec[] = [
   { kind: 'write', outstanding: 1_024 },
   { kind: 'read', outstanding: 256 },
@@ -36,8 +36,8 @@ const WARMUP_LOADS: readonly LoadSpec[] = [
 ]
 
 /**
- * Loads a system for `settleMs`, and then until the current load ends. A server is not restarted before each request, so what a
- * start costs is not part of its speed. If all of the system's lines speak the Redis protocol, they are the load.
+ * Runs warm-up loads for `settleMs`, and lets the last one finish. Real servers are long-running, so start-up costs should not affect the
+ * results. If all of the system's workloads use the Redis protocol, they replace the default warm-up loads.
  */
 export async function warmUp(
   system: System,
@@ -54,7 +54,7 @@ export async function warmUp(
     }
 }
 
-/** Measures one run of a load, with the figures that can be seen from outside. */
+/** Measures one run of a workload, and adds the statistics that can be observed from outside the servers. */
 export async function measure(
   system: System,
   work: LoadSpec,
@@ -84,7 +84,7 @@ export async function measure(
   }
 }
 
-/** Returns the task of a run. Every run draws other keys, which are the same for every system. */
+/** Returns the task for one run. Each run uses a different key sequence, which is the same for all systems. */
 export function taskOf(work: LoadSpec, run: number, options: BenchOptions): LoadTask {
   const { keys, valueBytes, warmMs, measuredMs, seed, lightClient } = options
   return { ...work, run, keys, valueBytes, warmMs, measuredMs, seed: seed + run, lightClient }

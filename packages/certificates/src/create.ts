@@ -1,4 +1,5 @@
-// Makes authorities and certificates for clusters. The keys are ECDSA P-256, which every TLS 1.2 and 1.3 knows and which cost little.
+// Creates CAs and certificates for clusters. Keys are ECDSA P-256, which is cheap and supported by every TLS 1.2 and 1.3 implementation.
+// oxlint-disable-next-line no-unassigned-import -- the library needs it while it loads
 import { webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 // oxlint-disable-next-line no-unassigned-import -- the library needs it while it loads
@@ -26,27 +27,27 @@ export interface KeyPair {
 }
 
 export interface CertificateSpec {
-  /** What people see, as `n1` or `web`. */
+  /** The subject's common name, such as `n1` or `web`. */
   readonly name: string
-  /** Names and addresses at which the owner is reached. */
+  /** The subject's DNS names and IP addresses. */
   readonly hosts: readonly string[]
-  /** URIs that say more of the owner, as `quorate:node:n1`. */
+  /** URIs that identify the subject, such as `quorate:node:n1`. */
   readonly uris?: readonly string[]
   readonly days: number
-  /** What it may be used for. Default: both, as nodes need it between each other. */
+  /** The extended key usages. The default is both, because nodes act as both server and client to each other. */
   readonly uses?: readonly ('serverAuth' | 'clientAuth')[]
-  /** It signs others in turn. Its own authority has to allow that. */
+  /** Makes the certificate an intermediate CA. The issuing CA's path length must allow this. */
   readonly isAuthority?: boolean
 }
 
 const DAY_MS = 86_400_000
-/** Clocks differ: a certificate that is made here must not be from the future there. */
+/** Certificates are backdated so that they are already valid on machines whose clocks are slow. */
 const BACKDATE_MS = 3_600_000
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 
 /**
- * Makes an authority that signs itself. Whoever has its key can speak for everybody in the cluster. `pathLength`: how many others may stand
- * between it and a certificate.
+ * Creates a self-signed CA. Anyone with its key can impersonate any identity in the cluster. `pathLength` is the maximum number of
+ * intermediate CAs below it.
  */
 export async function createAuthority({
   name,
@@ -64,7 +65,7 @@ export async function createAuthority({
   return toPemPair(certificate, keys)
 }
 
-/** Makes a certificate that serves for both sides of a connection. */
+/** Creates a certificate, which by default is valid for both the server and the client side of a connection. */
 export async function createCertificate(
   authority: KeyPair,
   { name, hosts, uris = [], days, uses = ['serverAuth', 'clientAuth'], isAuthority = false }: CertificateSpec,

@@ -1,4 +1,4 @@
-// How a command proves its rights to a cluster, and whom it believes to be the cluster.
+// Resolves the token with which a command authenticates, and the CA that it trusts to identify the cluster.
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import { messageOf } from '@quorate/runtime'
@@ -12,7 +12,7 @@ export interface AccessFlags {
   readonly tokenFile?: string
 }
 
-/** A part of the options of `connect`. */
+/** A subset of the options of `connect`. */
 export interface Access {
   readonly tls?: { readonly ca?: string } | false
   readonly token?: string
@@ -32,11 +32,14 @@ export function addAccessOptions(command: Command): Command {
     )
 }
 
-/** Returns true if one of them says `quorates://`. */
+/** Returns true if any endpoint starts with `quorates://`. */
 export const requiresTls = (endpoints: readonly string[]): boolean =>
   endpoints.some((endpoint) => /^\s*quorates:/i.test(endpoint))
 
-/** Reads the token. It is no argument, as every user of a machine sees those. @throws UsageError for a file that cannot be read. */
+/**
+ * Reads the token from a file or the environment, because command-line arguments are visible to every user of the machine.
+ * @throws UsageError if the token file cannot be read.
+ */
 export function resolveAccess({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly string[] = []): Access {
   const token = tokenFile === undefined ? process.env['QUORATE_TOKEN'] : readTokenFile(tokenFile)
   const tls =
@@ -51,7 +54,7 @@ export function resolveAccess({ tlsCa, tokenFile }: AccessFlags, endpoints: read
   }
 }
 
-/** @throws UsageError for endpoints with a token: they would show it. */
+/** @throws UsageError if an endpoint contains a token, because other users of the machine could see it. */
 export function rejectTokenInEndpoints(endpoints: readonly string[]): void {
   if (endpoints.some((endpoint) => endpoint.includes('@')))
     throw new UsageError(
@@ -60,7 +63,7 @@ export function rejectTokenInEndpoints(endpoints: readonly string[]): void {
     )
 }
 
-/** Whoever runs nodes with that variable has said that the network is trusted. */
+/** An operator who sets this variable for the nodes has declared the network trusted, so the CLI honours it too. */
 const trustsNetwork = (): boolean =>
   /^(?:true|yes|on|1)$/i.test(process.env['QUORATE_INSECURE_NETWORK'] ?? '')
 

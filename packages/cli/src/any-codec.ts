@@ -1,13 +1,13 @@
-// Decodes what applications wrote, whichever codec they wrote it with.
+// Decodes stored values without knowing which codec the application used.
 import { type Codec, resolveCodec } from '@quorate/client'
 
 const msgpack = resolveCodec('msgpack')
 const json = resolveCodec('json')
 
 /**
- * Writes MessagePack, as a client does by default. Reads MessagePack first, then JSON. JSON text of more than one character is
- * never a whole MessagePack value: its first byte would be a small integer, with further bytes behind it. Bytes that are neither
- * stay bytes, and so does a value that cannot be printed.
+ * Encodes as MessagePack, the client's default. Decoding tries MessagePack first, then JSON. JSON text longer than one character is never
+ * valid MessagePack, because it would parse as a small integer followed by trailing bytes. A value that is in neither format, or that
+ * cannot be printed, is returned as raw bytes.
  */
 export const anyCodec: Codec = {
   encode: (value) => msgpack.encode(value),
@@ -24,10 +24,16 @@ export const anyCodec: Codec = {
   },
 }
 
-/** Printing recurses. The built-in codecs write 100 levels at most, but raw bytes and other codecs may hold any depth. */
+/**
+ * The nesting depth is limited because printing is recursive. The built-in codecs write at most 100 levels, but raw bytes and other codecs
+ * may nest to any depth.
+ */
 const DEPTH_MAX = 500
 
-/** Each part takes a byte at least. A value with more parts has references to itself, which an extension of MessagePack allows. */
+/**
+ * Each encoded element takes at least one byte, so a value with more elements than bytes must reference itself, which a MessagePack
+ * extension allows.
+ */
 function isPrintable(value: unknown, elementsMax: number): boolean {
   let elementCount = 0
   const fits = (part: unknown, depth: number): boolean => {
@@ -36,6 +42,6 @@ function isPrintable(value: unknown, elementsMax: number): boolean {
     if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return true
     return Object.values(part).every((inner) => fits(inner, depth + 1))
   }
-  // The client would take undefined for a missing key.
+  // The client would mistake undefined for a missing key.
   return value !== undefined && fits(value, 0)
 }

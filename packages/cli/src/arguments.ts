@@ -1,4 +1,5 @@
-// Parses what people type: addresses, durations, numbers, values. Refuses everything else, and names the form that is wanted.
+// Parses command-line input: addresses, durations, numbers and values. Invalid input is rejected with a message that describes the expected
+// format.
 import { messageOf } from '@quorate/runtime'
 import { limits } from '@quorate/protocol'
 import { isWildcard, parseOrigin, normalizeAddress } from '@quorate/transport'
@@ -6,10 +7,7 @@ import { InvalidArgumentError, Option } from 'commander'
 
 const defaultPort = 7400
 
-/**
- * Parses `host:port`, IPv6 hosts in brackets, into the form in which nodes compare it. Without a host it means every address of
- * the machine.
- */
+/** Parses `host:port` into the normalized form that nodes compare. IPv6 hosts must be in brackets. An empty host means all interfaces. */
 export function parseAddress(text: string): string {
   const address = tryReadAddress(text)
   if (address !== null && /^(?:\[[0-9a-f:.]+\]|[a-z0-9._-]+):\d+$/.test(address)) return address
@@ -19,7 +17,7 @@ export function parseAddress(text: string): string {
   )
 }
 
-/** Parses an address that others can dial. */
+/** Parses an address that other machines can connect to. */
 export function parseAdvertiseAddress(text: string): string {
   const address = parseAddress(text)
   if (isWildcard(address))
@@ -32,8 +30,8 @@ export function parseAdvertiseAddress(text: string): string {
 }
 
 /**
- * Parses `H:P,H:P` or `quorate://H:P,H:P`; the port may be left out (7400). Of `quorates://` the first endpoint keeps that, and of a URL with
- * a token all that is kept is an `@`.
+ * Parses `H:P,H:P` or `quorate://H:P,H:P`. The port defaults to 7400. A `quorates://` scheme is kept as a prefix of the first endpoint. A
+ * token in the URL is dropped, but its `@` is kept in that prefix as a marker.
  */
 export function parseEndpoints(text: string): string[] {
   const [, secure = '', rest = ''] = /^(?:quorate(s?):\/\/)?(.*?)\/?$/is.exec(text.trim()) ?? []
@@ -47,12 +45,12 @@ export function parseEndpoints(text: string): string[] {
   return endpoints.map((endpoint, index) => (index === 0 ? prefix + endpoint : endpoint))
 }
 
-/** Parses addresses with commas, spaces or line ends between them. */
+/** Parses addresses separated by commas, spaces or newlines. */
 export function parseAddresses(text: string): string[] {
   return splitList(text).map(parseAddress)
 }
 
-/** Parses `https://host:port,...`: the origins of web pages, as browsers write them. */
+/** Parses a list of web origins in the format that browsers send: `https://host:port,...`. */
 export function parseOrigins(text: string): string[] {
   return text.split(',').map((origin) => {
     try {
@@ -63,7 +61,7 @@ export function parseOrigins(text: string): string[] {
   })
 }
 
-/** Parses `n1=H:P,n2=H:P`: names and peer addresses of the nodes that form a cluster, the first one first. */
+/** Parses `n1=H:P,n2=H:P`, the names and peer addresses of the nodes that bootstrap a cluster. The order is preserved. */
 export function parseBootstrap(text: string): { name: string; address: string }[] {
   const nodes = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const at = part.indexOf('=')
@@ -77,7 +75,7 @@ export function parseBootstrap(text: string): { name: string; address: string }[
   return nodes
 }
 
-/** Parses `zone=a,host=h7`: where a node stands. Names become small letters, as those of `node label` do. */
+/** Parses a node's placement labels, such as `zone=a,host=h7`. Label names are lowercased, as in `node label`. */
 export function parseNodeLabels(text: string): Readonly<Record<string, string>> {
   const labels = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const [, name, value] = /^([\w./-]*\w)=([^=]+)$/.exec(part) ?? []
@@ -104,7 +102,9 @@ function splitList(text: string): string[] {
   return words
 }
 
-/** Takes a directory as it is typed. Refuses an empty name and typographic quotes, which a word processor puts in and nobody means. */
+/**
+ * Returns a path unchanged. Rejects an empty path, and a leading typographic quote, which word processors insert and users never intend.
+ */
 export function parseDirectory(text: string): string {
   if (text.trim() === '') throw new InvalidArgumentError('The path must not be empty.')
   if (/^[\u2018-\u201F]/.test(text))
@@ -112,7 +112,7 @@ export function parseDirectory(text: string): string {
   return text
 }
 
-/** Parses the name of a node. Few characters are allowed, as the name becomes part of file names and of JSON. */
+/** Parses a node name. The character set is restricted because the name appears in file names and JSON. */
 export function parseNodeName(text: string): string {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/.test(text))
     throw new InvalidArgumentError(
@@ -121,14 +121,14 @@ export function parseNodeName(text: string): string {
   return text
 }
 
-/** Parses a duration as `parseDuration` does, and 0: an answer of age 0 is the newest there is. */
+/** Like `parseDuration`, but also accepts 0. For example, a maximum age of 0 requests the latest value. */
 export const parseDurationOrZero = (text: string): number =>
   /^0(?:ms|s|m)?$/.test(text) ? 0 : parseDuration(text)
 
-/** A node that restarts is silent for some seconds, and must not lose its replicas. */
+/** A restarting node is unreachable for a few seconds, and must not lose its replicas during that time. */
 const REPLACE_AFTER_MS_MIN = 10_000
 
-/** Parses how long a node may be silent: as `parseDuration`, or 0 for ever. */
+/** Parses how long a node may be unreachable before it is replaced. Accepts a duration, or 0 for never. */
 export function parseReplaceAfter(text: string): number {
   const replaceAfterMs = parseDurationOrZero(text)
   if (replaceAfterMs > 0 && replaceAfterMs < REPLACE_AFTER_MS_MIN)
@@ -138,7 +138,7 @@ export function parseReplaceAfter(text: string): number {
   return replaceAfterMs
 }
 
-/** Parses `250ms`, `5s`, `1m` into milliseconds. Refuses a bare number: half of its readers would take it for seconds. */
+/** Parses `250ms`, `5s` or `1m` into milliseconds. A bare number is rejected because it could just as well mean seconds. */
 export function parseDuration(text: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(lowercaseUnit(text))
   const unitMs = match?.[2] === 'm' ? 60_000 : match?.[2] === 's' ? 1000 : 1
@@ -148,14 +148,14 @@ export function parseDuration(text: string): number {
   return milliseconds
 }
 
-/** Reads `10S` as ten seconds. `5M` stays as it is and is refused, as it may mean months. */
+/** Lowercases the unit, so that `10S` means ten seconds. `5M` is left unchanged and later rejected, because it could mean months. */
 function lowercaseUnit(text: string): string {
   return text.endsWith('M') ? text : text.toLowerCase()
 }
 
 /**
- * Multiplies, and rounds where only the binary fraction keeps the product from being whole: 1.1 hours are 3,960,000 ms, which
- * `1.1 * 3_600_000` is not.
+ * Multiplies, and rounds the result if it differs from an integer only by floating-point error. For example, 1.1 hours is 3,960,000 ms, but
+ * `1.1 * 3_600_000` is slightly off.
  */
 function product(count: number, unit: number): number {
   const exact = count * unit
@@ -186,7 +186,7 @@ const byteUnits: Readonly<Record<string, number>> = {
 const unitNamed = (name: string): number | undefined =>
   Object.entries(byteUnits).find(([unit]) => unit.toLowerCase() === name.toLowerCase())?.[1]
 
-/** Parses `256MiB`, `4GiB` into bytes; a bare number is bytes. 0 = no limit. */
+/** Parses a size such as `256MiB` or `4GiB` into bytes. A bare number is in bytes, and 0 means no limit. */
 export function parseBytes(text: string): number {
   const match = /^(\d+(?:\.\d+)?)([a-z]*)$/i.exec(text)
   const bytes = Number(match?.[1]) * (unitNamed(match?.[2] ?? '') ?? Number.NaN)
@@ -195,7 +195,7 @@ export function parseBytes(text: string): number {
   return bytes
 }
 
-/** As `parseBytes`, for what there has to be some of. */
+/** Like `parseBytes`, but requires at least 1 MiB. */
 export function parseMemory(text: string): number {
   const bytes = parseBytes(text)
   if (bytes < MEMORY_BYTES_MIN)
@@ -203,7 +203,7 @@ export function parseMemory(text: string): number {
   return bytes
 }
 
-/** A smaller number lacks its unit. */
+/** A smaller value most likely means that the user forgot the unit. */
 const MEMORY_BYTES_MIN = 1_048_576
 
 const rateUnits: Readonly<Record<string, number>> = {
@@ -217,7 +217,7 @@ const rateUnits: Readonly<Record<string, number>> = {
   gi: 1_073_741_824,
 }
 
-/** Parses `50MB`, `50mb/s`, `50MiB` into whole bytes a second; a bare number is bytes. 0 = no limit. */
+/** Parses `50MB`, `50mb/s` or `50MiB` into whole bytes per second. A bare number is in bytes, and 0 means no limit. */
 export function parseRate(text: string): number {
   const match = /^(\d+(?:\.\d+)?)\s*([kmg]?i?)b?(?:\/s|ps)?$/i.exec(text.trim())
   const bytes = Math.round(Number(match?.[1]) * (rateUnits[match?.[2]?.toLowerCase() ?? ''] ?? Number.NaN))
@@ -226,7 +226,7 @@ export function parseRate(text: string): number {
   return bytes
 }
 
-/** Parses how many copies there are of each shard. */
+/** Parses the number of replicas per shard. */
 export function parseCopies(text: string): 1 | 3 | 5 {
   const copies = [1, 3, 5] as const
   const count = copies.find((one) => String(one) === text.trim())
@@ -234,13 +234,13 @@ export function parseCopies(text: string): 1 | 3 | 5 {
   throw new InvalidArgumentError('Expected 1, 3 or 5. An even number of copies adds no fault tolerance.')
 }
 
-/** Formats bytes for `parseBytes`, in the largest unit of which they are a whole number. */
+/** Formats a size in the largest unit that divides it evenly. `parseBytes` accepts the result. */
 export function formatBytes(bytes: number): string {
   const unit = Object.entries(byteUnits).findLast(([, size]) => bytes > 0 && bytes % size === 0)
   return unit === undefined ? String(bytes) : `${bytes / unit[1]}${unit[0]}`
 }
 
-/** Makes a parser for one of a few words, in any letter case. */
+/** Returns a case-insensitive parser for a fixed set of choices. */
 export function parseChoice<Word extends string>(words: readonly Word[]): (text: string) => Word {
   return (text) => {
     const chosen = words.find((word) => word === text.toLowerCase())
@@ -249,12 +249,12 @@ export function parseChoice<Word extends string>(words: readonly Word[]): (text:
   }
 }
 
-/** Makes an option that takes one of a few words. */
+/** Creates an option that accepts a fixed set of choices. */
 export function choiceOption(flags: string, description: string, words: readonly string[]): Option {
   return new Option(flags, description).choices([...words]).argParser(parseChoice(words))
 }
 
-/** Makes a parser for integers within a range. */
+/** Returns a parser for integers from `min` to `max`, inclusive. */
 export function integerBetween(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -265,9 +265,8 @@ export function integerBetween(min: number, max: number): (text: string) => numb
 }
 
 /**
- * Parses the value that `set KEY VALUE` stores: a safe integer in its canonical spelling becomes an integer, so that `incr` works
- * after it; all else is a string. `007`, `+5`, `-0` and `1e3` are strings: as integers they would not come back as they were
- * typed.
+ * Parses the value of `set KEY VALUE`. A safe integer in canonical form is stored as an integer, so that `incr` works on it. Anything else
+ * is a string, including `007`, `+5`, `-0` and `1e3`, which would not round-trip as integers.
  */
 export function parseValue(text: string): string | number {
   const integer = /^(?:0|-?[1-9]\d*)$/.test(text) ? Number(text) : Number.NaN

@@ -1,7 +1,7 @@
-// The path of the launcher, and command lines that a shell reads back as they were meant.
+// The path of the launcher script, and shell quoting for command lines.
 import { fileURLToPath } from 'node:url'
 
-/** `bin/quorate.js` of this package; the same path from `src` and from `dist`. */
+/** This package's `bin/quorate.js`. The relative path works from both `src` and `dist`. */
 export const binPath: string = fileURLToPath(new URL('../bin/quorate.js', import.meta.url))
 
 export function shellCommand(args: readonly string[]): string {

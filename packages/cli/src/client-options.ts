@@ -1,4 +1,4 @@
-// The options that every command of a client has, and the life of its connection.
+// The options common to all client commands, and the lifecycle of a command's connection.
 import { limits, QuorateError } from '@quorate/protocol'
 import { Command, Option } from 'commander'
 import { type AccessFlags, resolveAccess, addAccessOptions, rejectTokenInEndpoints } from './access.ts'
@@ -18,7 +18,7 @@ export interface OutputOptions {
 
 export interface ClientOptions extends OutputOptions, AccessFlags {
   readonly endpoints: readonly string[]
-  /** Milliseconds. */
+  /** The timeout in ms. */
   readonly timeout: number
 }
 
@@ -27,7 +27,7 @@ export function addClientOptions(command: Command): Command {
     .addOption(
       new Option('--endpoints <list>', 'nodes to contact, as host:port,...; one reachable node is enough')
         .env('QUORATE_ENDPOINTS')
-        // All three nodes, as any of them may be down.
+        // Default to all three dev nodes, because any of them may be down.
         .default(clientAddresses(devDefaults), 'the quorate dev nodes')
         .argParser(parseEndpoints),
     )
@@ -60,8 +60,8 @@ export function addOutputOption(command: Command): Command {
 }
 
 /**
- * Lets the options of clients stand before the name of a command too: `quorate -o json get k`. The command parses their texts as
- * its own options; an option behind its name outranks one before it.
+ * Allows client options before the command name, as in `quorate -o json get k`. Their raw values are passed to the command, which parses
+ * them as its own. An option after the command name takes precedence.
  */
 export function addGlobalOptions(program: Command): void {
   const options = addClientOptions(new Command()).options.map(
@@ -79,15 +79,15 @@ export function addGlobalOptions(program: Command): void {
   })
 }
 
-/** Returns whether to paint what goes to standard output. */
+/** Returns whether standard output should be colorized. */
 export function useStdoutColor({ screen }: CliContext, { color }: OutputOptions): boolean {
   return useColor(color, screen.outIsTerminal)
 }
 
-/** A person who waits for longer than this may wonder whether anything happens. */
+/** Progress is shown after this delay, before the user starts to wonder whether the command has hung. */
 const progressDelayMs = 1000
 
-/** Connects. Shows progress if that takes long; an error says what kept it from connecting. */
+/** Connects to the cluster, showing progress if it takes long. On failure, the error explains the cause. */
 export async function openCache(
   context: CliContext,
   options: ClientOptions,
@@ -118,7 +118,7 @@ export async function openCache(
   }
 }
 
-/** Connects, runs one operation, closes. Prints a failure and turns it into the exit code. */
+/** Connects, runs one operation and closes the connection. An error is printed and converted to an exit code. */
 export async function withCache(
   context: CliContext,
   options: ClientOptions,

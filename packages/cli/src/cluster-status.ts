@@ -1,9 +1,9 @@
-// Lists what the nodes of a cluster report of themselves, and sums it up for each shard.
+// Lists the status reports of a cluster's nodes and summarises them per shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { assessGroups } from '@quorate/protocol'
 
-/** Stands in the list for a node that did not answer. */
+/** A placeholder for a node that did not respond. */
 export interface UnreachableNode {
   readonly id: string
   readonly clientAddress: string
@@ -16,7 +16,7 @@ export interface UnreachableNode {
 
 export type ListedNode = NodeStatus | UnreachableNode
 
-/** Lists the nodes in the order of their names, `n2` before `n10`. */
+/** Lists the nodes in natural name order, so `n2` comes before `n10`. */
 export function listNodes(reports: readonly NodeReport[]): ListedNode[] {
   return reports.map(listNode).toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }))
 }
@@ -27,7 +27,7 @@ function listNode({ name, clientAddress, status, error }: NodeReport): ListedNod
   return { id: name, clientAddress, state: 'unreachable', error: reason, pid: null, shards: [] }
 }
 
-/** Checks the fields that this package uses: the client passes on a node's report unchecked. */
+/** Validates the fields that this package uses, because the client does not validate a node's report. */
 function isNodeStatus(status: object): status is NodeStatus {
   return (
     'id' in status &&
@@ -45,10 +45,10 @@ export interface ShardSummary {
   readonly leader: string | null
   readonly term: number
   readonly commitIndex: number
-  /** How many entries the slowest replica is behind. */
+  /** The slowest replica's lag, in log entries. */
   readonly lagMax: number
   readonly keys: number
-  /** As the leader counts them; without a leader, as the first replica does. */
+  /** As reported by the leader, or else by the first replica. */
   readonly bytes: number
   readonly hits: number
   readonly misses: number
@@ -57,13 +57,13 @@ export interface ShardSummary {
   readonly lastVersion: number
   readonly slots: number
   readonly replicas: number
-  /** Stopped and condemned replicas, with the reasons. */
+  /** Stopped and `condemned` replicas, with the reasons. */
   readonly failing: readonly string[]
 }
 
 /**
- * Returns one line per group that any node hosts, the meta group first. With a map it also lists the map's groups that no
- * answering node hosts: nobody serves those.
+ * Returns one summary per group that any node hosts, starting with the meta group. Given a map, it also includes groups that no reachable
+ * node hosts, which are therefore unavailable.
  */
 export function summariseShards(
   nodes: readonly ListedNode[],
@@ -86,7 +86,7 @@ export function summariseShards(
   })
 }
 
-/** Fills in 0 for what a node of an older version does not report. */
+/** Uses 0 for fields that older nodes do not report. */
 function contentOf(
   shard: Partial<ShardStatus> | undefined,
 ): Pick<

@@ -1,4 +1,4 @@
-// Tables of nodes and shards for people; faults are red.
+// Human-readable tables of nodes and shards, with faults in red.
 import type { ListedNode, ShardSummary } from './cluster-status.ts'
 import type { Screen } from './context.ts'
 import { type Cell, fitColumns, formatTable } from './table.ts'
@@ -8,7 +8,7 @@ export function shardName(group: number): string {
 }
 
 export function nodeTable(nodes: readonly ListedNode[], color: boolean): string {
-  // During an upgrade people want to see who is done. Otherwise the column would say the same in each line.
+  // Show the VERSION column only if versions differ, so that users can follow an upgrade. Otherwise every row would be the same.
   const versions = nodes.map((node) => (node.state === 'unreachable' ? null : (node.version ?? 'older')))
   const isMixed = new Set(versions.filter((version) => version !== null)).size > 1
   const rows = nodes.map((node, index): Cell[] => [
@@ -39,5 +39,5 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
 
 const shardHead =
   'SHARD LEADER TERM COMMIT LAG KEYS BYTES HITS MISSES EVICTED EXPIRED REPLICAS FAILING'.split(' ')
-/** Columns that a narrow terminal does not show, the first one to go first. */
+/** Columns to drop on a narrow terminal, in the order in which they are dropped. */
 const optionalColumns = 'EXPIRED EVICTED MISSES HITS BYTES COMMIT TERM'.split(' ')

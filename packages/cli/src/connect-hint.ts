@@ -1,10 +1,11 @@
-// Names the flag to add or to remove when a node turns a command away. The client's own hints name options of `connect`.
+// Suggests which CLI flag to add or remove when a node rejects a connection. The client library's own hints refer to `connect` options
+// instead.
 import type { AccessFlags } from './access.ts'
 
 const CA = '--tls-ca (or QUORATE_TLS_CA)'
 const TOKEN = '--token-file (or QUORATE_TOKEN)'
 
-/** Takes the text of a failure, because TLS, HTTP and the nodes give these reasons only as text. Returns null for any other reason. */
+/** Matches on the error message, because TLS, HTTP and the nodes report these causes only as text. Returns null if no hint applies. */
 export function connectHint(reason: string, { tlsCa, tokenFile }: AccessFlags): string | null {
   const token = tokenFile === undefined ? 'QUORATE_TOKEN' : `--token-file ${tokenFile}`
   const hints: readonly (readonly [RegExp, string])[] = [

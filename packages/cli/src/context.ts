@@ -1,4 +1,4 @@
-// What a command may touch: the terminal, a way to reach a cluster, and the signal to stop.
+// The environment that a command runs in: terminal I/O, a way to connect to a cluster, and the abort signal.
 import type {
   Admin,
   CodecName,
@@ -24,37 +24,37 @@ import type { ExitCode } from './exit-code.ts'
 import type { Launch } from './process-tuning.ts'
 
 export interface CliContext {
-  /** Prints answers, as given, without adding a line end. */
+  /** Writes text to standard output without adding a newline. */
   readonly out: (text: string) => void
-  /** As `out`, for what is no text. */
+  /** Like `out`, but for binary data. */
   readonly outBytes: (bytes: Uint8Array) => void
-  /** Resolves when all output has been passed on; false if the reader has closed the pipe. */
+  /** Resolves once all output has been flushed. The result is false if the reader has closed the pipe. */
   readonly drainOutput: () => Promise<boolean>
   /** Prints progress, warnings and failures. */
   readonly err: (text: string) => void
-  /** Asks the person at the terminal. Resolves with the answer; with null if there is none, as after Ctrl-C. */
+  /** Prompts the user on the terminal. Resolves with the answer, or with null if there is none, for example after Ctrl-C. */
   readonly prompt: (message: string) => Promise<string | null>
-  /** Resolves with all of standard input; with a little more than `bytesMax` if there is more. */
+  /** Resolves with all of standard input, but stops reading as soon as it exceeds `bytesMax`. */
   readonly input: (bytesMax: number) => Promise<Uint8Array>
-  /** Returns standard input as it comes. */
+  /** Streams standard input in chunks. */
   readonly inputChunks: () => AsyncIterable<Uint8Array>
   /** Aborted by the first Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal
   readonly screen: Screen
   readonly launch: Launch
-  /** Values are decoded whatever codec wrote them, unless `codec` names one. */
+  /** Connects to a cluster. Unless `codec` is given, the codec of each value is detected automatically. */
   readonly connect: (
     endpoints: readonly string[],
     options: CallOptions & Access & CodecChoice,
   ) => Promise<Cache>
 }
 
-/** What the three streams are, as some output is for people only. */
+/** Describes which standard streams are terminals, because some output is only meant for interactive use. */
 export interface Screen {
   readonly inIsTerminal: boolean
   readonly outIsTerminal: boolean
   readonly errIsTerminal: boolean
-  /** Size of the terminal; 80 and 24 without one. */
+  /** The terminal size, or 80 by 24 if there is no terminal. */
   readonly columns: number
   readonly rows: number
 }
@@ -64,7 +64,7 @@ export interface CodecChoice {
 }
 
 export interface CallOptions {
-  /** Milliseconds for the whole operation, retries included. */
+  /** The timeout for the whole operation in ms, including retries. */
   readonly timeout: number
   readonly signal: AbortSignal
 }
@@ -116,5 +116,5 @@ export interface WriteCondition {
   readonly ifPresent?: boolean
 }
 
-/** Adds a command to the program; `finish` tells the exit code of the one that ran. */
+/** Adds a command to the program. The command calls `finish` to report its exit code. */
 export type AddCommand = (program: Command, context: CliContext, finish: (code: ExitCode) => void) => void

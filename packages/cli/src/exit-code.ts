@@ -11,17 +11,17 @@ export const exitCodes = {
   usage: 2,
   /** The key is missing, the condition is false, or the plan is stale. */
   notFound: 3,
-  /** No serving node answers, the node that is needed does not, or you are not allowed. */
+  /** No serving node is reachable, a required node is unreachable, or access is denied. */
   cannotConnect: 4,
   /** `status`, `health` or `doctor` found a problem. */
   unhealthy: 5,
-  /** The write may have happened, or its answer could not be printed, for example to a full disk. */
+  /** The write may have happened, or its result could not be printed, for example to a full disk. */
   unknown: 6,
   /** `serve` halted, or can never start with this directory. Investigate before you restart it. */
   needsCare: 7,
   /** `rebalance plan` or `--dry-run` found something to change. */
   changes: 10,
-  /** `lock` did not run its command, because another program held the lock. If the command runs, `lock` exits as the command does. */
+  /** `lock` did not run its command, because another program held the lock. If the command runs, `lock` returns its exit code. */
   lockHeld: 75,
   /** `lock` lost its lock, and has stopped the command. */
   lockLost: 76,
@@ -35,7 +35,7 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
 
-/** A failure that comes with advice. */
+/** An error with a hint on how to fix it. */
 export class HintedError extends Error {
   readonly hint: string | undefined
   constructor(message: string, hint?: string) {
@@ -44,7 +44,7 @@ export class HintedError extends Error {
   }
 }
 
-/** A mistake in what was typed. */
+/** An error in the user's input. */
 export class UsageError extends HintedError {
   override readonly name = 'UsageError'
 }
@@ -65,8 +65,8 @@ const usageErrorCodes: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /**
- * Turns an error that kept a client from connecting into a failure to connect. Whatever the other side said, it is no node of a
- * serving cluster. Mistakes of usage and Ctrl-C stay what they are.
+ * Converts an error thrown while connecting into a connection failure. Whatever the endpoint replied, it is not a node of a serving
+ * cluster. Usage errors and Ctrl-C are returned unchanged.
  */
 export function connectFailure(error: unknown, advice: string | null = null): unknown {
   if (!(error instanceof QuorateError) || usageErrorCodes.has(error.code) || error.code === 'ABORTED')
@@ -80,7 +80,10 @@ export function connectFailure(error: unknown, advice: string | null = null): un
   )
 }
 
-/** Returns the exit code of a failure. An unknown outcome outranks its cause, because only the caller can decide what to do about it. */
+/**
+ * Returns the exit code for an error. An unknown outcome takes precedence over its cause, because only the caller can decide how to handle
+ * a write that may have happened.
+ */
 export function exitCodeOf(error: unknown): ExitCode {
   if (error instanceof UsageError) return exitCodes.usage
   // Commander throws for `--help` and `--version` too, with exit code 0.

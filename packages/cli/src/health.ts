@@ -1,4 +1,4 @@
-// Judges whether all is well with a cluster, check by check.
+// Evaluates a cluster's health as a list of checks.
 import type { ShardMap } from '@quorate/client'
 import type { HealthCheck } from '@quorate/protocol'
 import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
@@ -12,7 +12,7 @@ export interface Health {
   readonly checks: readonly HealthCheck[]
 }
 
-/** Judges the nodes, and every group that a node reports or the map names. */
+/** Checks each node, and each group that is reported by a node or listed in the map. */
 export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): Health {
   const shards = summariseShards(nodes, map)
   const served = shards.every(({ leader }) => leader !== null)
@@ -36,7 +36,7 @@ function nodeCheck(node: ListedNode): HealthCheck {
   return { name, ok: true, detail: node.clientAddress }
 }
 
-/** `hosts`: how many nodes host the group by the map. The summary lacks nodes that do not answer. */
+/** `hosts` is the number of replicas according to the map, whereas `shard` only covers nodes that responded. */
 function shardCheck(shard: ShardSummary, hosts: number): HealthCheck {
   const name = `shard ${shardName(shard.group)}`
   if (shard.replicas === 0) return { name, ok: false, detail: 'no reachable node hosts it' }

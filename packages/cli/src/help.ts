@@ -1,4 +1,4 @@
-// Formats the examples below the help of a command.
+// Formats the examples at the end of a command's help.
 
 /** Formats pairs of a command line and its purpose. */
 export function examples(...lines: readonly (readonly [command: string, purpose: string])[]): string {

@@ -1,3 +1,3 @@
-// The command line `quorate`. The launcher in bin/ calls `main`; tests call `run` with a terminal and a cache of their own.
+// The `quorate` CLI. The launcher in bin/ calls `main`, and tests call `run` with their own terminal and cache.
 export { main } from './main.ts'
 export { type CliContext, run } from './run.ts'

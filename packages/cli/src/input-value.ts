@@ -1,19 +1,19 @@
-// Reads a value from standard input, as `quorate set KEY -` takes it: text in any form of Unicode, or bytes.
+// Reads the value for `quorate set KEY -` from standard input, either as Unicode text or as bytes.
 import { isUtf8 } from 'node:buffer'
 import { limits } from '@quorate/protocol'
 import type { CliContext } from './context.ts'
 import { UsageError } from './exit-code.ts'
 
-/** The longest value has twice as many bytes in UTF-16, and a byte-order mark and a line end beside it. */
+/** Allows for the largest value in UTF-16, which doubles its size, plus a byte-order mark and a line ending. */
 const INPUT_BYTES_MAX = 2 * limits.valueBytes + 8
 
 /**
- * Resolves with the text without its last line end, as `get` prints one behind it, or with the bytes if they are no text.
- * @throws UsageError if there is nothing, or more than any value may have.
+ * Resolves with the text, or with the raw bytes if the input is binary. One trailing newline is stripped, because `get` appends one.
+ * @throws UsageError if the input is empty or exceeds the maximum value size.
  */
 export async function readInputValue({ input }: Pick<CliContext, 'input'>): Promise<string | Uint8Array> {
   const bytes = await input(INPUT_BYTES_MAX)
-  // A pipe whose first command failed is empty. That must not replace what is there.
+  // A pipe is empty if the upstream command failed, and that must not overwrite the existing value.
   if (bytes.length === 0)
     throw new UsageError(
       'standard input is empty: nothing was done',
@@ -24,7 +24,10 @@ export async function readInputValue({ input }: Pick<CliContext, 'input'>): Prom
   return textOf(bytes)?.replace(/\r?\n$/, '') ?? bytes
 }
 
-/** Returns null for bytes that are no text. A NUL is in no text file, but in many others whose bytes happen to be valid. */
+/**
+ * Returns null for binary data. A NUL byte marks the data as binary even if it happens to be valid UTF-8, because text files never contain
+ * one.
+ */
 function textOf(bytes: Uint8Array): string | null {
   const [first, second] = bytes
   const isMarked = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)
@@ -32,7 +35,7 @@ function textOf(bytes: Uint8Array): string | null {
   return isUtf8(bytes) && !bytes.includes(0) ? decoded(bytes, 'utf-8') : null
 }
 
-/** Drops the byte-order mark. */
+/** Decodes text and strips the byte-order mark. Returns null if the bytes are invalid. */
 function decoded(bytes: Uint8Array, encoding: string): string | null {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)

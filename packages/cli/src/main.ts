@@ -1,4 +1,4 @@
-// The process: the real terminal, the real client, and the exit code.
+// The process entry point, which wires up the real terminal and client and sets the exit code.
 import { once, setMaxListeners } from 'node:events'
 import process from 'node:process'
 import { createInterface } from 'node:readline/promises'
@@ -14,24 +14,24 @@ import { runWatchdog } from './lock/watchdog.ts'
 import type { Launch } from './process-tuning.ts'
 import { run } from './run.ts'
 
-/** Runs the command line and ends the process with its exit code. */
+/** Runs the CLI and exits the process with the command's exit code. */
 export async function main(args: readonly string[], launch: Launch = { threadsBefore: null }): Promise<void> {
   const interruption = new AbortController()
-  // Every operation listens to this signal, and there may be thousands at once: no warning of a leak.
+  // Disable the listener leak warning, because thousands of concurrent operations may listen to this signal.
   setMaxListeners(0, interruption.signal)
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interruption.abort())
   let outFailure: NodeJS.ErrnoException | null = null
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     outFailure ??= error
   })
-  // A node goes on if its log cannot be written (the disk is full, or the reader is gone).
+  // A node keeps running if its log cannot be written, for example because the disk is full or the reader has exited.
   process.stderr.on('error', () => undefined)
   const code = await start(args, {
     launch,
     out: (text) => process.stdout.write(text),
     outBytes: (bytes) => process.stdout.write(bytes),
     drainOutput: async () => {
-      // The wait fails if the pipe breaks, which the return value then tells.
+      // Waiting for `drain` rejects if the pipe breaks, which the return value then reports.
       if (outFailure === null && process.stdout.writableNeedDrain)
         await once(process.stdout, 'drain').catch(() => undefined)
       return outFailure === null
@@ -45,7 +45,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
       inIsTerminal: isatty(0),
       outIsTerminal: isatty(1),
       errIsTerminal: isatty(2),
-      // The size of a terminal may change, or be unknown.
+      // These are getters because a terminal can be resized. Its size may also be unknown.
       get columns() {
         return process.stdout.columns > 0 ? process.stdout.columns : 80
       },
@@ -53,13 +53,13 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
         return process.stdout.rows > 0 ? process.stdout.rows : 24
       },
     },
-    // Each call brings its own signal. Connecting has only a deadline, after which it gives up by itself.
+    // No abort signal is added at this level: each operation passes its own, and connecting is bounded only by its timeout.
     connect: (endpoints, options) => connect(endpoints, { codec: anyCodec, ...options }),
   })
   process.exitCode = code
-  // Output leaves first. Sockets that are still open then are needed by nobody.
+  // Flush standard output before exiting. Sockets that are still open after that are no longer needed.
   if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve))
-  // The stream reports its error in a later turn.
+  // Wait one event loop turn, because the stream reports write errors asynchronously.
   await new Promise((resolve) => setImmediate(resolve))
   const end = exitCodeAfterOutput(code, outFailure)
   if (end !== code) process.stderr.write(`error: cannot write to standard output: ${String(outFailure)}\n`)
@@ -72,7 +72,7 @@ function start(args: readonly string[], context: CliContext): Promise<ExitCode> 
   return run(args, context)
 }
 
-/** Reads one line from standard input. Without `terminal`, Ctrl-C stays a signal, which ends the command as ever. */
+/** Reads one line from standard input. With `terminal: false`, Ctrl-C still raises SIGINT and aborts the command as usual. */
 async function prompt(message: string, signal: AbortSignal): Promise<string | null> {
   const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false })
   const ended = once(lines, 'close').then(() => null)
@@ -98,8 +98,8 @@ async function readInput(bytesMax: number, signal: AbortSignal): Promise<Uint8Ar
 }
 
 /**
- * Decides the exit code if output failed. After `quorate status | head` the reader has seen enough, and nothing is wrong. A full
- * disk has lost the answer: the operation may have happened, so its outcome counts as unknown.
+ * Adjusts the exit code if writing the output failed. A closed pipe, as in `quorate status | head`, is not an error. Other failures, such
+ * as a full disk, lose the result of an operation that may have happened, so the outcome is reported as unknown.
  */
 function exitCodeAfterOutput(code: ExitCode, failure: NodeJS.ErrnoException | null): ExitCode {
   const isLost = failure !== null && failure.code !== 'EPIPE'

@@ -1,4 +1,4 @@
-// The slots that move from shard to shard right now, for `quorate status` and `quorate top`.
+// Reports the slot moves in progress, for `quorate status` and `quorate top`.
 import type { SlotMoveStatus } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import type { ListedNode } from './cluster-status.ts'
@@ -8,12 +8,12 @@ import { type Cell, formatTable } from './table.ts'
 
 export interface MovingSlots {
   readonly moves: readonly SlotMoveStatus[]
-  /** Slots still to move. Like `done`, null if the cluster does not show its plan. */
+  /** Slots still to move. Like `done`, null if the cluster plan cannot be read. */
   readonly left: number | null
   readonly done: number | null
 }
 
-/** Returns null while nothing moves. */
+/** Returns null if no slots are moving. */
 export async function movingSlots(
   nodes: readonly ListedNode[],
   cache: Cache,
@@ -21,12 +21,12 @@ export async function movingSlots(
 ): Promise<MovingSlots | null> {
   const moves = movesOf(nodes)
   if (moves.length === 0) return null
-  // Many clusters keep administration to their own machines. The moves alone say enough then.
+  // Many clusters allow admin requests only from their own machines. If the request fails, show the moves without the totals.
   const view = await cache.admin.view(call).catch(() => null)
   return { moves, left: view?.slots?.left ?? null, done: view?.slots?.done ?? null }
 }
 
-/** Nodes hear of moves one after the other. The node that leads the meta group knows first. */
+/** Prefers the report of the meta group's leader, because it learns about moves before the other nodes. */
 function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
   const reporting = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
   return (reporting.find(leadsMeta) ?? reporting[0])?.slotMoves ?? []
@@ -35,7 +35,7 @@ function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
 const leadsMeta = ({ shards }: ListedNode): boolean =>
   shards.some(({ group, role }) => group === META_GROUP && role === 'leader')
 
-/** Draws how far all of it is, and a line for each move. Empty if nothing moves. */
+/** Formats one row per move and the overall progress. Returns an empty string if no slots are moving. */
 export function movingSlotsTable(moving: MovingSlots | null, color: boolean): string {
   if (moving === null) return ''
   const { moves, left, done } = moving

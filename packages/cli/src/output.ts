@@ -1,5 +1,5 @@
-// Prints answers and failures, as tables for people and in forms for programs. `npm run fix` lists the fields of everything that commands
-// print as JSON in docs/operations/json.md. An answer is named after its file in commands/, or by a tag `@json` around the call.
+// Prints results and errors, as tables or in machine-readable formats. `npm run fix` documents the fields of all JSON output in
+// docs/operations/json.md. Each result is listed under the name of its file in commands/, or under the name in an enclosing `@json` tag.
 import { isUtf8 } from 'node:buffer'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
@@ -16,15 +16,15 @@ interface OutputContext {
   readonly screen: Pick<Screen, 'outIsTerminal'>
 }
 
-/** Prints one answer. The table may be empty. */
+/** Prints a single result. The table may be empty. */
 export async function printOne(
   context: OutputContext,
   { output }: { readonly output: OutputFormat },
   answer: {
     readonly record: Readonly<Record<string, unknown>>
-    /** Must hold no character that a terminal would obey. */
+    /** The table output, in which terminal control characters must already be escaped. */
     readonly table: string
-    /** What `-o name` prints: the name of what was found or changed; null if there was none. */
+    /** The output for `-o name`: the name of the item that was found or changed, or null if there was none. */
     readonly name: string | null
   },
 ): Promise<void> {
@@ -41,7 +41,7 @@ export async function printOne(
   }
 }
 
-/** Reports a miss at a terminal, as a person may take silence for success. */
+/** Reports a missing key on a terminal, because a user might mistake empty output for success. */
 export function reportMiss(
   { err, screen }: Pick<CliContext, 'err' | 'screen'>,
   { output }: { readonly output: OutputFormat },
@@ -50,7 +50,7 @@ export function reportMiss(
   if (output === 'table' && screen.errIsTerminal) err(`no such key: ${escapeLine(key)}\n`)
 }
 
-/** Prints many answers of a kind: `json` is one array on one line, `jsonl` one line each. */
+/** Prints a list of results. `json` prints a single-line array, and `jsonl` prints one line per record. */
 export async function printList(
   context: OutputContext,
   { output }: { readonly output: OutputFormat },
@@ -74,12 +74,12 @@ export async function printList(
   }
 }
 
-/** Formats a name for `-o name`: as it is, or on a terminal with control characters escaped. */
+/** Formats a name for `-o name`. Control characters are escaped only on a terminal. */
 export function nameLine({ screen }: Pick<OutputContext, 'screen'>, name: string): string {
   return `${screen.outIsTerminal ? escapeLine(name) : name}\n`
 }
 
-/** Returns a key as text: one that is no UTF-8 as `0x` and its digits. */
+/** Returns a key as text. A key that is not valid UTF-8 is shown in hex with a `0x` prefix. */
 export const keyName = (key: string | Uint8Array): string =>
   typeof key === 'string'
     ? key
@@ -88,29 +88,31 @@ export const keyName = (key: string | Uint8Array): string =>
       : `0x${Buffer.from(key).toString('hex')}`
 
 /**
- * Formats one line of JSON. Bytes are `{ "base64": ... }`. Integers beyond 2^53, NaN and infinities are strings, as JSON has none of them.
+ * Formats a value as one line of JSON. Bytes become `{ "base64": ... }`. Integers beyond 2^53, NaN and infinities become strings, because
+ * JSON cannot represent them.
  */
 export function toJson(value: unknown): string {
   const json = JSON.stringify(value, function (this: Record<string, unknown>, key, field: unknown) {
     if (typeof field === 'bigint' || (typeof field === 'number' && !Number.isFinite(field)))
       return String(field)
-    // `Buffer.toJSON` has already made `{ type, data }` of `field`, which a stored object may look like too. Its holder has the original.
+    // Read the original value from the parent object. `Buffer.toJSON` has already turned `field` into `{ type, data }`, which is
+    // indistinguishable from a stored object of that shape.
     const original = this[key]
     return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : field
   })
   return escapeJson(json)
 }
 
-/** Formats what `toJson` would give as YAML. */
+/** Formats the same data as `toJson`, but as YAML. */
 export const toYaml = (value: unknown): Promise<string> => jsonToYaml(toJson(value))
 
-/** Only this function loads the library for YAML. */
+/** The YAML library is imported lazily, so other output formats do not load it. */
 export async function jsonToYaml(json: string): Promise<string> {
   const { Document, visit } = await import('yaml')
   const document = new Document(JSON.parse(json))
   visit(document, {
     Scalar: (_, scalar) => {
-      // YAML knows escapes only between double quotes.
+      // YAML supports escape sequences only in double-quoted strings.
       if (typeof scalar.value === 'string' && escapeJson(scalar.value) !== scalar.value)
         scalar.type = 'QUOTE_DOUBLE'
     },
@@ -118,7 +120,7 @@ export async function jsonToYaml(json: string): Promise<string> {
   return escapeJson(document.toString({ lineWidth: 0 }))
 }
 
-/** Formats a value for `get`: a string bare, so that it can be piped; anything else as JSON. */
+/** Formats a value for `get`. Strings are printed without quotes, so that they can be piped, and other values as JSON. */
 export function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : toJson(value)
 }

@@ -1,4 +1,4 @@
-// Shows a person how far something is, on one line of a terminal; shows nothing elsewhere.
+// Shows progress on a single, updating terminal line. Nothing is shown without a terminal.
 import type { CliContext } from './context.ts'
 import { escapeLine } from './escape-controls.ts'
 
@@ -10,7 +10,7 @@ export interface Progress {
   end(): void
 }
 
-/** Shows what `line` returns, again and again, on standard error if that is a terminal; shows nothing for the first `afterMs`. */
+/** Repeatedly draws the result of `line` on standard error, if that is a terminal. Nothing is shown during the first `afterMs`. */
 export function showProgress({ err, screen }: CliContext, line: () => string, afterMs: number = 0): Progress {
   if (!screen.errIsTerminal) return { end: () => undefined }
   const start = performance.now()

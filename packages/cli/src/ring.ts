@@ -1,4 +1,4 @@
-// Lists which slots belong to which shard, as runs of slots.
+// Lists the slot ranges that each shard owns.
 import type { ShardMap } from '@quorate/client'
 
 export interface SlotRange {
@@ -32,7 +32,7 @@ export function shardSlots(map: ShardMap): ShardSlots[] {
     .map(([shard, slots]) => ({ shard, slots, nodes: nodesOf(map, shard) }))
 }
 
-/** Returns the names of the nodes that host a group. A node that the map does not name appears by the id of its directory. */
+/** Returns the names of the nodes that host a group. A node that has no name in the map is shown by its directory id. */
 export function nodesOf(map: ShardMap, group: number): string[] {
   const names = new Map(map.nodes.map(({ dirId, name }) => [dirId, name]))
   const replicas = map.groups.find((one) => one.group === group)?.replicas ?? []

@@ -1,4 +1,4 @@
-// The program with all its commands. A mistake in typing becomes exit code 2.
+// Assembles and runs the CLI program. Usage errors result in exit code 2.
 import process from 'node:process'
 import { buildVersion } from '@quorate/runtime'
 import { Command, CommanderError } from 'commander'
@@ -82,7 +82,7 @@ const reading = [
 ]
 const changing = [addNode, addRebalance, addShard, addToken, addRecover]
 const setUp = 'Setting up:'
-/** The headings of `--help`, in its order. */
+/** The commands grouped by their `--help` heading, in display order. */
 const groups: Readonly<Record<string, readonly AddCommand[]>> = {
   [setUp]: running,
   'Working with data:': data,
@@ -115,7 +115,7 @@ export async function createProgram(
   finish: (code: ExitCode) => void,
 ): Promise<Command> {
   const serviceVariables = normalizeEnvironment(process.env)
-  // Commands inherit the settings of output and exit only if they are added after them.
+  // Configure output and exit handling first, because commands only inherit settings made before they are added.
   const program = new Command('quorate')
     .description('a cache that is never wrong: sharded, Raft-replicated, linearizable')
     .version(buildVersion)

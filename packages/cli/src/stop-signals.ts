@@ -1,16 +1,18 @@
 // Handles Ctrl-C, SIGTERM and a closed terminal for commands that run until they are stopped.
 
-/** Through npm one Ctrl-C arrives twice, 3 ms apart, so a signal that follows sooner than this is the same one. */
+/** Signals within this interval are treated as one, because under npm a single Ctrl-C arrives twice, 3 ms apart. */
 const repeatMs = 1000
 
 export interface StopHandlers {
-  /** Called at the first signal: end in order. */
+  /** Called on the first signal, to stop gracefully. */
   readonly stop: (signal: NodeJS.Signals) => void
-  /** Called at a further Ctrl-C, at least a second later: end now. */
+  /** Called on another Ctrl-C at least a second later, to exit immediately. */
   readonly force: () => void
-  /** Called at a further SIGTERM, at least a second later: end in order, but wait for nobody. */
+  /** Called on another SIGTERM at least a second later, to stop gracefully but without waiting for other nodes. */
   readonly fastStop?: () => void
-  /** Called at SIGHUP, which comes when a terminal is closed. Without it SIGHUP ends the command in order, as SIGTERM does. */
+  /**
+   * Called on SIGHUP, which is sent when a terminal closes. If this handler is omitted, SIGHUP stops the command gracefully like SIGTERM.
+   */
   readonly onHangup?: () => void
 }
 

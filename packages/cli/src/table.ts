@@ -1,9 +1,9 @@
-// Tables for people, with padded columns, cut to the width of a terminal.
+// Formats human-readable tables with padded columns that fit the terminal width.
 import { colorize, type Style } from './color.ts'
 import type { Screen } from './context.ts'
 import { escapeLine } from './escape-controls.ts'
 
-/** A cell with its style, which shows only with colours. */
+/** A cell with a style, which is applied only if colours are enabled. */
 interface StyledCell {
   readonly text: string
   readonly style: Style | null
@@ -16,7 +16,7 @@ const textOf = (cell: Cell): string => escapeLine(typeof cell === 'string' ? cel
 /** The gap between two columns. */
 const gap = '  '
 
-/** Formats rows, each column padded to its widest cell. Escapes whatever could move the cursor or end the line. */
+/** Formats rows with each column padded to its widest cell. Control characters and newlines in cells are escaped. */
 export function formatTable(rows: readonly Row[], color: boolean = false): string {
   const widths = widthsOf(rows)
   return rows
@@ -32,7 +32,10 @@ export function formatTable(rows: readonly Row[], color: boolean = false): strin
     .join('')
 }
 
-/** Drops `optional` columns, named by their heads, the first one first, until the table fits the terminal. A pipe gets all columns. */
+/**
+ * Drops the columns whose headings are listed in `optional`, in that order, until the table fits the terminal. Piped output keeps all
+ * columns.
+ */
 export function fitColumns(
   rows: readonly Row[],
   optional: readonly string[],
@@ -45,13 +48,13 @@ export function fitColumns(
   return fitColumns(fewer, others, screen)
 }
 
-/** Cuts the last cell of each row to the width of the terminal, but leaves it at least ten letters. A pipe gets all of it. */
+/** Truncates the last cell of each row to fit the terminal, keeping at least ten characters. Piped output is not truncated. */
 export function truncateLastColumn(rows: readonly Row[], screen: Screen): readonly Row[] {
   if (!screen.outIsTerminal) return rows
   const before = widthsOf(rows.map((row) => row.slice(0, -1)))
   const availableWidth = Math.max(10, screen.columns - widthOf(before) - gap.length)
   return rows.map((row) => {
-    // A letter has at most two code units, and a value may have a million.
+    // Slice before splitting into code points, because a value may have a million of them. Each takes at most two code units.
     const text = Array.from(textOf(row.at(-1) ?? '').slice(0, 2 * availableWidth + 2))
     return text.length <= availableWidth
       ? row

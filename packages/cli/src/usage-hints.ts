@@ -1,10 +1,11 @@
-// Hints for mistyped command lines: a command in capitals, behind its key, or by its name in another store; text without quotes.
+// Hints for common command-line mistakes: an uppercase command, a command after its key, a command name from another data store, or
+// unquoted text.
 import type { Command, CommanderError } from 'commander'
 import { shellCommand } from './bin-path.ts'
 import { closestMatch } from './config/closest-match.ts'
 import { UsageError } from './exit-code.ts'
 
-/** Names of other stores for each command. */
+/** Maps each command to the names that other data stores use for it. */
 const foreignCommandNames: Readonly<Record<string, readonly string[]>> = {
   get: ['mget', 'read', 'fetch', 'show', 'exists'],
   'get KEY -o json': ['ttl', 'pttl', 'getentry'],
@@ -37,7 +38,7 @@ export function addUsageHints(program: Command): void {
   for (const command of program.commands)
     command.showHelpAfterError(`(run quorate ${command.name()} --help for usage)`)
   for (const group of [program, ...program.commands.filter(({ commands }) => commands.length > 0)]) {
-    // Nobody is led to a command that help does not show.
+    // Never suggest a command that is hidden from the help.
     const shown = group.createHelp().visibleCommands(group)
     const names = group.commands.filter((command) => shown.includes(command)).map((command) => command.name())
     const path = group === program ? [] : [group.name()]
@@ -47,7 +48,7 @@ export function addUsageHints(program: Command): void {
   }
 }
 
-/** Returns the hint that Commander's own message lacks; null if there is none. */
+/** Returns a hint to add to Commander's error message, or null if none applies. */
 export function usageHintFor(
   { code }: CommanderError,
   program: Command,
@@ -61,7 +62,7 @@ export function usageHintFor(
   return null
 }
 
-/** `path`: the group of commands, if it was typed in one. `words`: the unknown command and what follows it, as typed. */
+/** `path` is the parent command, if any. `words` holds the unknown command and the arguments after it. */
 function unknownCommand(
   path: readonly string[],
   words: readonly string[],

@@ -1,8 +1,8 @@
-// Writes files that only their owner may read: that of the directory, if root writes them.
+// Writes files that only their owner can read. When running as root, the file is given to the owner of its directory.
 import { chownToParent } from '@quorate/runtime'
 import { renameSync, rmSync, writeFileSync } from 'node:fs'
 
-/** Takes the place of a file that is there at once, whoever could read that. */
+/** Atomically replaces any existing file, without inheriting its permissions. */
 export function writeSecret(file: string, text: string): void {
   const next = `${file}.new`
   rmSync(next, { force: true })

@@ -1,4 +1,4 @@
-// Makes of a shard's answer what the user gets.
+// Converts a shard's response into the result that the user receives.
 import { isPlaceholder, type Value } from '@quorate/protocol'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
@@ -15,7 +15,7 @@ export class AnswerDecoder {
     this.#policy = policy
   }
 
-  // Made once for all operations: an operation allocates only its call and its promise.
+  // These decoders are created once and reused, so that an operation allocates only its call object and its promise.
 
   readonly value = ({ result }: AppliedAnswer, _age: Age, cached?: CachedValue): unknown =>
     result.type === 'entry' ? this.#decoded(result.value, cached) : undefined
@@ -50,7 +50,7 @@ export class AnswerDecoder {
     return written(answer)
   }
 
-  /** Returns the value as it was written, and names the key if that fails: the user of a scan did not name it. */
+  /** Decodes a value. A decoding error includes the key, because the caller of a scan would not otherwise know which entry failed. */
   valueOf(key: Uint8Array, value: Value): unknown {
     try {
       return this.#decoded(value)
@@ -67,7 +67,7 @@ export class AnswerDecoder {
   }
 }
 
-/** Returns when an entry expires, as its user sees it. `expiresAt` is 0 for never; `t` is the log time at which it was read. */
+/** Returns the user-facing expiry fields of an entry. `expiresAt` is 0 if it never expires, and `t` is the log clock time of the read. */
 export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
   return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
 }
@@ -86,7 +86,10 @@ export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
 export const existed = ({ result }: AppliedAnswer): boolean => result.type === 'deleted' && result.existed
 export const touched = ({ result }: AppliedAnswer): boolean => result.type === 'touched' && result.version > 0
 
-/** Returns the version that a write made. The result of a deletion has none, but the position of any write is its version. */
+/**
+ * Returns the version that a write created. A delete result has no version, so it is taken from the response's `position`, which holds it
+ * for every write.
+ */
 function versionOf({ result, position }: AppliedAnswer): number {
   return result.type === 'written' || result.type === 'touched' ? result.version : position.version
 }

@@ -1,4 +1,4 @@
-// The command of the meta group that strikes out lost nodes, and how it is encoded.
+// The meta group command that bans lost nodes, and its encoding.
 import {
   BadFrameError,
   decodeShardMap,
@@ -8,7 +8,7 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 
-/** The one replica of a group that goes on, after its own log was told so. */
+/** The single replica from which a group continues, once the recovery is recorded in that replica's own log. */
 export interface Survivor {
   readonly group: GroupId
   readonly incarnation: number
@@ -18,11 +18,11 @@ export interface BanCommand {
   readonly type: 'banNodes'
   readonly nodes: readonly DirId[]
   readonly survivors: readonly Survivor[]
-  /** Slots may have moved. If the meta group is among the survivors, it has to ask all shards for theirs. */
+  /** Set if slots may have moved. If the meta group is among the survivors, it then has to query every shard for the slots that it owns. */
   readonly needsReconciliation?: true
   /**
-   * The newest map that a living node acts by, if the meta group is among the survivors. It takes the place of what the survivor knows: nodes
-   * delete copies that are in no map.
+   * The newest map in use at any live node, if the meta group is among the survivors. It replaces the survivor's own map, because nodes
+   * would delete replicas that are missing from the map.
    */
   readonly map?: ShardMap
 }
@@ -38,7 +38,7 @@ export const encodeBanFields = ({ nodes, survivors, needsReconciliation, map }: 
   ...(map ? [encodeShardMap(map)] : []),
 ]
 
-/** Returns null for other kinds of commands. Throws a `BadFrameError` for one of this kind that is none. */
+/** Returns null for other kinds of commands. Throws a `BadFrameError` for a malformed ban command. */
 export function parseBanCommand([
   kind,
   nodes,

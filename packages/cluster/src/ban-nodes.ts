@@ -1,10 +1,10 @@
-// Strikes nodes out that are lost for good, together with groups that have lost their quorum with them (docs/operations/tasks.md, "When
+// Removes permanently lost nodes from the map, and updates the groups that lost their quorum with them (docs/operations/tasks.md, "When
 // most copies are lost").
 import { type DirId, type GroupId, limits, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import type { BanCommand } from './ban-command.ts'
 import type { ChangeResult } from './change-members.ts'
 
-/** The banned directories never come back: peers refuse them, and what they hold is neither used nor deleted. */
+/** A banned data directory can never rejoin: peers refuse it, and its data is neither used nor deleted. */
 export function banNodes(map: ShardMap, { nodes, survivors, needsReconciliation }: BanCommand): ChangeResult {
   const banned = new Set(map.nodes.map(({ dirId }) => dirId).filter((dirId) => nodes.includes(dirId)))
   if (banned.size === 0) return { refused: 'UNKNOWN_NODE' }
@@ -27,7 +27,10 @@ export function banNodes(map: ShardMap, { nodes, survivors, needsReconciliation 
   }
 }
 
-/** Gives slots of shards of which nothing is left to the others. If one of them has such a slot already, the census finds that out. */
+/**
+ * Distributes the slots of completely lost shards among the remaining shards. If a remaining shard already owns such a slot, reconciliation
+ * detects that.
+ */
 const reassignLostSlots = (slots: Uint32Array, shards: readonly GroupId[]): Uint32Array =>
   slots.map((group, slot) => (shards.includes(group) ? group : (shards[slot % shards.length] ?? group)))
 
@@ -39,7 +42,7 @@ function withoutBanned(group: MapGroup, banned: ReadonlySet<DirId>, survivor: nu
   const replicas = group.replicas.filter(({ node }) => !banned.has(node))
   const left = new Set(replicas.map(({ incarnation }) => incarnation))
   const target = group.change?.target.filter((incarnation) => left.has(incarnation)) ?? []
-  // An open change goes on without those that are lost.
+  // An open membership change continues without the lost replicas.
   const change = group.change === null || target.length === 0 ? null : { ...group.change, target }
   return { ...group, replicas, change }
 }

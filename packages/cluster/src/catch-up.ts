@@ -1,7 +1,7 @@
 // Decides when a learner holds enough of the log to become a voter (rule 9), by rounds as in the Raft dissertation, 4.2.1.
 import { limits } from '@quorate/protocol'
 
-/** Longest time of a good last round. A learner that manages it lacks so little that it would not hold up commits as a voter. */
+/** The maximum duration of the final catch-up round. A learner that is this close to the leader would not delay commits as a voter. */
 export const CATCH_UP_ROUND_MS: number = limits.electionTimeoutMsMin
 
 /**

@@ -1,30 +1,31 @@
-// Applies commands about members to the shard map. Each is legal in exactly one state (docs/internals/shards.md, "Members of a group").
+// Applies membership commands to the shard map. Each command is legal in exactly one state (docs/internals/shards.md, "Members of a
+// group").
 import { limits, type MapChange, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import type { MembershipCommand, MembershipReport } from './meta-command.ts'
 import { ascending, sameMembers } from './members.ts'
 import type { Refusal } from './refusal.ts'
 
-/** Most members of the meta group (docs/internals/architecture.md, "Keys, slots, shards"). */
+/** The maximum number of members of the meta group (docs/internals/architecture.md, "Keys, slots, shards"). */
 export const META_REPLICAS_MAX = 5
 
 /**
- * Returns how many of a cluster's nodes should host the meta group. It goes from three to five, as a fourth member would be no gain
- * (decision 22).
+ * Returns how many of a cluster's nodes should host the meta group. The count jumps from three to five, because a fourth member adds no
+ * fault tolerance (decision 22).
  */
 export const metaReplicas = (nodes: number): number =>
   nodes >= META_REPLICAS_MAX ? META_REPLICAS_MAX : Math.min(nodes, 3)
 
 /**
- * Returns how many members the planner wants for the meta group. On three or four machines they are three, however many nodes there are, as
- * two of five would share a machine (decision 22).
+ * Returns the planner's target size for the meta group. On three or four machines it is three regardless of the node count, because two of
+ * five members would share a machine (decision 22).
  */
 export const desiredMetaReplicas = (nodes: number, machines: number): number =>
   Math.max(3, metaReplicas(machines >= 3 ? machines : nodes))
 
-/** The changed map, with its epoch not yet raised; or why nothing changes. */
+/** The changed map, whose epoch has not been raised yet, or the reason for the refusal. */
 export type ChangeResult = { readonly map: ShardMap } | { readonly refused: Refusal }
 
-/** Applies a command; `index` is that of its log entry, and becomes the id of a change that it opens. */
+/** Applies a command. `index` is the command's log index, and becomes the id of any membership change that it opens. */
 export function changeMembers(
   map: ShardMap,
   command: MembershipCommand | MembershipReport,
@@ -50,7 +51,7 @@ export function changeMembers(
   }
 }
 
-/** Opens a change of a group's members. Nodes that come get new incarnations; nodes that stay keep theirs. */
+/** Opens a membership change. Joining nodes get new incarnations, and remaining nodes keep theirs. */
 function assign(
   map: ShardMap,
   { group: id, nodes }: Extract<MembershipCommand, { type: 'assign' }>,
@@ -76,7 +77,7 @@ function assign(
 function validateAssignment(map: ShardMap, group: MapGroup, nodes: readonly string[]): Refusal | null {
   if (group.change !== null) return 'CHANGE_OPEN'
   if (nodes.length === 0) return 'NO_NODES'
-  // While a change is open, a group has the replicas from before it and those from after it.
+  // Allow only half the limit, because a group has both its old and its new replicas during a change.
   if (nodes.length > (group.group === META_GROUP ? META_REPLICAS_MAX : limits.configurationReplicas / 2))
     return 'TOO_MANY_NODES'
   if (new Set(nodes).size < nodes.length) return 'DUPLICATE_NODE'
@@ -102,8 +103,8 @@ function replaceChange(map: ShardMap, group: MapGroup, change: MapChange): Chang
 }
 
 /**
- * Ends a change as the group's log has decided: with the target as members, or, if it was cancelled, also with the old ones. A replica that
- * is not among them is over.
+ * Closes a membership change with the voters that the group has committed. These must be the target members, or may be the old members if
+ * the change was cancelled. All other replicas are removed.
  */
 function settle(
   map: ShardMap,
@@ -130,7 +131,7 @@ function removeNode(map: ShardMap, dirId: string): ChangeResult {
   return { map: dropDepartedNodes({ ...map, leaving: [...map.leaving, dirId] }) }
 }
 
-/** Removes the nodes that leave and are in no group any more, for good. */
+/** Permanently removes the leaving nodes that no longer host any group. */
 function dropDepartedNodes(map: ShardMap): ShardMap {
   const hosting = new Set(map.groups.flatMap(({ replicas }) => replicas.map(({ node }) => node)))
   const left = new Set(map.leaving.filter((dirId) => !hosting.has(dirId)))

@@ -1,4 +1,4 @@
-// What an operator asks for, as a new plan. Names become directory ids; a mistake is refused before anything is proposed.
+// Turns an operator's request into a new plan. Resolves node names to directory ids, and refuses invalid input before anything is proposed.
 import {
   type ClusterPlan,
   type DirId,
@@ -33,24 +33,24 @@ export type PlanResult =
   | { readonly plan: ClusterPlan }
   | { readonly code: OperationRefusal; readonly message: string }
 
-/** Most shards whose members may change at once: each copies data, and the map carries each step. */
+/** The maximum number of shards whose membership may change at once. Each change copies data, and each of its steps updates the map. */
 const CONCURRENT_MOVES_MAX = 64
-/** While members change, a group has those from before and those from after. */
+/** Half the limit, because a group has both its old and its new members during a change. */
 const REPLICAS_MAX = limits.configurationReplicas / 2
 const LABELS_MAX = 16
-/** With less, hardly a slot would ever move. Longer than a minute no client waits. */
+/** The bounds of `maxPauseMs`. With a shorter pause hardly any slot move would finish, and no client waits longer than a minute. */
 const PAUSE_MS_MIN = 50
 const PAUSE_MS_MAX = limits.operationTimeoutMsMax
 const LABEL_BYTES_MAX = 255
 /**
- * 1 MiB: a snapshot is given up when nothing of it arrives for ten seconds. At this rate four of them at a time still get their chunks
- * through, each with the largest value in it.
+ * 1 MiB/s. A snapshot is aborted if no data arrives for ten seconds. At this rate, four concurrent snapshots still deliver their chunks in
+ * time, even if each chunk contains a value of the maximum size.
  */
 const BYTES_PER_SECOND_MIN = 1_048_576
 
 /**
- * `change` comes from a client: its form was not checked. `slots` has the ids of shards that are gone, `shardBytesMin` is the least part of
- * `maxBytes` for each shard.
+ * `change` is unvalidated client input. `slots` has the ids of retired shards, and `shardBytesMin` is the minimum quota of `maxBytes` per
+ * shard.
  */
 export function changePlan(
   map: ShardMap,
@@ -93,7 +93,7 @@ function applyPlanChange(
   return { ...result, level, drained, labels: pruneLabels(map, result.labels), slots }
 }
 
-/** Returns the same object if the change says nothing about slots. */
+/** Returns `plan` itself if the change does not concern slots. */
 function applySlotChange(
   fields: SlotFields,
   plan: SlotPlan,
@@ -106,7 +106,7 @@ function applySlotChange(
   return { ...changed, maxPauseMs: requireInteger(maxPauseMs, PAUSE_MS_MIN, PAUSE_MS_MAX, 'maxPauseMs') }
 }
 
-/** Returns the ordered moves that are still to be done: not those that were, nor any that has become impossible. */
+/** Returns the operator's moves that are still pending, excluding moves that are complete or have become impossible. */
 export const pendingMoves = (map: ShardMap, { moves }: ClusterPlan): ClusterPlan['moves'] =>
   moves.filter(({ group, nodes }) => {
     const known = map.groups.find((one) => one.group === group)
@@ -159,12 +159,12 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
   labels: (input, plan, map) => ({ labels: applyLabelChange(input, plan, map) }),
   moves: (input, _, map) => {
     const moves = requireArray(input, 'moves').map((one) => parseMove(one, map))
-    // The last order for a shard counts. An earlier one would be carried out after it.
+    // Keep only the last move for each shard. Otherwise an earlier move would be executed after it.
     return { moves: [...new Map(moves.map((move) => [move.group, move])).values()] }
   },
 }
 
-/** Nodes that have left the map are forgotten. At least one node stays that may host something. */
+/** Returns the new list of drained nodes, without nodes that are no longer in the map. At least one node must remain to host shards. */
 function applyDrainChange(
   map: ShardMap,
   plan: ClusterPlan,
@@ -228,6 +228,6 @@ function requireNode(map: ShardMap, name: unknown): MapNode {
 function requireLabel(text: unknown): string {
   if (typeof text !== 'string' || text === '' || Buffer.byteLength(text) > LABEL_BYTES_MAX)
     badRequest(`label names and values must be strings of 1 to ${LABEL_BYTES_MAX} bytes`)
-  // Such a key would set the prototype instead.
+  // Assigning to `__proto__` would set the object's prototype instead of a label.
   return text === '__proto__' ? badRequest('__proto__ is not allowed as a label name or value') : text
 }

@@ -1,8 +1,8 @@
-// Tokens that an operator creates or revokes. What they are asked for comes from a client, so that nothing is known of its form.
+// Creates and revokes tokens for an operator. The request is untrusted client input, so its shape is validated.
 import { type AccessToken, limits, type Right, rights } from '@quorate/protocol'
 import { badRequest, requireArray, requireObject, formatInput } from './validate-input.ts'
 
-/** Each change of the plan goes to every node. */
+/** Tokens are limited because they are part of the plan, which is sent to every node on each change. */
 const TOKENS_MAX = 1_000
 const PREFIXES_MAX = 32
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/

@@ -1,4 +1,4 @@
-// What operators are told of the cluster: its nodes, what moves, and what will move. Nodes go by their names.
+// Builds the operator's view of the cluster: its nodes, and its running and planned moves. Nodes are identified by name.
 import { createHash } from 'node:crypto'
 import {
   type ClusterPlan,
@@ -19,9 +19,9 @@ export interface ViewInputs {
   readonly replaceAfterMs: number
   readonly stateOf: (node: DirId) => NodeView['state']
   readonly placement: PlacementPlan
-  /** Moves that would be made by themselves if `replaceAfterMs` was not 0. */
+  /** Moves that would start automatically if `replaceAfterMs` were not 0. */
   readonly possible: readonly PlannedMove[]
-  /** Returns what a change that is under way was begun for; null if another leader began it. */
+  /** Returns why a running membership change was started; null if another leader started it. */
   readonly startedMoveOf: (change: number) => StartedMove | null
 }
 
@@ -32,7 +32,7 @@ export interface StartedMove {
 
 type NameOf = (dirId: DirId) => string
 
-/** `plan`, whose `epoch` is that of its last change, is what the view is of. */
+/** Builds the view for `plan`. `epoch` is the epoch of the plan's last change. */
 export function clusterView(
   map: ShardMap,
   { plan, epoch }: { readonly plan: ClusterPlan; readonly epoch: number },
@@ -62,7 +62,7 @@ export function clusterView(
   }
 }
 
-/** Changes whenever a plan could become another one: with who hosts what, the nodes, and what operators said. */
+/** Hashes the planner's inputs (replica placement, nodes and operator settings), so the result changes whenever the planned moves could. */
 export function planFingerprint(map: ShardMap, planEpoch: number): string {
   const hosts = map.groups.map(({ group, replicas, change }) => [
     group,

@@ -1,4 +1,5 @@
-// The shard map as replicated state, and every plan about it. Pure: nothing here waits, reads a clock or draws a number.
+// The shard map as replicated state, and the planners that change it. The package is pure: it never waits, reads a clock or uses
+// randomness.
 export type { BanCommand } from './ban-command.ts'
 export { nodesWithCopy } from './joining-nodes.ts'
 export { CATCH_UP_ROUND_MS, CatchUpTracker } from './catch-up.ts'

@@ -1,11 +1,12 @@
-// Hands down what operators have said of a node whose disk was lost: its labels, and that it is to be empty.
+// Passes the operator's settings (labels and drain state) from a node that lost its disk to its successor.
 import { type ClusterPlan, type DirId, type MapNode, serializePlan, type ShardMap } from '@quorate/protocol'
 import { isPlanText, type PlanRecord } from './plan-record.ts'
 
 /**
- * Returns the text of the plan to propose before this node is added to the map; null if there is nothing to hand down. The node takes its name
- * over from another directory, of which the map has only the address afterwards, and that may change. So the plan comes first. It may name a
- * directory that is in no map yet: a crash in between does no harm, as the node asks again.
+ * Returns the serialized plan to propose before `successor` is added to the map, or null if there is nothing to inherit. The plan must come
+ * first: once the successor has taken over the name, the map links it to its predecessor only by an address, which may change. The plan may
+ * therefore mention a directory that is not in the map yet. A crash between the two steps is harmless, because the node repeats its join
+ * request.
  */
 export function planForSuccessor(
   { nodes }: ShardMap,
@@ -17,14 +18,14 @@ export function planForSuccessor(
   if (predecessor === undefined || !isReadable) return null
   const next = inheritSettings(plan, predecessor.dirId, successor.dirId)
   if (next === plan) return null
-  // Machines that are replaced every day would let the plan grow for ever.
+  // Drop the settings of nodes that are no longer in the map. Otherwise frequent machine replacements would grow the plan without bound.
   const isKnown = (one: DirId): boolean => one === successor.dirId || nodes.some(({ dirId }) => dirId === one)
   const labels = Object.fromEntries(Object.entries(next.labels).filter(([dirId]) => isKnown(dirId)))
   const text = serializePlan({ ...next, labels, drained: next.drained.filter(isKnown) })
   return isPlanText(text) ? text : null
 }
 
-/** Returns the same plan if `to` has all of it already. */
+/** Returns `plan` itself if `to` already has all the settings of `from`. */
 function inheritSettings(plan: ClusterPlan, from: DirId, to: DirId): ClusterPlan {
   const labels = plan.labels[from]
   const isLabelled = labels === undefined || JSON.stringify(plan.labels[to]) === JSON.stringify(labels)

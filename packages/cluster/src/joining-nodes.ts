@@ -1,9 +1,9 @@
-// Tells which hosts of a group have a copy, and which are still getting one.
+// Determines which hosts of a group have its data, and which are still receiving it.
 import type { DirId, MapChange, MapGroup } from '@quorate/protocol'
 
 /**
- * Returns the hosts of a group that have a copy. `before`: the hosts from before the open change, where that is known; otherwise some may be missing
- * in the list.
+ * Returns the hosts that have a copy of the group's data. `before` lists the hosts before the open membership change. If it is null, the
+ * result is a conservative guess that may omit some hosts.
  */
 export function nodesWithCopy({ replicas, change }: MapGroup, before: readonly DirId[] | null): DirId[] {
   const hosts = replicas.map(({ node }) => node)
@@ -14,8 +14,9 @@ export function nodesWithCopy({ replicas, change }: MapGroup, before: readonly D
 }
 
 /**
- * Returns the nodes to which an open change copies. The map does not say which replicas are new; but a change mints their incarnations in a row,
- * after all others of the group. A replica that was minted just before them is taken for one of them, and its node waits a little longer.
+ * Returns the nodes to which an open membership change copies data. The map does not mark new replicas, but a change gives them consecutive
+ * incarnations that are the highest in the group. A replica created just before them is mistaken for a new one, which only makes its node
+ * wait a little longer.
  */
 export function joiningNodes({ replicas }: Pick<MapGroup, 'replicas'>, { target }: MapChange): DirId[] {
   const newest = replicas.toSorted((one, other) => other.incarnation - one.incarnation)

@@ -1,10 +1,11 @@
-// Tells which nodes stand on one machine, by their label `host` and by the host in their addresses.
+// Determines which nodes run on the same machine, from their `host` labels and their addresses.
 import type { ClusterPlan, DirId, MapGroup, MapNode } from '@quorate/protocol'
 import { isSuperseded } from './superseded.ts'
 
 /**
- * Returns the machine of each node; null where nothing tells it. A label counts more than an address. A node without one stands where the others
- * with its address do, unless their labels differ: then the address is that of a proxy or of a name for several machines.
+ * Returns the machine of each node, or null if it is unknown. A label takes precedence over an address. An unlabelled node is on the same
+ * machine as the other nodes with its host address, unless their labels differ, which means that the address is a proxy or a name for
+ * several machines.
  */
 export function machinesOf(
   nodes: readonly MapNode[],
@@ -21,13 +22,13 @@ export function machinesOf(
     const known = [...(labelsAt.get(host ?? '') ?? [])]
     return known.length > 1 ? null : (known[0] ?? host)
   }
-  // The old directory of a wiped node has the address of the new one, and never runs again.
+  // Ignore the address of a wiped node's old directory: the new directory has the same address, and the old one never runs again.
   const machineOf = (node: MapNode): string | null =>
     labelOf(node) ?? (isSuperseded(node, nodes) ? null : machineAt(routableHost(node.peerAddress)))
   return new Map(nodes.map((node) => [node.dirId, machineOf(node)]))
 }
 
-/** Counts the machines of these nodes. A node whose machine nothing tells counts as a machine of its own. */
+/** Counts the distinct machines of these nodes. A node with an unknown machine is treated as a separate machine. */
 export const countMachines = (nodes: readonly DirId[], machines: ReadonlyMap<DirId, string | null>): number =>
   new Set(nodes.map((node) => machines.get(node) ?? node)).size
 
@@ -48,9 +49,9 @@ export function sharedMachines(
 }
 
 /**
- * Returns the nodes of a bootstrap list with which the cluster is formed: the first on each machine. `open` places shards without a look at
- * machines, and older versions must apply it alike, so the other nodes join afterwards and get their share from the planner. With fewer
- * machines than `copies`, copies have to share machines anyway, and all nodes form the cluster.
+ * Selects the nodes of a bootstrap list that form the cluster: the first on each machine. The `open` command ignores machines when it
+ * places shards, and must behave the same as in older versions, so the other nodes join later and get their replicas from the planner. With
+ * fewer machines than `copies`, replicas have to share machines anyway, so all nodes are selected.
  */
 export function selectBootstrapNodes<Listed extends { readonly address: string }>(
   listed: readonly Listed[],
@@ -62,8 +63,8 @@ export function selectBootstrapNodes<Listed extends { readonly address: string }
 }
 
 /**
- * Returns the host in a peer address; null for one that means another machine to each node, as loopback does. Nodes tell their addresses in one
- * form (`normalizeAddress` of the transport), so that only few spellings are left.
+ * Returns the host of a peer address, or null if it does not identify a machine, as with loopback. Nodes advertise normalized addresses
+ * (see `normalizeAddress` in the transport), so only a few spellings have to be handled.
  */
 function routableHost(address: string): string | null {
   const written = address.slice(0, address.lastIndexOf(':')).toLowerCase().replace(/\.$/, '')
@@ -71,7 +72,7 @@ function routableHost(address: string): string | null {
   return /^(?:|localhost|.*\.localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(host) ? null : host
 }
 
-/** Returns `10.0.0.1` for `[::ffff:a00:1]`: the same address, as a socket for both families names it. */
+/** Converts an IPv4-mapped address from a dual-stack socket, such as `[::ffff:a00:1]`, to its IPv4 form, `10.0.0.1`. */
 function mappedIpv4(host: string): string | null {
   const [, high, low] = /^\[::ffff:([\da-f]{1,4}):([\da-f]{1,4})\]$/.exec(host) ?? []
   if (high === undefined || low === undefined) return null

@@ -1,4 +1,4 @@
-// Lists of members, in which the order means nothing.
+// Functions for member lists, whose order is not significant.
 
 export const ascending = (incarnations: Iterable<number>): number[] =>
   [...incarnations].toSorted((left, right) => left - right)

@@ -1,4 +1,4 @@
-// Commands in the meta group's log. They are rare, so that they are plain msgpackr arrays, which are checked when they are decoded.
+// Commands in the meta group's log. They are rare, so they are encoded as plain msgpackr arrays and validated on decoding.
 import { BadFrameError, type DirId, limits, type MapNode } from '@quorate/protocol'
 import { Packr } from 'msgpackr'
 import { type BanCommand, encodeBanFields, parseBanCommand } from './ban-command.ts'
@@ -13,20 +13,23 @@ import {
 const packr = new Packr({ useRecords: false })
 
 export type MetaCommand =
-  /** The first command of a cluster. It names the first nodes, and gives all replicas of the meta group their incarnations. Legal once. */
+  /** The first command of a cluster. Lists the initial nodes, and assigns incarnations to the meta group's replicas. Legal only once. */
   | {
       readonly type: 'form'
       readonly nodes: readonly MapNode[]
       readonly shards: number
       readonly replicas: number
-      /** Bytes that the entries of all shards together may take; 0 = no limit. */
+      /** The size limit for the entries of all shards together, in bytes; 0 means no limit. */
       readonly bytesMax: number
     }
-  /** Creates the shards, once all first nodes are members of the meta group. Legal once, after `form`. */
+  /** Creates the shards, once all initial nodes are members of the meta group. Legal only once, after `form`. */
   | { readonly type: 'open' }
-  /** Adds a blank node that asked to join. Repeated for the same dirId, it only changes the addresses. */
+  /** Adds an empty node that has requested to join. For an existing `dirId`, it only updates the addresses. */
   | { readonly type: 'addNode'; readonly node: MapNode }
-  /** Replaces the plan. Proposed only once all nodes know it, as older ones would skip it (docs/internals/shards.md, "Mixed versions"). */
+  /**
+   * Replaces the plan. Proposed only once all nodes support this command, because older nodes would skip it (docs/internals/shards.md,
+   * "Mixed versions").
+   */
   | { readonly type: 'plan'; readonly text: string }
   | MembershipCommand
   | MembershipReport
@@ -34,21 +37,21 @@ export type MetaCommand =
   | SlotReport
   | BanCommand
 
-/** What leaders of shards may say to the meta group. */
+/** The reports that shard leaders may send to the meta group. */
 export type MetaReport = MembershipReport | SlotReport
 
-/** Commands that an operator asks for, or the controller plans. */
+/** Commands that an operator requests or the controller plans. */
 export type MembershipCommand =
   /** Places the group on these nodes. Refused while another change of the group is open. */
   | { readonly type: 'assign'; readonly group: number; readonly nodes: readonly DirId[] }
-  /** Asks to undo the open change with this id; the group's log decides whether it still can be. */
+  /** Requests a rollback of the open change with this id. The group's log decides whether that is still possible. */
   | { readonly type: 'cancel'; readonly group: number; readonly change: number }
-  /** Removes a node without shards. It gets no replicas any more, and leaves the map as soon as it is in no group. */
+  /** Removes a node that hosts no shards. It gets no new replicas, and is dropped from the map as soon as it is in no group. */
   | { readonly type: 'removeNode'; readonly dirId: DirId }
 
-/** Reports of a group's leader about the group's open change. */
+/** Reports from a group's leader about the group's open membership change. */
 export type MembershipReport =
-  /** The leader carries the change out in this term. From here on reports of earlier terms are ignored. */
+  /** The leader of this term takes over the change. Reports from earlier terms are ignored afterwards. */
   | { readonly type: 'claim'; readonly group: number; readonly change: number; readonly term: number }
   /** The group's log has decided: its committed configuration has exactly these voters. */
   | {
@@ -100,7 +103,7 @@ export function encodeMetaCommand(command: MetaCommand): Uint8Array {
   }
 }
 
-/** Throws a `BadFrameError` for anything that `encodeMetaCommand` does not make. */
+/** Throws a `BadFrameError` for input that `encodeMetaCommand` could not have produced. */
 export function decodeMetaCommand(bytes: Uint8Array): MetaCommand {
   let decoded: unknown
   try {
@@ -128,7 +131,7 @@ export function decodeMetaCommand(bytes: Uint8Array): MetaCommand {
   )
 }
 
-/** Decodes the command of a peer, which may only report. Throws a `BadFrameError` for anything else. */
+/** Decodes a command from a peer. Peers may only send reports, so any other command throws a `BadFrameError`. */
 export function decodeMetaReport(bytes: Uint8Array): MetaReport {
   const command = decodeMetaCommand(bytes)
   if (!isReport(command)) throw new BadFrameError(`expected a meta report, got the command ${command.type}`)

@@ -27,20 +27,21 @@ import type { SlotCommand, SlotReport } from './slots/slot-command.ts'
 import { decodeSlotRecord, encodeSlotRecord, noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
 import { supersededName } from './superseded.ts'
 
-/** Kinds of the row that holds the map, and of those behind it that hold the plan and the moves of slots. Shards use lower kinds. */
+/** The row kinds for the map, the plan and the slot moves, in storage order. Shards use lower kinds. */
 const MAP_ROW_KIND = 16
 const PLAN_ROW_KIND = 17
 const SLOTS_ROW_KIND = 18
 const ROW_KEY = new Uint8Array([1])
 const FORMAT = 2
-/** Format with a plan. Versions that know none refuse it, instead of losing the plan. */
+/** The checkpoint format that includes a plan. Versions without plan support refuse it instead of silently losing the plan. */
 const PLAN_FORMAT = 3
-/** Formats with a plan and moves of slots, and with the latter alone. */
+/** The checkpoint formats that include slot moves, with and without a plan. */
 const SLOTS_FORMAT = 4
 const SLOTS_ONLY_FORMAT = 5
 
 /**
- * Incarnation of the founder's replica in the meta group. It is fixed, as that replica exists before there is a log that could mint one.
+ * The incarnation of the bootstrap node's meta group replica. It is a constant, because that replica exists before there is a log to issue
+ * incarnations.
  */
 export const FIRST_INCARNATION = 1
 
@@ -58,12 +59,12 @@ export class MetaState implements ReplicatedState {
   #appliedIndex: number
   #appliedTerm: number
   #clock: number
-  /** Commands of the meta group need no rows. */
+  /** Always null, because meta group commands read no rows. */
   readonly scan: null = null
-  /** The map is small, and counts towards no limit of memory. */
+  /** The map is small, so it is not charged against any memory limit. */
   readonly overlayBytes = 0
   readonly #fields: MetaFields
-  /** Why the newest command was refused. Only its proposer needs that, so that it is not part of the replicated state. */
+  /** Why the latest command was refused. Only the proposer needs this, so it is not part of the replicated state. */
   #refused: Refusal | null = null
   #cachedHash: { readonly index: number; readonly hash: string } | null = null
 
@@ -92,7 +93,10 @@ export class MetaState implements ReplicatedState {
     )
   }
 
-  /** Restores the state from the head and the rows of a checkpoint or snapshot: the map, then the plan and the moves of slots if there are any. Throws a `BadFrameError` for other bytes. */
+  /**
+   * Restores the state from the header and rows of a checkpoint or snapshot. The rows are the map, followed by the plan and the slot moves
+   * if present. Throws a `BadFrameError` for malformed input.
+   */
   static restore(
     applied: { readonly index: number; readonly term: number },
     machine: Uint8Array,
@@ -147,12 +151,15 @@ export class MetaState implements ReplicatedState {
     return this.#fields.plan
   }
 
-  /** Open moves of slots, and what is known of shards that are gone. Immutable, like the map. */
+  /** The open slot moves, and the bookkeeping for retired shards. Immutable, like the map. */
   get slots(): SlotRecord {
     return this.#fields.slots
   }
 
-  /** The number that the newest command gave to what it made: an epoch, the id of a change of members or of a move. */
+  /**
+   * The unique number of the last applied command. It becomes the new epoch, or the id of the membership change or slot move that the
+   * command opens.
+   */
   get number(): number {
     return epochOfIndex(this.#appliedIndex, this.#fields.slots.recoveries)
   }
@@ -165,7 +172,7 @@ export class MetaState implements ReplicatedState {
     return this.#fields.open
   }
 
-  /** Why the newest command changed nothing; null if it changed something, or is of a kind that gives no reasons. */
+  /** Why the latest command was refused; null if it took effect, or if its type does not report refusals. */
   get refused(): Refusal | null {
     return this.#refused
   }
@@ -202,7 +209,7 @@ export class MetaState implements ReplicatedState {
     view.setUint32(9, shards, true)
     view.setUint32(13, replicas, true)
     view.setUint8(17, open ? 1 : 0)
-    // The rows are always written. Commands are rare, and a checkpoint without the rows could not be restored.
+    // Write all rows even if they are unchanged. Commands are rare, and a checkpoint without the rows could not be restored.
     const changes: RowChange[] = [{ kind: MAP_ROW_KIND, slot: 0, key: ROW_KEY, value: encodeShardMap(map) }]
     if (plan.epoch > 0)
       changes.push({ kind: PLAN_ROW_KIND, slot: 0, key: ROW_KEY, value: encodePlanRecord(plan) })
@@ -219,7 +226,7 @@ export class MetaState implements ReplicatedState {
 
   release(): void {}
 
-  /** Computed once for each state, as it is read more often than commands come. */
+  /** Cached per applied index, because the hash is read more often than the state changes. */
   stateHash(): string {
     if (this.#cachedHash?.index === this.#appliedIndex) return this.#cachedHash.hash
     const { map, plan, slots, shards, replicas, open } = this.#fields
@@ -268,7 +275,7 @@ export class MetaState implements ReplicatedState {
     if (isRecovered && command.map !== undefined) this.#adoptMap(command.map)
     this.#changeMap(banNodes(this.#fields.map, command), number)
     if (!isRecovered) return
-    // Also where no node could be struck out: what this group has lost is lost all the same.
+    // Complete the recovery even if `banNodes` refused the command, because the meta group may have lost log entries either way.
     this.#refused = null
     const { map, slots } = stateAfterRecovery(
       this.#fields,
@@ -277,7 +284,7 @@ export class MetaState implements ReplicatedState {
     )
     this.#fields.slots = slots
     this.#change(slots.epoch, map)
-    // Nodes may have heard of newer ones that are lost. They take these in their place.
+    // Raise the plan's epoch, so that this plan supersedes any newer plan that nodes received but the meta group has lost.
     if (this.#fields.plan.epoch > 0) this.#fields.plan = { ...this.#fields.plan, epoch: slots.epoch }
   }
 
@@ -327,7 +334,7 @@ export class MetaState implements ReplicatedState {
     }))
     this.#fields.shards = command.shards
     this.#fields.replicas = command.replicas
-    // The group begins with one member. The others join as in any other change.
+    // The meta group starts with one member. The others join through an ordinary membership change.
     const target = ascending(replicas.map(({ incarnation }) => incarnation))
     const change = target.length === 1 ? null : { id: index, target, cancelled: false, term: 0 }
     const meta: MapGroup = { group: META_GROUP, replicas, founders: [], change, foundedAt: 0 }
@@ -355,11 +362,11 @@ export class MetaState implements ReplicatedState {
     if (!this.formed || this.#fields.map.nodes.length >= limits.mapNodes) return
     const { node } = command
     if (this.#fields.map.removed.includes(node.dirId)) return
-    // A node that was wiped comes back with the same name and a new directory. The name then belongs to the new one.
+    // A wiped node rejoins with the same name and a new directory, so rename the old directory.
     const others = this.#fields.map.nodes
       .filter((other) => other.dirId !== node.dirId)
       .map((other) => (other.name === node.name ? { ...other, name: supersededName(other) } : other))
-    // A map that could not be sent to anybody is not taken: a name is in it twice, or it does not fit a frame.
+    // Ignore the command if the new map could not be sent, because it has a duplicate name or does not fit in a frame.
     const map = { ...this.#fields.map, nodes: [...others, node], epoch: index }
     if (validateShardMap(map) === null) this.#fields.map = map
   }
@@ -382,6 +389,6 @@ function formatOf(hasPlan: boolean, hasSlots: boolean): number {
   return hasPlan ? PLAN_FORMAT : FORMAT
 }
 
-/** Returns how many rows belong to a head of this format; 0 for an unknown one. */
+/** Returns the number of rows in a checkpoint of this format; 0 for an unknown format. */
 const rowCountOf = (format: number): number =>
   ({ [FORMAT]: 1, [PLAN_FORMAT]: 2, [SLOTS_ONLY_FORMAT]: 2, [SLOTS_FORMAT]: 3 })[format] ?? 0

@@ -1,5 +1,5 @@
-// Tells which groups lack live copies, and whether more are on their way: a new node must not say that it is ready, and an old one must not stop,
-// before those have come (docs/internals/shards.md, "Rolling replacement").
+// Finds the groups that lack live replicas, and whether replacements are expected. Until the replacements exist, a new node must not report
+// ready and an old node must not stop (docs/internals/shards.md, "Rolling replacement").
 import {
   type ClusterPlan,
   type DirId,
@@ -14,35 +14,43 @@ import { countMachines, machinesOf } from './machines.ts'
 import { oddAtMost } from './plan-copies.ts'
 import { isSuperseded } from './superseded.ts'
 
-/** What one node knows of all nodes now, itself included. */
+/** One node's current view of all nodes, including itself. */
 export interface ReplicationView {
-  /** Returns true if the node is heard, and neither stops nor has a disk that hangs. Only copies there count. */
+  /** Whether the node is in contact, is not stopping, and has no hung disk. Only replicas on such nodes are considered live. */
   readonly isPresent: (node: DirId) => boolean
   /** Returns true if the node could take another replica now. */
   readonly mayJoin: (node: DirId) => boolean
-  /** Returns true if the node has been away for so long that others take its place. */
+  /** Whether the node has been unreachable for long enough to be replaced. */
   readonly isLost: (node: DirId) => boolean
-  /** Returns the nodes that had a copy before the open change of the group; null if this node has not heard of the group before that. */
+  /**
+   * Returns the nodes that had a replica before the group's open membership change; null if this node never saw the group before that
+   * change.
+   */
   readonly membersOf: (group: GroupId) => readonly DirId[] | null
-  /** False: replicas move only when an operator says so. */
+  /** If false, replicas move only at an operator's request. */
   readonly isAutomatic: boolean
 }
 
 /**
- * `coming`: another copy is on its way, or will be. `noMajority`: nothing can be copied before more hosts of the group are back. `outage`: so
- * many nodes are away that none of them is replaced. No copy will come where moves are `paused` or `ordered` by operators only, or where
- * `nobody` can take one.
+ * Whether a missing replica will be replaced.
+ *
+ * - `coming`: a new replica is being copied, or will be.
+ * - `noMajority`: nothing can be copied until more of the group's hosts return.
+ * - `outage`: so many nodes are unreachable that none is replaced.
+ * - `paused`: moves are paused.
+ * - `ordered`: only operators start moves.
+ * - `nobody`: no node can take the replica.
  */
 export type RepairOutlook = 'coming' | 'noMajority' | 'outage' | 'paused' | 'ordered' | 'nobody'
 
 export interface MissingCopy {
   readonly group: GroupId
-  /** Hosts of the group whose copies do not count now. */
+  /** The group's hosts whose replicas are not currently live. */
   readonly absent: readonly DirId[]
   readonly prospect: RepairOutlook
 }
 
-/** Returns the groups that have fewer copies on present nodes than the plan wants. */
+/** Returns the groups that have fewer live replicas than the plan requires. */
 export function missingCopies(map: ShardMap, plan: ClusterPlan, views: ReplicationView): MissingCopy[] {
   const copies = new ReplicationAnalysis(map, plan, views)
   return map.groups.flatMap((group): MissingCopy[] => {
@@ -57,8 +65,8 @@ export function missingCopies(map: ShardMap, plan: ClusterPlan, views: Replicati
 }
 
 /**
- * Returns the groups for which a node that is to stop should stay a little longer: a copy is on its way that takes the place of its own, or
- * without which the group would lose its majority together with this node.
+ * Returns the groups for which a stopping node should delay its exit. In each, a pending new replica either replaces this node's replica,
+ * or is needed to keep a majority once this node stops.
  */
 export function copiesToAwait(
   map: ShardMap,
@@ -76,7 +84,7 @@ export function copiesToAwait(
     const hasQuorum = (others + 1) * 2 > members.length
     if (hasQuorum && plan.drained.includes(self) && copies.canDrain(group)) return true
     if (!hasQuorum || others * 2 > members.length) return false
-    // A node that was only just away comes back, or is replaced much later.
+    // Treat a briefly unreachable node as staying, because it either returns or is replaced only much later.
     const staying = members.filter((node) => !copies.isGone(node)).length
     return isArriving || copies.repairOutlookOf(group, staying) === 'coming'
   }
@@ -88,16 +96,19 @@ const isLeaving = ({ replicas, change }: MapGroup, self: DirId): boolean =>
   change !== null &&
   replicas.some(({ node, incarnation }) => node === self && !change.target.includes(incarnation))
 
-/** The copies that groups have, and those that they may get. */
+/** Works out which replicas each group has, and which it can expect to get. */
 class ReplicationAnalysis {
   readonly #map: ShardMap
   readonly #plan: ClusterPlan
   readonly #views: ReplicationView
-  /** Old directories of nodes that were wiped and are back. */
+  /** The old directories of nodes that were wiped and have rejoined. */
   readonly #superseded: ReadonlySet<DirId>
   /** Nodes that may host replicas, whether they are present or not. */
   readonly #hosts: readonly DirId[]
-  /** Nodes that have copies of shards, without the old directories. Counted once, as each group without a copy asks for an outage. */
+  /**
+   * The number of nodes that host shards, and their ids without superseded directories. Cached, because `#isOutage` runs for every
+   * under-replicated group.
+   */
   #shardHosts: { readonly size: number; readonly known: readonly DirId[] } | null = null
 
   constructor(map: ShardMap, plan: ClusterPlan, views: ReplicationView) {
@@ -111,17 +122,20 @@ class ReplicationAnalysis {
     this.#hosts = map.nodes.map(({ dirId }) => dirId).filter((node) => !out.has(node))
   }
 
-  /** An old directory may have been heard a moment ago; it never will be again. */
+  /** A superseded directory is never present: even if it was in contact a moment ago, it will not return. */
   isPresent(node: DirId): boolean {
     return !this.#superseded.has(node) && this.#views.isPresent(node)
   }
 
-  /** Returns the hosts that have a copy: all but those to which it is still being copied. Where that is not known, some may be missing. */
+  /**
+   * Returns the hosts that have a complete replica, excluding hosts that are still receiving one. If the earlier membership is unknown, the
+   * result may omit some hosts.
+   */
   membersOf(group: MapGroup): readonly DirId[] {
     return nodesWithCopy(group, this.#views.membersOf(group.group))
   }
 
-  /** Returns the nodes to which a copy is on its way now. */
+  /** Returns the nodes that are currently receiving a replica of the group. */
   joiningNodesOf(group: MapGroup): DirId[] {
     const { replicas, change } = group
     if (change === null || change.cancelled) return []
@@ -138,7 +152,7 @@ class ReplicationAnalysis {
     return this.#hosts.filter((node) => !members.includes(node) && this.isPresent(node) && mayJoin(node))
   }
 
-  /** Returns true if others take the node's place, now or as soon as the leader of the meta group knows. */
+  /** Whether the node is being replaced, or will be as soon as the meta group's leader notices. */
   isGone(node: DirId): boolean {
     return !this.isPresent(node) && (this.#superseded.has(node) || this.#views.isLost(node))
   }
@@ -149,12 +163,12 @@ class ReplicationAnalysis {
     return desiredMetaReplicas(this.#hosts.length, countMachines(this.#hosts, machines))
   }
 
-  /** Returns whether a group gets more copies than the `count` that it has now. */
+  /** Predicts whether the group will get more replicas than its current `count`. */
   repairOutlookOf(group: MapGroup, count: number): Exclude<RepairOutlook, 'noMajority'> {
     const members = this.membersOf(group)
     const wanted = this.desiredCopies(group)
-    // As the planner does: a group of an even size would bear no more losses than one with a member less. But where two of five are lost and one
-    // node can come, it takes the place of one of them.
+    // Mirrors the planner, which rounds down to an odd size because an even size tolerates no extra failure. As an exception, if two of
+    // five members are lost and only one node can join, that node still replaces one of them.
     const gains = (coming: number): boolean => {
       const size = oddAtMost(Math.min(wanted, count + coming))
       return size > count || (coming > 0 && count < wanted && size < oddAtMost(members.length))
@@ -163,19 +177,19 @@ class ReplicationAnalysis {
     if (!gains(this.candidatesExcluding(members).length)) return 'nobody'
     if (this.#plan.paused) return 'paused'
     if (!this.#views.isAutomatic) return 'ordered'
-    // Those that are away now may be lost by then.
+    // Include all absent nodes, because they may be declared lost by the time the repair would start.
     return this.#isOutage(group, (node) => !this.isPresent(node)) ? 'outage' : 'coming'
   }
 
-  /** Returns true if the copies of a group that has a majority now leave the drained nodes. */
+  /** Whether the planner can move the group's replicas off drained nodes, assuming that the group has a majority. */
   canDrain(group: MapGroup): boolean {
     if (this.#plan.paused || this.#isOutage(group, (node) => this.isGone(node))) return false
     return this.candidatesExcluding(this.membersOf(group)).length > 0
   }
 
   /**
-   * Tells that more than a third of the nodes that host shards are away: then no copy of a shard moves. Wiped nodes that are back do not
-   * count.
+   * Whether more than a third of the shard hosts are away, in which case no shard replica moves. The old directories of wiped nodes are not
+   * considered away.
    */
   #isOutage({ group }: MapGroup, isAway: (node: DirId) => boolean): boolean {
     if (group === META_GROUP) return false

@@ -4,8 +4,9 @@ import { joiningNodes } from './joining-nodes.ts'
 import type { PlannedMove } from './placement-plan.ts'
 
 /**
- * Returns those of the moves that may begin now, in their order: at most `plan.movesAtOnce` changes are open in all, and one replica is copied
- * to each node. A move that has to wait keeps its nodes free of later ones. `isOverdue`: that open change does not count any more.
+ * Returns the moves that may start now, in order. At most `plan.movesAtOnce` changes are open in total, and each node receives one replica
+ * at a time. A move that has to wait reserves its target nodes against later moves. Open changes for which `isOverdue` returns true are
+ * exempt from these limits.
  */
 export function movesToStart(
   map: ShardMap,
@@ -30,7 +31,7 @@ export function movesToStart(
     if (open + chosen.length >= plan.movesAtOnce) break
     const { replicas = [] } = groups.get(move.group) ?? {}
     const joining = move.nodes.filter((node) => replicas.every((replica) => replica.node !== node))
-    // A group with a change that never ends must not keep nodes from others.
+    // Skip the move without reserving its nodes, so that a group with a stuck change does not block other groups.
     if (taken.has(move.group)) continue
     taken.add(move.group)
     if (!joining.some((node) => busy.has(node))) chosen.push(move)

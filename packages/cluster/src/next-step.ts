@@ -1,13 +1,16 @@
-// Decides the next step of a change of members, from the group's log and the shard map (docs/internals/shards.md, "Members of a group").
+// Decides the next step of a membership change, based on the group's log and the shard map (docs/internals/shards.md, "Members of a
+// group").
 import type { MapChange } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import { ascending, sameMembers } from './members.ts'
 
-/** The knowledge of the group's leader. */
+/** The state of a membership change as the group's leader sees it. */
 export interface MembershipChangeView {
   readonly self: number
   readonly change: MapChange
-  /** The newest configuration in the log, and whether another may follow it: it and an entry of this term are committed. */
+  /**
+   * The latest configuration in the log. `mayChange` is true once both this configuration and an entry of the current term are committed.
+   */
   readonly configuration: Configuration
   readonly mayChange: boolean
   /** Returns true if the learner answers, and holds what was committed a short while ago (rule 9). */
@@ -19,14 +22,17 @@ export interface MembershipChangeView {
 export type MembershipStep =
   | { readonly type: 'wait'; readonly why: 'configuration' | 'learners' }
   | { readonly type: 'configure'; readonly voters: readonly number[]; readonly learners: readonly number[] }
-  /** The leader is not among the new members. It hands over to a voter that stays, so that nobody waits for an election when it leaves. */
+  /**
+   * The leader is not among the new members. It transfers leadership to a remaining voter, so that its removal does not cause an election
+   * timeout.
+   */
   | { readonly type: 'transfer'; readonly to: number }
-  /** The log has decided, and the meta group has to be told. */
+  /** The final configuration is committed, and has to be reported to the meta group. */
   | { readonly type: 'settle'; readonly voters: readonly number[] }
 
 /**
- * Adds the learners first, then changes the voters in one joint change when all learners are caught up, then tells the meta group. A
- * cancelled change is undone only while the joint change is not in the log; after that it is completed.
+ * Adds the learners, waits until all have caught up, changes the voters in one joint configuration, and then reports to the meta group. A
+ * cancelled change is rolled back only if the joint configuration is not in the log yet; otherwise it is completed.
  */
 export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
   const { self, change, configuration, mayChange, isCaughtUp, mayLead } = view
@@ -38,7 +44,7 @@ export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
       : { type: 'settle', voters: ascending(voters) }
   const joiners = change.target.filter((incarnation) => !voters.includes(incarnation))
   if (!sameMembers(learners, joiners)) return { type: 'configure', voters, learners: ascending(joiners) }
-  // All of them are asked, not only up to the first that lags, since each call advances the rounds of its learner.
+  // Use `filter` rather than `every`, which would short-circuit: each call to `isCaughtUp` also advances that learner's catch-up round.
   if (joiners.filter(isCaughtUp).length < joiners.length) return { type: 'wait', why: 'learners' }
   if (voters.includes(self) && !change.target.includes(self)) {
     const successor = change.target.find(

@@ -1,4 +1,5 @@
-// The placement that a plan works on: each planned move changes it at once, so that the next one is chosen for what will be.
+// The planner's working copy of the replica placement. Each planned move is applied to it immediately, so that later moves take it into
+// account.
 import type { ClusterPlan, DirId, GroupId, MapGroup, ShardMap } from '@quorate/protocol'
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
@@ -13,65 +14,65 @@ import {
 } from './spread.ts'
 import { isSuperseded } from './superseded.ts'
 
-/** A node, with what is known of it. */
+/** A node and its state, as the planner sees them. */
 export interface DraftNode extends FailureDomain {
   readonly dirId: DirId
   readonly name: string
-  /** Where other nodes reach it. A wiped node listens where its old directory did. */
+  /** The peer address. A wiped node has the same address as its old directory. */
   readonly address: string
   readonly hash: number
   readonly isLost: boolean
   readonly isReachable: boolean
-  /** Another directory has its name and address. */
+  /** True if this is the old directory of a wiped node: another directory has taken over its name and address. */
   readonly isWiped: boolean
-  /** An operator wants it to be empty, or it leaves the cluster. */
+  /** True if an operator has drained the node, or it is leaving the cluster. */
   readonly isDrained: boolean
-  /** Returns false also for nodes that were wiped: what they hosted is lost soon. */
+  /** False for drained nodes, and for the old directories of wiped nodes, whose replicas will soon be declared lost. */
   readonly mayHost: boolean
-  /** Another replica may be copied to it now. */
+  /** Whether the node can receive another replica now. */
   readonly mayJoin: boolean
   readonly shards: Set<DraftShard>
-  /** Counts `shards`; kept beside them, as plans compare it a million times. */
+  /** Equals `shards.size`. Stored separately, because planning may compare it a million times. */
   load: number
-  /** Nodes of one kind spread the copies of any shard equally well, as long as none of them hosts it. */
+  /** The node's failure domain class. Nodes of the same class are equally good for spreading any shard that none of them hosts yet. */
   readonly domainClass: number
 }
 
 export interface DraftShard {
   readonly id: GroupId
   members: readonly DraftNode[]
-  /** Incarnations that it has now, by node: the lowest has been there for the longest. */
+  /** The incarnations of the shard's current replicas, by node. A lower incarnation means an older replica. */
   readonly incarnations: ReadonlyMap<DirId, number>
   /** Members whose replica is damaged. */
   quarantined: readonly DraftNode[]
-  /** Something else decides on the members: an order, or the group's own log while a change is undone. */
+  /** True if the planner must not change the members, because an operator's move or the rollback of a change determines them. */
   isFixed: boolean
-  /** The last planned move, which may still be changed as nothing is copied yet. */
+  /** The shard's last planned move. It can still be amended, because nothing has been copied yet. */
   last: DraftMove | null
 }
 
 interface DraftMove {
   readonly shard: DraftShard
   readonly before: readonly DraftNode[]
-  /** Those of them whose replica was damaged. */
+  /** The nodes in `before` whose replica was damaged. */
   readonly quarantined: readonly DraftNode[]
   nodes: readonly DraftNode[]
   readonly why: PlannedMove['why']
 }
 
 export class PlacementDraft {
-  /** By directory: plans do not depend on the order of nodes in the map. */
+  /** Sorted by directory id, so that plans do not depend on the order of nodes in the map. */
   readonly allNodes: readonly DraftNode[]
   /** Nodes to which replicas may be copied now. */
   readonly receivers: readonly DraftNode[]
   readonly byDirId: ReadonlyMap<DirId, DraftNode>
   readonly shards: readonly DraftShard[]
   readonly #moves: DraftMove[] = []
-  /** Rises with each change of the placement. */
+  /** Incremented on every change to the placement. */
   version = 0
-  /** What a better spread has to mend before a copy moves for it. */
+  /** The minimum reduction of `spreadPenalty` that justifies moving a replica. */
   readonly minPenaltyGain: number
-  /** The first thing that is in the way of a move. */
+  /** The first recorded reason why a move is blocked. */
   waits: string | null = null
 
   constructor(map: ShardMap, groups: readonly MapGroup[], plan: ClusterPlan, views: PlacementViews) {
@@ -87,7 +88,7 @@ export class PlacementDraft {
         const isWiped = isSuperseded(node, map.nodes)
         const isDrained = drained.has(dirId)
         const mayHost = !isDrained && !isWiped
-        // Not spread into it: V8 reads fields of such objects thirty times as slowly.
+        // Copy the fields instead of using `...domain`, because V8 reads the fields of a spread-built object thirty times slower.
         return {
           zone: domain.zone,
           host: domain.host,
@@ -98,7 +99,7 @@ export class PlacementDraft {
           address: node.peerAddress,
           hash: Number.parseInt(dirId.slice(0, 8), 16),
           isLost,
-          // A wiped directory may have been heard a moment ago; it never will be again.
+          // A wiped directory will never return, even if it was in contact a moment ago.
           isReachable: !isLost && !isWiped && views.isReachable(dirId),
           isWiped,
           isDrained,
@@ -122,12 +123,12 @@ export class PlacementDraft {
     }))
   }
 
-  /** Notes what is in the way of a move; people are told the first. */
+  /** Records why a move is blocked. Only the first reason is shown to operators. */
   noteBlocker(why: string): void {
     this.waits ??= why
   }
 
-  /** Changes the members of a shard; returns false, and changes nothing, where the old or the new ones would have no live quorum. */
+  /** Changes the members of a shard. Returns false and changes nothing if the old or the new members lack a live quorum. */
   move(shard: DraftShard, nodes: readonly DraftNode[], why: PlannedMove['why']): boolean {
     if (!this.hasQuorum(shard) || !this.hasQuorum(shard, nodes)) return false
     const move = { shard, before: shard.members, quarantined: shard.quarantined, nodes, why }
@@ -137,7 +138,7 @@ export class PlacementDraft {
     return true
   }
 
-  /** Puts `to` in the place of `from`: by another move, or by a change of the last planned one where that copies nothing more. */
+  /** Replaces the member `from` with `to`. Amends the last planned move if that needs no extra copying, and otherwise adds a move. */
   replaceMember(shard: DraftShard, from: DraftNode, to: DraftNode, why: PlannedMove['why']): boolean {
     const nodes = withReplacement(shard.members, from, to)
     const { last } = shard
@@ -152,15 +153,15 @@ export class PlacementDraft {
   }
 
   /**
-   * Returns true if nothing more is copied where `to` takes the place of `from`: it comes with the last planned move instead of `from`, or keeps
-   * the replica that this move would remove.
+   * Whether replacing `from` with `to` needs no extra copying. This holds if the last planned move can add `to` instead of `from`, or if
+   * `to` keeps a replica that the move would have removed.
    */
   needsNoExtraCopy({ last }: DraftShard, from: DraftNode, to: DraftNode): boolean {
     if (last === null) return false
     return last.before.includes(to) ? !last.quarantined.includes(to) : !last.before.includes(from)
   }
 
-  /** Members that come are live, as nobody else is let in. */
+  /** Whether a majority of `nodes` is live. New members are assumed to be live, because only live nodes may join. */
   hasQuorum({ members, quarantined }: DraftShard, nodes: readonly DraftNode[] = members): boolean {
     const live = nodes.filter(
       (draftNode) =>
@@ -169,7 +170,9 @@ export class PlacementDraft {
     return live.length * 2 > nodes.length
   }
 
-  /** Returns up to `count` nodes that may join these of the shard, each time one that spreads them best, then one that hosts the fewest. */
+  /**
+   * Picks up to `count` nodes to join the `staying` members. Each pick prefers the best spread over failure domains, then the lowest load.
+   */
   pickNewMembers(
     shard: Pick<DraftShard, 'id' | 'members'>,
     staying: readonly DraftNode[],
@@ -199,10 +202,10 @@ export class PlacementDraft {
       const known = penalties[draftNode.domainClass]
       if (known !== undefined && (known > minPenalty || (known === minPenalty && draftNode.load > load)))
         continue
-      // Equally loaded nodes are ordered for each shard in another way.
+      // Break ties between equally loaded nodes with a per-shard hash.
       const own = score(id, draftNode.hash)
       if (known === minPenalty && draftNode.load === load && own <= rank) continue
-      // Looked up last, as most nodes are worse anyway.
+      // Run these slower checks last, because the checks above already eliminate most nodes.
       if (
         members.includes(draftNode) ||
         chosen.includes(draftNode) ||
@@ -241,7 +244,7 @@ export class PlacementDraft {
       draftNode.shards.delete(shard)
       draftNode.load -= 1
     }
-    // A member that goes and comes again is another replica.
+    // Forget the quarantine of removed members, because a node that rejoins gets a new replica.
     shard.quarantined = shard.quarantined.filter((draftNode) => nodes.includes(draftNode))
     shard.members = nodes.toSorted((one, other) => (one.dirId < other.dirId ? -1 : 1))
     for (const draftNode of nodes) {
@@ -253,13 +256,13 @@ export class PlacementDraft {
 }
 
 /**
- * Returns true if the old directory of the wiped node is still a member: two of three votes would then be those of one machine, which has
- * lost a disk already.
+ * Whether the node was wiped and its old directory is still a member. Adding the node would then give two of three votes to one machine,
+ * which has already lost a disk.
  */
 export const hasWipedPredecessor = ({ address }: DraftNode, present: readonly DraftNode[]): boolean =>
   present.some((one) => one.isWiped && one.address === address)
 
-/** Returns those that may stay beside the nodes that come: all but their old directories. */
+/** Returns `staying` without the old, wiped directories of the `joining` nodes. */
 export const withoutPredecessorsOf = (
   staying: readonly DraftNode[],
   joining: readonly DraftNode[],

@@ -1,32 +1,32 @@
-// What a plan of who hosts what is made of, and what it looks like.
+// The input and output types of the replica placement planner.
 import type { DirId, GroupId, MoveReason } from '@quorate/protocol'
 
-/** What the leader of the meta group knows of the nodes now. */
+/** The meta group leader's current view of the nodes. */
 export interface PlacementViews {
-  /** Returns true if the node has been silent for so long that others take its place. */
+  /** Whether the node has been silent for long enough to be replaced. */
   readonly isLost: (node: DirId) => boolean
-  /** Returns true if the node was heard lately, also with a full disk. */
+  /** Whether the node was in contact recently, even if its disk is full. */
   readonly isReachable: (node: DirId) => boolean
-  /** Returns true if the node was heard lately, and its directory and disk are sound. */
+  /** Whether the node was in contact recently, and its directory and disk are healthy. */
   readonly mayJoin: (node: DirId) => boolean
-  /** Returns true if this replica is damaged and must be made anew. */
+  /** Whether this replica is damaged and has to be rebuilt. */
   readonly isQuarantined: (group: GroupId, node: DirId) => boolean
   /**
-   * Whether copies may move because two of a shard are on one machine by its address. False while a node is heard whose version knows only
-   * labels: it may lead next, and would move them back for an even load.
+   * Whether replicas may be moved apart when their addresses show that they are on the same machine. False while an older node that only
+   * considers labels is reachable: as the next meta leader, it would move them back to balance the load.
    */
   readonly spreadOverMachines: boolean
 }
 
 export interface PlannedMove {
   readonly group: GroupId
-  /** All nodes that shall host the group. */
+  /** All nodes that will host the group after the move. */
   readonly nodes: readonly DirId[]
   readonly why: Exclude<MoveReason, 'unknown'>
 }
 
 export interface PlacementPlan {
   readonly moves: readonly PlannedMove[]
-  /** Why something that should move does not: a short sentence for people; null if nothing is in the way. */
+  /** A short, human-readable reason why a needed move is blocked; null if nothing is blocked. */
   readonly waits: string | null
 }

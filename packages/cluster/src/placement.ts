@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 /** Returns a well-mixed 32-bit hash of two integers (murmur3's finaliser over both). It must stay the same on every node for ever. */
 export const score = (left: number, right: number): number => fmix32(hashLeft(left) ^ hashRight(right))
 
-/** The two parts of a score: whoever compares many pairs computes each once. */
+/** The two halves of `score`, exported so that callers that compare many pairs can compute each half once. */
 export const hashLeft = (left: number): number => Math.imul(left + 0x9e3779b9, 0x85ebca6b)
 export const hashRight = (right: number): number => Math.imul(right + 0x7f4a7c15, 0xc2b2ae35)
 
@@ -15,7 +15,7 @@ export function fmix32(combined: number): number {
   return (hash ^ (hash >>> 16)) >>> 0
 }
 
-/** Returns the shard of every slot: the one with the highest score for the slot, the lowest id if several have it. */
+/** Assigns each slot to the shard with the highest score for it. The lowest id wins a tie. */
 export function placeSlots(shards: readonly number[]): Uint32Array {
   const slots = new Uint32Array(limits.slots)
   for (let slot = 0; slot < slots.length; slot += 1) {
@@ -32,8 +32,8 @@ export function placeSlots(shards: readonly number[]): Uint32Array {
 }
 
 /**
- * Returns the nodes (by position, 0 to nodes - 1) for the replicas of every shard. The best scores go first, but no node gets more than its
- * fair share, rounded up. If there are as many nodes as replicas, every node hosts every shard.
+ * Returns the node indexes (0 to nodes - 1) for the replicas of every shard. Higher scores are preferred, but no node gets more than the
+ * average load, rounded up. If there are as many nodes as replicas, every node hosts every shard.
  */
 export function placeReplicas(shards: readonly number[], nodes: number, replicas: number): number[][] {
   const count = Math.min(replicas, nodes)
@@ -45,8 +45,8 @@ export function placeReplicas(shards: readonly number[], nodes: number, replicas
     const order = load
       .map((_, node) => node)
       .toSorted((one, other) => score(shard, other + 1) - score(shard, one + 1) || one - other)
-    // A node that has room for all shards that are left must take this one. Otherwise the last shards would exceed the bound on other
-    // nodes.
+    // A node whose free capacity covers all remaining shards must take this shard. Otherwise the last shards would push other nodes over
+    // `maxLoad`.
     const forced = order.filter((node) => capacityLeft(node) >= left)
     const free = order.filter((node) => capacityLeft(node) < left && capacityLeft(node) > 0)
     const chosen = [...forced, ...free].slice(0, count)

@@ -1,11 +1,11 @@
-// Plans moves that spread copies over zones and hosts, and then replicas over nodes.
+// Plans moves that spread each shard's replicas over zones and hosts, and then balance the replica counts of the nodes.
 import { withReplacement, type PlacementDraft, type DraftShard, type DraftNode } from './placement-draft.ts'
 import { spreadPenalty } from './spread.ts'
 
-/** Least difference that causes a move. Each move lowers the sum of squares, so that none is ever undone. */
+/** The minimum load difference that triggers a move. Each such move lowers the sum of squared loads, so no move is ever undone. */
 const DIFFERENCE_MIN = 2
 
-/** Exchanges members of a shard while that spreads it better over zones, hosts and machines. */
+/** Swaps the members of each shard for as long as that improves its spread over zones, hosts and machines. */
 export function spreadShards(draft: PlacementDraft): void {
   for (const shard of draft.shards)
     while (!shard.isFixed && draft.hasQuorum(shard)) {
@@ -21,7 +21,7 @@ interface Exchange {
 
 function bestExchange({ receivers, minPenaltyGain }: PlacementDraft, shard: DraftShard): Exchange | null {
   const { members } = shard
-  // Any lower flaw is better by something that a copy may move for.
+  // Round the penalty down to a multiple of `minPenaltyGain`, so that any lower penalty is enough of an improvement to justify a move.
   let lowest = Math.floor(spreadPenalty(members, members.length) / minPenaltyGain) * minPenaltyGain
   let best: Exchange | null = null
   if (lowest === 0) return null
@@ -44,8 +44,8 @@ function bestExchange({ receivers, minPenaltyGain }: PlacementDraft, shard: Draf
 const gainOf = ({ from, to }: Exchange): number => from.load - to.load
 
 /**
- * Moves replicas from the nodes that host the most to those that host the fewest, as long as they differ by two and labels allow it. So two
- * nodes differ by one at most if a replica of one may be moved to the other. Single copies stay where they are until there are nodes for
+ * Moves replicas from the most loaded to the least loaded nodes, while their loads differ by at least two and labels allow it. Afterwards,
+ * two nodes differ by at most one if a replica can move between them. A shard with a single replica is not moved until there are nodes for
  * two more.
  */
 export function balanceNodes(draft: PlacementDraft, copies: number): void {
@@ -54,7 +54,7 @@ export function balanceNodes(draft: PlacementDraft, copies: number): void {
   const donors = new Map(
     draft.allNodes.filter(({ mayHost }) => mayHost).map((node) => [node, new Set<number>()]),
   )
-  // A node that finds no giver is asked again after others have changed.
+  // Repeat until nothing changes, because other moves may create a donor for a node that found none.
   let version: number
   do {
     version = draft.version
@@ -68,10 +68,13 @@ export function balanceNodes(draft: PlacementDraft, copies: number): void {
   } while (version !== draft.version)
 }
 
-/** Nodes that may give replicas away, each with the kinds of nodes for which it has none: without that, thousands of pairs are tried in vain. */
+/**
+ * The nodes that may give up replicas, each with the domain classes for which it has no suitable replica. This cache avoids retrying
+ * thousands of pairs.
+ */
 type Donors = ReadonlyMap<DraftNode, Set<number>>
 
-/** Moves one replica to `to`, from the node with the most that has a fitting one. */
+/** Moves one replica to `to`, from the most loaded node that has a suitable replica. */
 function moveOneReplica(
   draft: PlacementDraft,
   donors: Donors,
@@ -92,7 +95,7 @@ function moveOneReplica(
       }
       const before = shard.members
       draft.replaceMember(shard, from, to, 'balance')
-      // Another member of a shard may be free to go now.
+      // Clear the cached refusals, because the move may allow another member of this shard to move.
       for (const node of [...before, to]) donors.get(node)?.clear()
       return true
     }
@@ -105,7 +108,7 @@ function maxLoadBelow(donors: Donors, limit: number): number {
   return highest
 }
 
-/** Returns a shard that may move from one node to the other and is spread as well then; null if there is none. */
+/** Returns a shard that can move from `from` to `to` without worsening its spread; null if there is none. */
 function pickShardToMove(
   draft: PlacementDraft,
   from: DraftNode,
@@ -123,7 +126,8 @@ function pickShardToMove(
       penaltyWith(withReplacement(members, from, to)) > penaltyWith(members)
     )
       continue
-    // What is not copied yet moves for nothing. What came last goes last: it may be there because an operator has moved it.
+    // Prefer a replica that has not been copied yet, because moving it is free. Then prefer the oldest, because an operator may have placed
+    // a recent replica deliberately.
     const rank = draft.needsNoExtraCopy(shard, from, to)
       ? -1
       : (shard.incarnations.get(from.dirId) ?? Infinity)

@@ -1,11 +1,11 @@
-// Plans which open change of members has to be given up.
+// Decides which open membership change has to be cancelled.
 import type { DirId, GroupId, ShardMap } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 
 /**
- * Returns the next open change that cannot end, as it waits for a replica that is lost or condemned; null if there is none. One that was there
- * before keeps no change from ending as long as the others are a quorum: it may be copied for hours, and would begin anew for ever.
- * `isJoining`: the change copies to that node. `isPastGracePeriod`: each change gets some.
+ * Returns the next open change that cannot finish because it waits for a lost or quarantined replica, or null. Losing an existing member is
+ * no reason to cancel while the others form a quorum, because copying may take hours and would restart endlessly. `isJoining` returns
+ * whether the change copies data to a node. No change is cancelled before `isPastGracePeriod` returns true.
  */
 export function planCancel(
   { groups }: ShardMap,

@@ -1,4 +1,4 @@
-// Plans what gives each shard its copies: lost and damaged ones are replaced, and there are neither too few nor too many.
+// Plans the moves that give each shard the right number of healthy replicas, by replacing, adding and removing replicas.
 import {
   withoutPredecessorsOf,
   hasWipedPredecessor,
@@ -13,13 +13,13 @@ const isHealthy =
   (node: DraftNode): boolean =>
     !node.isLost && !quarantined.includes(node)
 
-/** Those with more are replaced first. */
+/** Nodes with a higher priority are replaced first. */
 const repairPriority = ({ isLost, isWiped }: DraftNode): number => Number(isLost) + Number(isWiped)
 
-/** A group of an even size bears no more losses than one with a member less. */
+/** Rounds down to an odd size, because an even-sized group tolerates no more failures than a group with one member fewer. */
 export const oddAtMost = (size: number): number => (size % 2 === 0 ? size - 1 : size)
 
-/** Replaces lost and damaged replicas, those of the shard with the fewest sound ones first. */
+/** Replaces lost and damaged replicas, starting with the shard that has the fewest healthy replicas. */
 export function repairShards(draft: PlacementDraft, copies: number): void {
   const damaged = draft.shards
     .map((shard) => ({ shard, healthy: shard.members.filter(isHealthy(shard)) }))
@@ -43,12 +43,12 @@ function repair(
   }
   const joining = draft.pickNewMembers(shard, healthy, copies - healthy.length)
   const size = oddAtMost(healthy.length + joining.length)
-  // An even group may lose a member for good, as that makes it no weaker.
+  // An even-sized group may shrink by one member, because that does not reduce its fault tolerance.
   if (size >= oddAtMost(members.length)) {
     draft.move(shard, [...healthy, ...joining.slice(0, size - healthy.length)], why)
     return
   }
-  // Too few can come. Lost replicas are replaced first: a damaged one may be renewed where it is.
+  // Too few nodes can join. Replace lost replicas first, because a damaged replica can be rebuilt on its own node.
   const damaged = members.filter((node) => !healthy.includes(node))
   const staying = damaged.toSorted((one, other) => repairPriority(one) - repairPriority(other))
   if (joining.length > 0) {
@@ -59,13 +59,13 @@ function repair(
   }
   const renewed = quarantined.filter((node) => node.mayJoin && !hasWipedPredecessor(node, members))
   const others = members.filter((node) => !renewed.includes(node))
-  // A node that stays keeps its replica. So it has to go before it comes again.
+  // Rebuild a replica by removing its node and adding it again, because a node that stays a member keeps its existing replica.
   if (renewed.length > 0 && draft.move(shard, others, 'condemned'))
     draft.move(shard, [...others, ...renewed], 'condemned')
   else draft.noteBlocker(`shard ${shard.id} needs another node to replace ${damaged[0]?.name}`)
 }
 
-/** Adds copies to shards that have too few, those with the fewest first. */
+/** Adds replicas to under-replicated shards, starting with the shard that has the fewest. */
 export function addCopies(draft: PlacementDraft, copies: number): void {
   const joining = draft.allNodes.filter(isCandidate).length
   const underReplicated = draft.shards
@@ -83,8 +83,8 @@ export function addCopies(draft: PlacementDraft, copies: number): void {
 }
 
 /**
- * Removes copies from shards that have too many, or an even number that cannot grow. Two copies stay where there should be three: with one
- * alone, the loss of a disk would be the loss of the data.
+ * Removes replicas from shards that have too many, or an even number that cannot grow. A shard that should have three is never reduced from
+ * two to one, because losing a single disk would then lose the data.
  */
 export function removeCopies(draft: PlacementDraft, copies: number): void {
   const joining = draft.allNodes.filter(isCandidate).length
@@ -97,14 +97,17 @@ export function removeCopies(draft: PlacementDraft, copies: number): void {
   }
 }
 
-/** Nodes that take a replica now, or may do so soon: a silent one comes back or is lost. */
+/** Whether the node can take a replica now or possibly soon. An unreachable node remains a candidate until it is declared lost. */
 const isCandidate = ({ mayHost, mayJoin, isReachable, isLost }: DraftNode): boolean =>
   mayJoin || (mayHost && !isReachable && !isLost)
 
 const oddSize = (copies: number, { members }: DraftShard, joining: number): number =>
   oddAtMost(Math.min(copies, members.length + joining - members.filter(isCandidate).length))
 
-/** Returns `count` of the members. Those go first that are damaged, silent, to be emptied, in the way of a good spread, or on busy nodes. */
+/**
+ * Returns the best `count` members. It first drops members that are damaged, then unreachable, then drained, then bad for the spread, and
+ * finally the most loaded.
+ */
 function keepBest(shard: DraftShard, members: readonly DraftNode[], count: number): DraftNode[] {
   const staying = [...members]
   const healthy = isHealthy(shard)

@@ -8,15 +8,16 @@ import type { PlacementViews } from './placement-plan.ts'
 import { PlacementDraft } from './placement-draft.ts'
 
 /**
- * Returns the nodes to which the meta group should be assigned now; null if it need not change, or has to wait. It is repaired, emptied and
- * spread as shards are, but while a plan is paused only nodes that leave the cluster go.
+ * Returns the nodes that should now host the meta group; null if no change is needed or possible yet. The meta group is repaired, drained
+ * and spread like a shard. While the plan is paused, only nodes that are leaving the cluster are removed.
  */
 export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: PlacementViews): DirId[] | null {
   const group = map.groups.find((one) => one.group === META_GROUP)
   if (group === undefined || group.change !== null) return null
   const draft = new PlacementDraft(map, [group], plan, views)
   const hosts = draft.allNodes.filter(({ mayHost }) => mayHost)
-  // An older node counts only nodes. As the next leader it would add the members again that this one removes.
+  // Older versions size the meta group by nodes, not machines. Do the same while such a node is reachable, because as the next leader it
+  // would re-add the removed members.
   const machines = views.spreadOverMachines ? new Set(hosts.map(({ machine }) => machine)).size : hosts.length
   const copies = desiredMetaReplicas(hosts.length, machines)
   const nobodyLeaves = removeLeaving(draft, map.leaving, copies)
@@ -33,14 +34,15 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
 }
 
 /**
- * Removes nodes that leave the cluster, also if nobody can take their place: they are in no map any more once they host nothing. Returns
- * false if one has to stay for now. Then nothing else can change, as the meta group accepts no change to members that leave.
+ * Removes members that are leaving the cluster, even without a replacement, so that they can be dropped from the map. Returns false if such
+ * a member has to stay for now. No other change is possible then, because the meta group refuses any assignment that includes a leaving
+ * node.
  */
 function removeLeaving(draft: PlacementDraft, leaving: readonly DirId[], copies: number): boolean {
   return draft.shards.every((meta) => {
     const staying = meta.members.filter(({ dirId }) => !leaving.includes(dirId))
     if (staying.length === meta.members.length) return true
-    // Without those that leave, the lost ones may be too many to stay.
+    // Without the leaving members, the rest may lack a live quorum. In that case, drop the unreachable members too.
     return [staying, staying.filter(({ isReachable }) => isReachable)].some((kept) => {
       const nodes = [...kept, ...draft.pickNewMembers(meta, kept, copies - kept.length)]
       return nodes.length > 0 && draft.move(meta, nodes, 'drain')

@@ -1,4 +1,4 @@
-// Plans what operators have asked for: moves that they ordered, and nodes that they drain.
+// Plans the changes that operators have requested: manual moves and node drains.
 import { type ClusterPlan, type GroupId, limits, type RequestedMove } from '@quorate/protocol'
 import {
   withoutPredecessorsOf,
@@ -13,8 +13,8 @@ export interface ManualMove {
 }
 
 /**
- * Returns the orders that are fulfilled or can be, and leaves the members of their shards to them alone: nothing else may undo what an operator
- * has ordered while the order stands. The last order for a shard counts.
+ * Returns the manual moves that are complete or feasible, and marks their shards as fixed so that no other rule undoes them. If a shard has
+ * several manual moves, the last wins.
  */
 export function acceptManualMoves(draft: PlacementDraft, { moves }: ClusterPlan): ManualMove[] {
   const last = new Map<GroupId, RequestedMove>(moves.map((move) => [move.group, move]))
@@ -52,14 +52,14 @@ export function planManualMoves(draft: PlacementDraft, orders: readonly ManualMo
       draft.move(shard, targets, 'ordered')
 }
 
-/** Moves replicas away from nodes that shall be empty. What nobody else can take stays, as a copy too few would be worse. */
+/** Moves replicas off drained nodes. A replica that no other node can take stays, because under-replication would be worse. */
 export function drainNodes(draft: PlacementDraft): void {
   for (const shard of draft.shards) {
     const leaving = shard.members.filter(({ isDrained }) => isDrained)
     if (shard.isFixed || leaving.length === 0) continue
     const staying = shard.members.filter(({ isDrained }) => !isDrained)
     const joining = draft.pickNewMembers(shard, staying, leaving.length)
-    // Those that are not heard go first.
+    // Replace unreachable nodes first, by keeping the reachable nodes in `rest`.
     const reachableFirst = leaving.toSorted(
       (one, other) => Number(other.isReachable) - Number(one.isReachable),
     )

@@ -1,4 +1,5 @@
-// Plans all changes of members that lead from the shard map to the operators' plan (docs/internals/shards.md, "Replacing lost nodes").
+// Plans all membership changes that bring the shard map in line with the operators' plan (docs/internals/shards.md, "Replacing lost
+// nodes").
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { balanceNodes, spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'
@@ -7,9 +8,9 @@ import { PlacementDraft } from './placement-draft.ts'
 import type { PlacementPlan, PlacementViews } from './placement-plan.ts'
 
 /**
- * Returns all changes of members, in order, that lead from this map to one that fits the plan: repairs first, then copies, orders, drains, labels
- * and balance. Each leaves a live quorum. Where nodes and orders stay as they are, a plan for the result is empty. `isAutomatic` false: only
- * orders and drains are planned.
+ * Returns the membership changes that make this map match the plan, in order: repairs, replica counts, manual moves, drains, spread by
+ * labels, and load balance. Every change preserves a live quorum. If nodes and manual moves are unchanged, planning again from the result
+ * yields no moves. Without `isAutomatic`, only manual moves and drains are planned.
  */
 export function planPlacement(
   map: ShardMap,
@@ -27,11 +28,11 @@ export function planPlacement(
   const silent = draft.allNodes.find(({ isReachable, load }) => !isReachable && load > 0)
   planRebalance(draft, plan)
   if (silent === undefined || version === draft.version) return { moves: draft.moves, waits: draft.waits }
-  // It may be back soon, or lost: then all of this would be another plan.
+  // Postpone rebalancing while a host is unreachable. It will soon either return or be declared lost, which would change the plan.
   return { moves, waits: draft.waits ?? `replicas will be rebalanced when ${silent.name} is reachable again` }
 }
 
-/** Plans what shards need, and what operators want, until nothing of it is left to do. */
+/** Plans repairs, replica counts, manual moves and drains, and repeats until nothing changes. */
 function planRequiredMoves(draft: PlacementDraft, plan: ClusterPlan, isAutomatic: boolean): void {
   let version: number
   do {
@@ -48,7 +49,10 @@ function planRequiredMoves(draft: PlacementDraft, plan: ClusterPlan, isAutomatic
   } while (version !== draft.version)
 }
 
-/** Balance may let labels be better still. Each round betters first the labels or then the balance, so that this ends. */
+/**
+ * Alternates spreading and balancing, because balancing may enable a better spread. The loop terminates because each round improves the
+ * spread, or improves the balance without worsening the spread.
+ */
 function planRebalance(draft: PlacementDraft, plan: ClusterPlan): void {
   let version: number
   do {
@@ -58,10 +62,10 @@ function planRebalance(draft: PlacementDraft, plan: ClusterPlan): void {
   } while (version !== draft.version)
 }
 
-/** Tells that more than a third of the hosts are lost: then the fault is more likely a network's than the nodes'. */
+/** Returns a message if more than a third of the hosts are lost, because a network failure is then more likely than node failures. */
 function detectOutage({ allNodes }: PlacementDraft): string | null {
   const hosts = allNodes.filter(({ load }) => load > 0)
-  // Where a node was wiped and is back, no network is cut.
+  // Exclude wiped nodes that have rejoined, because they are no evidence of a network partition.
   const lost = hosts.filter(({ isLost, isWiped }) => isLost && !isWiped).length
   return lost * 3 > hosts.length
     ? `${lost} of ${hosts.length} nodes are lost, which suggests a network failure, so none is replaced`

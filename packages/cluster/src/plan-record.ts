@@ -1,18 +1,22 @@
-// The plan as the meta group keeps it: a text that apply does not look into, so that old logs replay whatever plans come to say.
+// The plan as the meta group stores it: a text that the state machine does not interpret, so that old logs replay correctly however the
+// plan format evolves.
 import { BadFrameError, type ClusterPlan, emptyPlan, limits, parsePlan } from '@quorate/protocol'
 
 export interface PlanRecord {
-  /** Index in the meta log of the last change; 0 = nobody has said anything. */
+  /** The meta log index of the plan's last change; 0 if no plan was ever set. */
   readonly epoch: number
   readonly text: string
   readonly plan: ClusterPlan
-  /** False for a plan of a later version that this one cannot read: then it must not be changed here, as the rest would be lost. */
+  /**
+   * False if the plan is from a newer version and cannot be parsed. This node must not modify such a plan, because its other settings would
+   * be lost.
+   */
   readonly isReadable: boolean
 }
 
 export const noPlan: PlanRecord = { epoch: 0, text: '', plan: emptyPlan, isReadable: true }
 
-/** A plan of a later version that this one cannot read lets nothing be moved. */
+/** A plan from a newer version that cannot be parsed is treated as paused, so that nothing moves. */
 export function planRecord(epoch: number, text: string): PlanRecord {
   try {
     return { epoch, text, plan: parsePlan(text), isReadable: true }
@@ -23,13 +27,13 @@ export function planRecord(epoch: number, text: string): PlanRecord {
 }
 
 /**
- * Returns false for a text in which nodes of 02fa112 find a lower level than this version. They let transactions in without one, and no slot
- * move before the text says so.
+ * Returns false if 0.2.0 nodes would read a lower level from the plan's text than this version does. These nodes allow transactions without
+ * an explicit level, but move no slots until the text states the level.
  */
 export const hasExplicitLevel = ({ text, plan }: PlanRecord): boolean =>
   (JSON.parse(text) as Partial<ClusterPlan>).level === plan.level
 
-/** Bytes of the epoch in front of the text. */
+/** The size of the epoch field that precedes the text. */
 const EPOCH_BYTES = 8
 
 export function encodePlanRecord({ epoch, text }: PlanRecord): Uint8Array {
@@ -39,7 +43,7 @@ export function encodePlanRecord({ epoch, text }: PlanRecord): Uint8Array {
   return bytes
 }
 
-/** Throws a `BadFrameError` for other bytes. */
+/** Throws a `BadFrameError` for malformed input. */
 export function decodePlanRecord(bytes: Uint8Array): PlanRecord {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const epoch = buffer.length > EPOCH_BYTES ? buffer.readDoubleLE() : 0
@@ -49,6 +53,6 @@ export function decodePlanRecord(bytes: Uint8Array): PlanRecord {
   return planRecord(epoch, text)
 }
 
-/** Apply takes any text of this length. The leader checks what it says before it proposes it. */
+/** The state machine accepts any text within the size limit. The leader validates the content before proposing it. */
 export const isPlanText = (text: unknown): text is string =>
   typeof text === 'string' && text !== '' && Buffer.byteLength(text) <= limits.operationBytes

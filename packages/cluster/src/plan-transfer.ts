@@ -1,73 +1,77 @@
-// Plans which leaderships a node hands over: leaders go together while there is time, and are spread when a node has none left.
+// Plans a node's leadership transfers. Leaders are colocated on one node while it has spare capacity, and spread out when it becomes busy.
 import type { DirId, LeaderPolicy, NodeUtilization } from '@quorate/protocol'
 
-/** What a node says of itself. */
+/** The load that a node reports for itself. */
 export interface NodeLoad {
-  /** Number of shards that it leads. */
+  /** The number of shards that the node leads. */
   readonly leads: number
-  /** Null for a node that does not say. */
+  /** Null if the node does not report its utilization. */
   readonly time: NodeUtilization | null
-  /** The machine on which it runs. */
+  /** The machine on which the node runs. */
   readonly host: string
 }
 
-/** The knowledge of a node that checks the shards it leads. */
+/** The inputs from which a node plans transfers for the shards that it leads. */
 export interface LeaderView {
   readonly self: DirId
   readonly own: NodeLoad
-  /** What each other node said lately. A node that said nothing takes part in no transfer. */
+  /** The recently reported load of each other node. A node without a recent report is excluded from transfers. */
   readonly others: ReadonlyMap<DirId, NodeLoad>
   readonly rule: LeaderPolicy
-  /** True if this node is to lead nothing. */
+  /** True if this node is drained, and so should lead no shards. */
   readonly isDrained: boolean
-  /** Returns how many leaderships may go to the node at once. */
+  /** Returns how many leaderships may be transferred to the node at once. */
   readonly maxTransfersTo: (node: DirId) => number
-  /** Called only if some node could take one, as it takes time to find the heirs of a thousand shards. */
+  /** Called only if there is a candidate node, because finding the successors for a thousand shards is expensive. */
   readonly shards: () => Iterable<LedShard>
 }
 
 export interface LedShard {
   readonly group: number
-  /** True if this node leads it long enough, so that leaders do not wander. */
+  /** True once this node has led the shard for long enough to move it again, which prevents leadership churn. */
   readonly isSettled: boolean
-  /** Nodes of the shard's voters that could lead now: caught up, answering, and with space. */
+  /** The shard's voters that are eligible to lead: caught up, responsive, and with free disk space. */
   readonly successors: readonly DirId[]
 }
 
-/** Leaderships that go to one node together. */
+/** A batch of leadership transfers to one node. */
 export interface PlannedTransfer {
   readonly groups: readonly number[]
   readonly to: DirId
-  /** True if it takes work from a busy node. How much that was shows only later. */
+  /** True if the transfer relieves a busy node. Its effect on the load shows only after a delay. */
   readonly shedsLoad: boolean
 }
 
 /**
- * Least difference that causes a transfer to a node that leads fewer. A difference of one is as even as an odd number allows. A transfer
- * over a difference of two leaves none. Every transfer lowers the sum of squares, so that there is an end.
+ * The minimum difference in leader counts that triggers a balancing transfer. A difference of one cannot be improved, and one transfer
+ * evens out a difference of two. Every transfer lowers the sum of squared counts, so balancing terminates.
  */
 const DIFFERENCE_MIN = 2
 /**
- * At most this part of all leaderships goes at once: one of up to 31 shards, so that a thousand are not under way for minutes.
+ * The maximum fraction of all leaderships that is transferred at once. Up to 31 shards move one at a time, but a thousand shards do not
+ * take minutes.
  */
 const BATCH_FRACTION = 1 / 16
-/** From here on a node has no time left, and hands over to others that have. */
+/** A node at or above this utilization is busy, and transfers leaderships to nodes with spare capacity. */
 const BUSY_PERCENT = 80
-/** A node with room is at most so busy, and on its machine at least half a CPU is free. */
+/** A node has spare capacity if its utilization is at most this, and its machine has at least half a CPU free. */
 const SPARE_BUSY_PERCENT_MAX = 40
 const SPARE_CPU_PERCENT_MIN = 50
-/** Two nodes that are this busy together leave one of them time enough when it leads for both: far from `BUSY_PERCENT`. */
+/** Two nodes colocate their leaders if their combined utilization is at most this, which keeps the receiver well below `BUSY_PERCENT`. */
 const COLOCATE_BUSY_PERCENT = 50
-/** Where less of a CPU is free, nodes of one machine take it from each other. What costs least is fastest then. */
+/**
+ * With less free CPU than this, nodes on one machine compete for it. Colocating their leaders is then fastest, because it uses the least
+ * CPU.
+ */
 const SATURATED_FREE_CPU_PERCENT = 20
 
-/** Returns the leaderships that go to one other node now; null if no transfer would be better than how it is. */
+/** Returns the next batch of leaderships to transfer to one other node; null if no transfer would be an improvement. */
 export function planTransfer(view: LeaderView): PlannedTransfer | null {
   const { own, others, rule, isDrained } = view
   const fewestFirst = [...others].toSorted(([, one], [, other]) => one.leads - other.leads)
   if (isDrained) return pickTransfer(view, fewestFirst, false)
   const lessLoaded = fewestFirst.filter(([, { leads }]) => leads <= own.leads - DIFFERENCE_MIN)
-  // An older node evens them out, and would hand back what it gets.
+  // Also balance evenly if an older node is present, because it always evens out leaders and would hand back any surplus.
   if (rule === 'even' || [own, ...others.values()].some(({ time }) => time === null))
     return pickTransfer(view, lessLoaded, false)
   const relieving =
@@ -78,7 +82,7 @@ export function planTransfer(view: LeaderView): PlannedTransfer | null {
 
 type NodeWithLoad = readonly [node: DirId, load: NodeLoad]
 
-/** Returns shards that can go to the first of these nodes that takes any. */
+/** Picks a batch of shards for the first candidate that is eligible to lead any of them. */
 function pickTransfer(
   view: LeaderView,
   candidates: readonly NodeWithLoad[],
@@ -112,8 +116,8 @@ function pickTransfer(
 }
 
 /**
- * A node that leads more is busier only some seconds later. So leaders come one by one, unless one node has time for all of them, or where they
- * go does not depend on that.
+ * New leaderships take several seconds to show in a node's utilization, so they are transferred one at a time. There is no limit if one
+ * node could handle the whole load, or if the placement does not depend on utilization.
  */
 function colocationBatchSize({ own, others, rule }: LeaderView): number {
   const all = [own, ...others.values()]
@@ -127,15 +131,18 @@ const maxBatchSize = (view: LeaderView): number => Math.floor(totalLeaders(view)
 const totalLeaders = ({ own, others }: LeaderView): number =>
   [...others.values()].reduce((sum, { leads }) => sum + leads, own.leads)
 
-/** Returns how many may go to a node that leads `leads`. It is to end below the average, or it would pass on what it got. */
+/**
+ * Returns how many leaderships to transfer to a node that has `leads` of them. The receiver must stay below the average, or it would pass
+ * them on.
+ */
 function transferQuota(view: LeaderView, leads: number): number {
   const average = totalLeaders(view) / (view.others.size + 1)
   return Math.floor(Math.min(view.own.leads - average, average - leads) / 2)
 }
 
 /**
- * Returns the nodes that should lead the shards of this one as well, the best first. They lead more; among equals the name decides, so that
- * no two hand to each other.
+ * Returns the nodes that should take over this node's leaderships, best first. A target must lead more shards than this node. The directory
+ * id breaks ties, so that two nodes never transfer to each other.
  */
 function colocationTargets({ self, own, others, rule }: LeaderView): NodeWithLoad[] {
   const isAhead = (one: NodeWithLoad, [node, { leads }]: NodeWithLoad): boolean =>
@@ -153,7 +160,7 @@ function shouldColocate(own: NodeLoad, other: NodeLoad): boolean {
   )
 }
 
-/** True if next to nothing of the machine's CPUs is free. */
+/** Whether the node's machine has almost no free CPU. */
 const isCpuSaturated = ({ time }: NodeLoad): boolean =>
   time !== null && time.freeCpuPercent < SATURATED_FREE_CPU_PERCENT
 

@@ -14,19 +14,19 @@ export type Refusal =
   | 'NOTHING_TO_DO'
   | 'HOSTS_SHARDS'
   | 'LAST_NODE'
-  /** Less than a quorum of the new voters was heard lately (rule 9). */
+  /** Fewer than a quorum of the new voters were in contact recently (rule 9). */
   | 'NO_LIVE_QUORUM'
-  /** There is no plan yet, so that a node may be there that would skip the command. */
+  /** There is no plan yet, so the cluster may include an older node that would skip the command. */
   | 'NO_PLAN'
   | 'TOO_MANY_SHARDS'
   | 'OWNS_SLOTS'
   | 'NO_SLOTS'
-  /** A slot is not the source's, or not any more. */
+  /** The source shard does not own one of the slots. */
   | 'NOT_OWNED'
-  /** Source or target have another open move, or the move is not over. */
+  /** The source or target shard has another open move, or this move has not finished. */
   | 'MOVE_OPEN'
   | 'UNKNOWN_MOVE'
-  /** After a recovery it is still to be found out whose some slots are. */
+  /** Slot ownership is still being reconciled after a recovery. */
   | 'CENSUS_OPEN'
-  /** A group would have no replica any more. */
+  /** A group would be left without any replica. */
   | 'NOTHING_LEFT'

@@ -1,10 +1,11 @@
-// Judges whether a client finds every shard by an older map as well as by a newer one (docs/internals/shards.md, "The map at the clients").
+// Decides whether an older shard map still routes a client's requests as well as a newer map (docs/internals/shards.md, "The map at the
+// clients").
 import type { MapGroup, ShardMap } from '@quorate/protocol'
 
 /**
- * Returns true if a client that has the map `known` needs no `map`: it would see the same slots, nodes and hosts. The steps of an open
- * change do not count, as long as the client knows only replicas that still exist, and one of them stays. Where no change is open, true
- * means that a client sees the same in both.
+ * Returns true if a client that has `known` does not need `map`, because both have the same slots, nodes and hosts. The intermediate steps
+ * of an open membership change are ignored, provided that all replicas known to the client still exist and at least one will remain.
+ * Without open changes, true means that both maps are identical for a client.
  */
 export function isRoutingEquivalent(known: ShardMap, map: ShardMap): boolean {
   return sameSlots(known, map) && sameNodes(known, map) && sameHosts(known, map)
@@ -36,7 +37,7 @@ function sameHosts(known: ShardMap, map: ShardMap): boolean {
   )
 }
 
-/** Returns true if the nodes that a client takes for the group's hosts lead it to the group for as long as the change lasts, if one is open. */
+/** Whether the hosts in `known` still lead a client to the group, and will do so throughout any open membership change. */
 function stillRoutesTo(known: MapGroup, { replicas, change }: MapGroup): boolean {
   const isKnown = ({ node }: MapGroup['replicas'][number]): boolean =>
     known.replicas.some((replica) => replica.node === node)

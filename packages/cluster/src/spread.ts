@@ -1,19 +1,19 @@
-// Judges how well the copies of one group are spread over zones, hosts and machines (docs/internals/shards.md, "Placement of replicas").
+// Scores how well a group's replicas are spread over zones, hosts and machines (docs/internals/shards.md, "Placement of replicas").
 import type { ClusterPlan, DirId, MapNode } from '@quorate/protocol'
 import { machinesOf } from './machines.ts'
 
-/** Where a node stands. Nodes with the same value may fail together. */
+/** A node's location. Nodes with the same value in any field may fail together. */
 export interface FailureDomain {
   /** The labels `zone` and `host`. */
   readonly zone: string
   readonly host: string
-  /** The host as far as an address tells it, too. */
+  /** Like `host`, but inferred from the node's address if there is no label. */
   readonly machine: string
 }
 
 /**
- * Returns the spots of the nodes, in their order. Where nothing tells a value, the node is one of its own: its directory stands for it, with a mark
- * that keeps it apart from what people write.
+ * Returns the failure domain of each node, in order. An unknown value is replaced by a unique one: the node's directory id, with a prefix
+ * that keeps it from colliding with labels.
  */
 export function failureDomainsOf(nodes: readonly MapNode[], labels: ClusterPlan['labels']): FailureDomain[] {
   const machines = machinesOf(nodes, labels)
@@ -26,7 +26,10 @@ export function failureDomainsOf(nodes: readonly MapNode[], labels: ClusterPlan[
 
 const uniqueDomain = (dirId: DirId): string => `\0${dirId}`
 
-/** Numbers spots so that those with the same number are equally good for any group: values that only one node has make no difference. */
+/**
+ * Returns a function that assigns class numbers to failure domains. Domains in the same class are equally good for any group, because they
+ * differ only in values that are unique to one node.
+ */
 export function classifyDomains(domains: readonly FailureDomain[]): (domain: FailureDomain) => number {
   const fields = ['zone', 'host', 'machine'] as const
   const counts = fields.map((field) => {
@@ -45,20 +48,25 @@ export function classifyDomains(domains: readonly FailureDomain[]): (domain: Fai
   }
 }
 
-/** Larger than the pairs among the replicas of a group, so that what matters more decides first. */
+/**
+ * The factor between penalty criteria. It exceeds the number of replica pairs in a group, so a more important criterion always dominates.
+ */
 const WEIGHT = 1_024
 
-/** What a better spread has to mend before a copy moves for it: something that labels say, or also two copies on one machine by its address. */
+/**
+ * Thresholds for the penalty reduction that justifies a move. `LABELS_PENALTY` considers only labels, while `MACHINE_PENALTY` also
+ * considers replicas whose addresses are on the same machine.
+ */
 export const LABELS_PENALTY: number = WEIGHT ** 2
 export const MACHINE_PENALTY = 1
 
 /**
- * Returns how much is wrong with the spread; 0 = nothing. First comes what labels say: by how many replicas a zone exceeds what it may hold without
- * being a quorum of `size`, then the pairs on one host, then the pairs in one zone. Then comes what addresses tell: by how many replicas a machine
- * exceeds the same, then the pairs on one machine.
+ * Returns a penalty for the spread of the replicas; 0 is ideal. The label criteria dominate: first the number of replicas by which a zone
+ * exceeds half of `size`, then the pairs on one host, then the pairs in one zone. The address criteria follow: the same excess for a
+ * machine, then the pairs on one machine.
  *
- * Where hosts lie within zones this is a sum of convex functions over nested sets. For these, a choice that no exchange of one node betters is
- * the best of all, and one that grows by the best node each time stays the best. So the planner need not look further than one exchange.
+ * If hosts nest within zones, this is a sum of convex functions over nested sets. A placement that no single swap improves is then optimal,
+ * and greedily adding the best node keeps it optimal, so the planner only has to consider single swaps.
  */
 export function spreadPenalty(domains: readonly FailureDomain[], size: number): number {
   let maxInZone = 0

@@ -1,15 +1,19 @@
-// Old directories of nodes that were wiped and came back: the name belongs to the new directory, and the old one is in the way.
+// Handles the old directories of nodes that were wiped and have rejoined. The new directory takes over the name, and the old directory has
+// to be removed.
 import { type DirId, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 
-/** Replicated state depends on this text, so that it never changes. */
+/** This format must never change, because it is part of the replicated state. */
 export const supersededName = ({ dirId }: Pick<MapNode, 'dirId'>): string => `was-${dirId}`
 
-/** Its successor listens where it did, so that it cannot run. Another address is that of a second process which took the name by mistake. */
+/**
+ * A renamed directory is superseded only if its successor has the same address, which proves that it cannot be running. A different address
+ * means that a second process took the name by mistake.
+ */
 export const isSuperseded = (node: MapNode, nodes: readonly MapNode[]): boolean =>
   node.name === supersededName(node) &&
   nodes.some(({ dirId, peerAddress }) => dirId !== node.dirId && peerAddress === node.peerAddress)
 
-/** Returns a lost old directory that hosts no shard any more, and can be removed from the cluster; null if there is none. */
+/** Returns a superseded directory that is lost and hosts no shards, and so can be removed from the cluster; null if there is none. */
 export function planRemoval(map: ShardMap, isLost: (node: DirId) => boolean): DirId | null {
   const hosting = new Set(
     map.groups.flatMap(({ group, replicas }) =>

@@ -1,4 +1,4 @@
-// Checks what operators ask for. It comes from clients, so that nothing is known of its form.
+// Validates operator requests. They come from clients, so their shape cannot be trusted.
 import type { OperationRefusal } from '@quorate/protocol'
 
 export class PlanRefusedError extends Error {
@@ -14,7 +14,7 @@ export function badRequest(message: string): never {
   throw new PlanRefusedError('BAD_REQUEST', message)
 }
 
-/** Not every value from JSON can be made a text: an object may have a field `toString`. */
+/** Formats input for an error message. `String` is not safe for all parsed JSON, because an object may have its own `toString` field. */
 export const formatInput = (value: unknown): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : '(not a string or number)'
 

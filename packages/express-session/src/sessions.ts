@@ -3,49 +3,55 @@ import { type Cache, type Codec, type Entry, type Keyspace, QuorateError } from 
 import session from 'express-session'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 
-/** The session in an object, as this process last read or wrote it. */
+/** The stored state of a session object when this process last read or wrote it. */
 interface LoadedSession {
   readonly id: string
   readonly version: number
   readonly cookie: SessionCookie
-  /** When the object's cookie said then that the session ends, by this machine's clock. */
+  /** The cookie's expiry time at the last read or write, on this machine's clock. */
   readonly end: number | undefined
 }
 
 const DAY_MS = 86_400_000
-/** The longest time to live that the cluster takes. */
+/** The longest time to live that the cluster accepts. */
 const TEN_YEARS_MS = 3_650 * DAY_MS
-/** How long the mark of an ended session stays, ms: longer than any request takes, as servers and proxies allow minutes. */
+/**
+ * How long the tombstone of an ended session is kept, in ms. It must outlast any request, and servers and proxies allow requests to take
+ * minutes.
+ */
 const TOMBSTONE_TTL_MS = 3_600_000
-/** How many sessions `clear` ends together. */
+/** How many sessions `clear` ends per batch. */
 const CLEAR_BATCH_SIZE = 2_000
-/** If this part of the time is left, another request has just prolonged the session, and it is not done again. */
+/** A touch is skipped if this fraction of the ttl remains, because another request has just extended the session. */
 const SKIP_TOUCH_RATIO = 0.99
-/** How often a write is tried again because others wrote first. */
+/** The maximum number of attempts for a write that conflicts with concurrent writes. */
 const ATTEMPTS_MAX = 100
 
-/** JSON, as all stores of express keep sessions: dates become text, and undefined fields are left out. */
+/** Uses JSON, like all express-session stores: dates become strings, and undefined fields are dropped. */
 const sessionCodec: Codec = {
   encode: (data) => Buffer.from(JSON.stringify(data)),
   decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()) as unknown,
 }
 
 /**
- * A session that this process has read is written only if it is still there. So a request that was under way cannot bring back a session
- * that has ended, however it ended and however long ago. Data that was read elsewhere may belong to a new session, so it is checked
- * against the marks that ended sessions leave for a while. Ids are random: no new session needs an old one.
+ * A session that this process has read is written only if it still exists, so a request in flight can never resurrect an ended session.
+ * Data that this process did not read may be a new session, so it is instead checked against the temporary tombstones of ended sessions.
+ * Ids are random, so a tombstone never blocks a new session.
  */
 export class Sessions {
   readonly #entries: Keyspace<session.SessionData>
-  /** The same entries, undecoded. */
+  /** The same entries as `#entries`, without decoding. */
   readonly #bytes: Keyspace<Uint8Array>
-  /** The marks of ended sessions, by id. They have another prefix, as everything behind the first is a session, also for older versions. */
+  /**
+   * The tombstones of ended sessions, by id. They use a separate prefix, because this and older versions treat every key under the main
+   * prefix as a session.
+   */
   readonly #tombstones: Keyspace<number>
   readonly #ttl: number
   readonly #seen = new WeakMap<object, LoadedSession>()
 
   constructor(cache: Cache, prefix: string, ttl: number) {
-    // The keyspace refuses an invalid ttl.
+    // Passing `ttl` to the keyspace also validates it.
     this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
     this.#tombstones = cache.keyspace(`ended/${prefix}`, { ttl: TOMBSTONE_TTL_MS })
@@ -86,22 +92,23 @@ export class Sessions {
       const { applied, version } = await this.#entries.set(id, data, { ttl, ifPresent: true })
       if (applied) this.#track(id, data, version)
     } else if (data instanceof session.Session) {
-      // Express makes such an object for data that was read, or for a new session. This is the latter, as the data was not read.
+      // express-session creates `Session` objects only for loaded data and for new sessions. This object was not loaded, so the session is
+      // new.
       const { version } = await this.#entries.set(id, data, { ttl })
       this.#track(id, data, version)
     } else await this.#writeUntracked(id, data, ttl)
   }
 
   /**
-   * Prolongs a session. What others have written meanwhile stays, except the cookie if this request has changed it. If only the time to
-   * live changes, this is one small write.
+   * Extends a session. Concurrent writes are preserved, except for the cookie if this request changed it. Changing only the time to live
+   * takes one small write.
    */
   async touch(id: string, data: session.SessionData): Promise<void> {
     const seen = this.#trackedAs(id, data)
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
     if (remainingMs <= 0) {
       if (seen === undefined || !hasUnchangedExpiry(data.cookie, seen)) return this.end(id)
-      // Deleted only as it was read: others may have prolonged it since.
+      // Delete only the version that was read, because another request may have extended the session since.
       await this.#entries.del(id, { ifVersion: seen.version })
       return
     }
@@ -114,7 +121,7 @@ export class Sessions {
   }
 
   async end(id: string): Promise<void> {
-    // A session that never was leaves no mark: otherwise requests with invented ids could fill the memory.
+    // Write no tombstone for a session that does not exist. Otherwise requests with made-up ids could fill the memory.
     if ((await this.#bytes.getEntry(id)) !== undefined) await this.#destroyAll([id])
   }
 
@@ -129,7 +136,7 @@ export class Sessions {
     await this.#destroyAll(ids)
   }
 
-  /** Writes the marks before it deletes: a writer that finds a session gone looks for its mark. */
+  /** Writes the tombstones before deleting, because a writer that finds a session missing checks for its tombstone. */
   async #destroyAll(ids: readonly string[]): Promise<void> {
     const marked = await this.#tombstones.setMany(ids.map((id) => [id, 1]))
     const deleted = await this.#entries.delMany(ids)
@@ -137,7 +144,10 @@ export class Sessions {
       if (result instanceof QuorateError) throw result
   }
 
-  /** Saves a session whose cookie has not changed since it was read. Its end stays, as others may have prolonged it meanwhile. */
+  /**
+   * Saves a session whose cookie expiry has not changed since it was read. Keeps the stored expiry, because another request may have
+   * extended it.
+   */
   async #writeBack(id: string, data: session.SessionData, seen: LoadedSession): Promise<void> {
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
     const write = async (ms: number, ifVersion: number): Promise<boolean> => {
@@ -147,14 +157,14 @@ export class Sessions {
       return applied
     }
     if (await write(remainingMs, seen.version)) return
-    // The time that is left may come from a cookie of another request, which this write replaces. So it is at most this cookie's age.
+    // Cap the stored ttl at this cookie's max age, because the ttl may come from another request's cookie, which this write replaces.
     const maxAgeMs = maxAgeOf(data.cookie) ?? this.#ttl
     await this.#overwrite(id, ({ version, ttl = 0 }) =>
       write(Math.max(remainingMs, Math.min(ttl, maxAgeMs)), version),
     )
   }
 
-  /** Reads the session and calls `write` with it, until no other write came between or the session is gone. */
+  /** Reads the session and calls `write` with it. Retries on conflicts until the write succeeds or the session no longer exists. */
   async #overwrite(
     id: string,
     write: (entry: Entry<session.SessionData>) => Promise<boolean>,
@@ -166,7 +176,7 @@ export class Sessions {
     throw new QuorateError('CONFLICT', 'not-done', 'cannot save the session: too many concurrent writes')
   }
 
-  /** Saves data that was not read by this process: a new session, or one that has ended, perhaps just now. */
+  /** Saves data that this process did not read. The session may be new, or may have ended, possibly during this call. */
   async #writeUntracked(id: string, data: session.SessionData, ttl: number): Promise<void> {
     const { applied } = await this.#entries.set(id, data, { ttl, ifPresent: true })
     if (applied || (await this.#hasTombstone(id))) return
@@ -178,7 +188,7 @@ export class Sessions {
     return (await this.#tombstones.get(id)) !== undefined
   }
 
-  /** Prolongs the session as it was just read. Resolves with false if others wrote first. */
+  /** Extends the session entry that was just read. Resolves with false if another write came first. */
   async #touchEntry(
     id: string,
     { value, version, ttl: remainingMs = 0 }: Entry<session.SessionData>,
@@ -195,7 +205,10 @@ export class Sessions {
     return applied
   }
 
-  /** Returns the session, with the end of its entry in the cookie: a touch prolongs the entry and does not change the data in it. */
+  /**
+   * Returns the session data with the cookie's expiry set from the entry's ttl, because a touch extends the entry without updating the
+   * stored cookie.
+   */
   #toSessionData(id: string, { value, version, ttl }: Entry<session.SessionData>): session.SessionData {
     const { cookie } = value
     if (ttl !== undefined && (expiresAtOf(cookie) !== undefined || typeof cookie.originalMaxAge === 'number'))
@@ -204,19 +217,22 @@ export class Sessions {
     return value
   }
 
-  /** Notes what the session in `data` is like in the cluster now. */
+  /** Records the stored version and cookie of the session object `data`. */
   #track(id: string, data: session.SessionData, version: number): void {
     this.#seen.set(data, { id, version, cookie: asStored(data.cookie), end: expiresAtOf(data.cookie) })
   }
 
-  /** Returns what is noted for `data`, if that was under this id. */
+  /** Returns the state recorded for `data`, provided that it was recorded under this session id. */
   #trackedAs(id: string, data: session.SessionData): LoadedSession | undefined {
     const seen = this.#seen.get(data)
     return seen?.id === id ? seen : undefined
   }
 }
 
-/** Whether the cookie still names the end that it had when the session was read. Without an end its life begins anew with each use. */
+/**
+ * Whether the cookie has the same expiry time as when the session was read. False without an expiry time, because the ttl then restarts
+ * with each use.
+ */
 const hasUnchangedExpiry = (cookie: SessionCookie, { end }: LoadedSession): boolean =>
   end !== undefined && expiresAtOf(cookie) === end
 

@@ -1,4 +1,4 @@
-// What the benchmarks start their servers with.
+// The helpers that the benchmarks use to start their servers.
 export { cpuMsOf } from './process/cpu-time.ts'
 export { missingPackages, ensurePackages } from './process/debian-package.ts'
 export type { Machine } from './lab/machine.ts'

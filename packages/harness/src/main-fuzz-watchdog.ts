@@ -16,7 +16,7 @@ function check(start: Sample): void {
   process.kill(process.pid, 'SIGKILL')
 }
 
-// A sample says that an input has begun, and null that it has ended.
+// The main thread sends a sample when an input starts, and null when it ends.
 parentPort?.on('message', (start: Sample | null) => {
   clearInterval(timer)
   if (start !== null) timer = setInterval(check, SAMPLE_MS, start)

@@ -9,7 +9,9 @@ import { type FuzzJob, report } from './fuzz/messages.ts'
 import { ResourceMeter } from './fuzz/resource-meter.ts'
 import type { FuzzInput, FuzzTarget } from './fuzz/target.ts'
 
-/** A process that has kept this much more than at its start is replaced: the next input could reuse that memory unseen. */
+/**
+ * The process is replaced once its memory has grown by this much, because an input could reuse that memory without being charged for it.
+ */
 const KEPT_BYTES_MAX = 192 * MIB
 const PREVIEW_BYTES = 240
 

@@ -1,4 +1,4 @@
-// The process of the run `shares` that asks as fast as it can.
+// The greedy client process of the `shares` run, which sends requests as fast as it can.
 import { serveCommands } from './process/rpc-child-process.ts'
 import { GreedyClient, type GreedyCommand } from './runs/shares/greedy-client.ts'
 

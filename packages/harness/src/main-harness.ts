@@ -1,4 +1,4 @@
-// `quorate-harness`: hurts a store while clients use it, and judges what they saw (docs/contributing/harness.md).
+// `quorate-harness` injects faults into a store while clients use it, and checks their history (docs/contributing/harness.md).
 import { Command, Option } from 'commander'
 import { controls } from './command/controls.ts'
 import { addFlags, type FlagTable, type Values } from './command/flags.ts'
@@ -16,7 +16,7 @@ import { stores } from './store/stores.ts'
 const program = new Command('quorate-harness')
   .description('inject faults into a store under load, and check the history of its clients')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE))
-  // A named run has flags that `run` has, too: those behind the name are its own.
+  // Named runs have some of the same flags as `run`, so flags after the name must be parsed by the named run.
   .enablePositionalOptions()
 
 const run = addCommand(program, customTrial).hook('preSubcommand', (parent, named) => {
@@ -27,7 +27,7 @@ const run = addCommand(program, customTrial).hook('preSubcommand', (parent, name
 })
 for (const named of runs) {
   const command = addCommand(run, named)
-  // The npm scripts know `--install` by this name, too.
+  // The npm scripts use `--system` as an alias of `--install`.
   if ('install' in named.flags)
     command.addOption(new Option('--system').implies({ install: true }).hideHelp())
 }

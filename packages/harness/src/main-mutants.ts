@@ -1,5 +1,5 @@
-// `npm run mutants`: puts deliberate bugs into a copy of the workspace, one at a time, and records which test finds each. Exit
-// code 1 if a mutant survives or does not fit, 2 on misuse.
+// `npm run mutants` injects deliberate bugs into a copy of the workspace, one at a time, and records which test catches each. It exits with
+// 1 if a mutant survives or its patch does not apply, and with 2 on a usage error.
 import { messageOf } from '@quorate/runtime'
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -30,7 +30,7 @@ const tableFile = path.join(packages, 'harness/mutants/found-by.json')
 const mutants = readMutants(path.join(packages, 'harness/mutants'))
 const lastTable = readTable(readFileSync(tableFile, 'utf8'))
 
-/** Parses the flags. Throws with a sentence if they make no sense. */
+/** Parses the flags, and throws if they are invalid. */
 function parseFlags() {
   const flag = { type: 'boolean', default: false } as const
   const { values } = parseArgs({
@@ -55,14 +55,14 @@ function parseFlags() {
   if (!Number.isSafeInteger(jobs) || jobs < 1)
     throw new Error(`--jobs ${values.jobs}: must be a positive integer`)
   const seeds = parseSeeds(values.seeds)
-  // The short run is about tests; CI runs the simulator in tests of its own.
+  // The short run skips the simulator, because CI runs the simulator in separate tests.
   return { ...values, layers: chosen, jobs, seeds: values.short || values.named ? [] : seeds }
 }
 
 type Flags = ReturnType<typeof parseFlags>
 type Found = Finding & Failure
 
-/** Lets the layers look for the mutant that is in the copy. Returns at most one finding of each layer; none if it survives. */
+/** Runs the test layers against the mutated copy. Returns at most one finding per layer, and none if the mutant survives. */
 async function testMutant(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Promise<Found[]> {
   const found: Found[] = []
   for (const { layer, ...trial } of trialsOf(packages, mutant, lastTable.get(mutant.name) ?? [], flags)) {
@@ -74,7 +74,9 @@ async function testMutant(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Pr
   return found
 }
 
-/** Runs what found a mutant again on sound sources: a test that fails there too has proved nothing. Returns the complaints. */
+/**
+ * Reruns the tests that caught mutants on unmodified sources, because a test that also fails there proves nothing. Returns the problems.
+ */
 async function recheck(found: readonly Found[]): Promise<string[]> {
   const copy = new WorkspaceCopy(workspace)
   const problems: string[] = []
@@ -85,12 +87,12 @@ async function recheck(found: readonly Found[]): Promise<string[]> {
   return problems
 }
 
-/** Returns the position of the cheapest layer among the findings; Infinity if there is none. */
+/** Returns the index of the cheapest layer among the findings, or Infinity if there are none. */
 function cheapest(findings: readonly Finding[] = []): number {
   return Math.min(...findings.map(({ layer }) => layers.indexOf(layer)))
 }
 
-/** Hunts the chosen mutants, prints what found each, and returns the complaints. */
+/** Tests the chosen mutants, prints the test that caught each, and returns the problems. */
 async function testMutants(chosen: readonly Mutant[], flags: Flags): Promise<string[]> {
   const results = new Map<string, Found[]>()
   const problems: string[] = []
@@ -126,7 +128,7 @@ async function testMutants(chosen: readonly Mutant[], flags: Flags): Promise<str
   return [...problems, ...baselineFailures]
 }
 
-/** Does what the flags say, and returns the complaints. */
+/** Runs the mode that the flags select, and returns the problems. */
 async function run(flags: Flags): Promise<string[]> {
   const patchErrors = mutants.flatMap((mutant) => whyNotApplicable(packages, mutant) ?? [])
   if (flags.check) return [...patchErrors, ...staleRows(lastTable, mutants)]
@@ -155,6 +157,6 @@ async function main(): Promise<number> {
   return problems.length === 0 ? 0 : 1
 }
 
-// Copies are removed when this process exits, so a signal makes it exit.
+// Exit explicitly on a signal, so that the exit handlers remove the workspace copies.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 process.exitCode = await main()

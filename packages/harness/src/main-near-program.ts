@@ -1,4 +1,4 @@
-// A process of the run `near`: its clients carry out the orders of runs/near/client-process.ts. A failure ends the process.
+// A client process of the `near` run, which executes the commands sent by runs/near/client-process.ts. Any failure ends the process.
 import type { Cache } from '@quorate/client'
 import { serveCommands } from './process/rpc-child-process.ts'
 import { leaseClient, NearBenchClient } from './runs/near/clients.ts'
@@ -20,7 +20,7 @@ async function execute(command: ClientCommand): Promise<number> {
       return 0
     }
     case 'read':
-      // One client after the other, as a process that is busy for 150 ms would let the near caches of all its clients lapse.
+      // Read with one client at a time, because the near caches of all clients would expire if the process were busy for 150 ms.
       for (const cache of caches) await cache.getMany(command.keys)
       return 0
     case 'remember':

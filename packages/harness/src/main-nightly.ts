@@ -12,7 +12,7 @@ import { EXIT_USAGE, HarnessUsageError } from './process/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 
-/** Smaller seeds are those that tests and contributors use all the time. */
+/** Fresh seeds start at this value, because tests and contributors already run the smaller seeds all the time. */
 const FRESH_SEED_MIN = 100_000
 const FRESH_SEED_MAX = 1_000_000_000
 

@@ -1,4 +1,5 @@
-// `node packages/harness/dist/main-sim.js`: runs seeds of the simulated cluster. Exit code 1 on any violation, 2 on misuse.
+// `node packages/harness/dist/main-sim.js` runs seeds of the simulated cluster. It exits with 1 on any violation, and with 2 on a usage
+// error.
 import { messageOf } from '@quorate/runtime'
 import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -20,7 +21,7 @@ import {
 } from './sim-command/worker-pool.ts'
 import type { SeedResult } from './simulation/run-seed.ts'
 
-/** How many failing seeds of a run are shrunk. */
+/** The maximum number of failing seeds per run that are shrunk to a minimal fault schedule. */
 const SHRUNK_SEEDS_MAX = 2
 
 const program = import.meta.filename
@@ -31,7 +32,7 @@ function print(...lines: string[]): void {
 
 const isOk = ({ violations }: SeedResult): boolean => violations.length === 0
 
-/** Runs the seeds in workers and prints their sums. Returns whether all keep every promise. */
+/** Runs the seeds in worker processes and prints the totals. Returns whether all seeds passed. */
 async function runMany(
   { twice, jobs, common, out }: SimArguments,
   orders: readonly SeedJob[],
@@ -39,11 +40,11 @@ async function runMany(
   const startedMs = performance.now()
   const results = new Map<number, SeedResult>()
   const otherHashes = new Map<number, string>()
-  /** The lines that say why, for each seed that fails. */
+  /** The error output of each failing seed. */
   const failures = new Map<number, string[]>()
   const fail = (seed: number, ...lines: string[]): void =>
     void failures.set(seed, [...(failures.get(seed) ?? []), ...lines])
-  // Both at once, so that every process goes on with what it has compiled.
+  // With `twice`, both passes run concurrently on half of the workers each, so that every worker keeps using its JIT-compiled code.
   const lanes = twice ? Math.ceil(jobs / 2) : jobs
   const first = runSeeds(program, orders, lanes, defaultEnvironment, (report) => {
     const { seed } = report
@@ -76,7 +77,7 @@ async function runMany(
   return failures.size === 0
 }
 
-/** Runs one seed. Returns whether it keeps every promise. */
+/** Runs one seed, and returns whether it passed. */
 async function runOne({ mode, out }: SimArguments, order: SeedJob): Promise<boolean> {
   if (mode === 'events') {
     print(eventHeader)
@@ -98,7 +99,7 @@ async function runOne({ mode, out }: SimArguments, order: SeedJob): Promise<bool
   return isOk(result)
 }
 
-/** Runs an order in a process of its own; null if that gave no result. */
+/** Runs a seed job in a child process. Returns null if the child produced no result. */
 async function runInChildProcess(order: SeedJob): Promise<SeedResult | null> {
   let result: SeedResult | null = null
   await runSeeds(program, [order], 1, defaultEnvironment, (report) => {

@@ -1,4 +1,4 @@
-// The process of the run `watch` that has most of the watchers.
+// The child process that hosts most of the watchers in the `watch` run.
 import { serveCommands } from './process/rpc-child-process.ts'
 import { WatcherPool, type WatcherCommand } from './runs/watch/watcher-pool.ts'
 

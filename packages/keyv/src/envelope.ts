@@ -1,6 +1,6 @@
-// Keyv stores with each value when it ends, by the writer's clock. When that is over by the reader's clock, Keyv deletes the key in the
-// store, whatever is there by then. But only the cluster's clock says what is over for everybody. So this file hides from Keyv all that it
-// would delete, and moves the ends that it sees.
+// Keyv stores an expiry time with each value, from the writer's clock. When the reader's clock passes it, Keyv deletes the key, even if it
+// has a newer value by then. Only the cluster's clock may decide expiry, so this file hides the entries that Keyv would delete and adjusts
+// the expiry times that it sees.
 import type { Entry } from '@quorate/client'
 
 /**
@@ -10,7 +10,7 @@ import type { Entry } from '@quorate/client'
 const IN_FLIGHT_MS_MAX = 5_000
 /** Keyv compares an entry's end with its clock at most this long after it got the entry, ms: it may have to decode a large one first. */
 const EXPIRY_CHECK_MARGIN_MS = 100
-/** How the text of Keyv's serializers ends, with the end of the value in it. */
+/** Matches the end of Keyv's serialized text, which holds the expiry time. */
 const EXPIRES_SUFFIX = /,"expires":(?<end>\d+(?:\.\d+)?)\}$/
 const EXPIRES_SUFFIX_LENGTH_MAX = 64
 
@@ -26,7 +26,7 @@ export function withLocalExpiry({ value, ttl, expiresAt = 0 }: Omit<Entry, 'vers
   const match = value.startsWith('{"value":')
     ? EXPIRES_SUFFIX.exec(value.slice(-EXPIRES_SUFFIX_LENGTH_MAX))
     : null
-  // Another serializer wrote this, and the end in it cannot be read here. It should be the cluster's.
+  // Another serializer wrote this value, so its expiry cannot be read. Assume that it equals the cluster's.
   if (match === null) return expiresAt > now + EXPIRY_CHECK_MARGIN_MS ? value : undefined
   const end = localExpiry(Number(match.groups?.['end']), ttl, now)
   return end === undefined ? undefined : `${value.slice(0, -match[0].length)},"expires":${end}}`

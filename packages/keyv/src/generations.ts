@@ -1,4 +1,4 @@
-// Tells which entries of a namespace have been cleared. One entry stands for the namespace, and its version is the generation.
+// Reports which entries of a namespace have been cleared. One entry stands for the namespace, and its version is the generation.
 import type { Keyspace, OperationOptions } from '@quorate/client'
 
 /**

@@ -1,4 +1,4 @@
-// Keeps a call with very many keys from using up the 100,000 operations that a client allows under way.
+// Keeps a call with very many keys from using up the 100,000 operations that a client allows in flight.
 
 /** Enough to keep all shards busy. A key takes up to two operations at a time. */
 export const BATCH_KEYS = 2_000

@@ -19,8 +19,8 @@ export class KeyLayout {
   }
 
   /**
-   * Returns the place where the key is written. A second one is where version 0.1.0 wrote it, if that was elsewhere: a key that Keyv 5
-   * gives without its namespace. `isBare`: keys always come without their namespace, whatever they look like.
+   * Returns the key's location, and also its location in version 0.1.0 if that differs, as it does for a key that Keyv 5 passes without its
+   * namespace. `isBare` means that keys never include their namespace.
    */
   of(namespace: string, key: string, isBare: boolean): readonly [KeyLocation, ...KeyLocation[]] {
     const { length } = namespace

@@ -18,7 +18,7 @@ export class Namespaces {
     return this.#names.at(-1) ?? ''
   }
 
-  /** Notes that a Keyv 6 took the store, and leaves namespaces to it. Keyv names its own next, if it has one. */
+  /** Records that a Keyv 6 took the store, and leaves namespaces to it. Keyv names its own next, if it has one. */
   markAdapterManaged(): void {
     this.#areAdapterManaged = true
     if (this.#names.length === 0) this.#names = ['']

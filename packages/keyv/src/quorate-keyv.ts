@@ -158,7 +158,7 @@ export class QuorateKeyv extends EventEmitter {
 
   async #read<Value>(key: string, current: Promise<number>): Promise<Value | undefined> {
     const entries = await Promise.all(this.#locationsOf(key).map((location) => location.read(current)))
-    // An entry at the former place is newer, as each write of this version deletes what is there.
+    // An entry at the legacy location must be newer, because every write of this version deletes that entry.
     const found = entries.findLast((entry) => entry !== undefined)
     return found === undefined ? undefined : (withLocalExpiry(found) as Value)
   }
@@ -194,7 +194,7 @@ export class QuorateKeyv extends EventEmitter {
   }
 }
 
-/** Writes the value. If it is refused, what was there goes: a page that has outgrown the cache must not be served as it was before. */
+/** Writes the value. If the write is refused, it deletes the old value, so that a page that has grown too large is not served stale. */
 async function replace(
   location: KeyLocation,
   generation: Promise<number>,

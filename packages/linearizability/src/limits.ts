@@ -12,11 +12,11 @@ export const MEMO_WORDS_MAX: number = 64 * 1024 * 1024
 export const SEARCH_STEPS = 200_000_000
 /** Seconds for one key, by default. */
 export const SEARCH_SECONDS = 60
-/** Steps between two looks at the clock, as a look costs more than a step. */
+/** Steps between two examines the clock, as a look costs more than a step. */
 export const STEPS_PER_CLOCK_CHECK = 4_096
-/** Looks at an operation that brute force may take to confirm a minimised history: about a second. */
+/** The step budget of brute force for confirming a minimised history: about a second. */
 export const CONFIRM_STEPS = 10_000_000
-/** Checks, and their seconds, that may go into making a history smaller, and as many into finding the operation to blame. */
+/** The limits on checks and seconds for minimising a history. The search for the suspect gets the same limits again. */
 export const SHRINK_CHECKS = 400
 export const SHRINK_SECONDS = 10
 /** The most operations that are tried as the one to blame. */

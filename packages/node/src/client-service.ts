@@ -1,4 +1,4 @@
-// Makes the node's service for its client doors.
+// Makes the node's service for its client servers.
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelCheck } from './server/access/level-check.ts'
@@ -63,7 +63,7 @@ function withoutTokenNames(status: NodeStatus): NodeStatus {
 function leaderAddress(deps: NodeDeps, group: GroupId, turn: number): string | null {
   const replica = deps.replicas.get(group)?.replica
   if (replica === undefined) return addressOf(deps, remoteReplicaNode(deps, group, turn))
-  // A condemned replica hears nothing any more, and the last leader that it knew may be itself.
+  // A quarantined replica receives no messages, so its last known leader is outdated and may even be itself.
   if (replica.condition === 'condemned') return null
   return addressOf(deps, deps.replicas.leaderOf(group))
 }
@@ -72,8 +72,8 @@ const addressOf = ({ map }: NodeDeps, node: DirId | null): string | null =>
   node === null ? null : (map.node(node)?.clientAddress ?? null)
 
 /**
- * Returns one of the nodes that host the group, or will once its open change is settled; null if this node is one of them. They take turns:
- * one that has an older map may name this node, and a client would go back and forth between the two.
+ * Returns a current or future host of the group; null if this node is one. The choice rotates, because a host with an older map may
+ * redirect back here, and a client would bounce between the two.
  */
 function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | null {
   const { replicas = [], change = null } = deps.map.group(id) ?? {}
@@ -83,7 +83,7 @@ function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | n
     : (staying[turn % staying.length]?.node ?? null)
 }
 
-/** An open move has newer news of its slots than the map. Where one arrives nothing is told: it is served there in a moment. */
+/** An open move is more current than the map. The target gives no hint for an arriving slot, because it will serve that slot shortly. */
 function newOwnerOf({ map, slotMoves }: NodeDeps, slot: number, former: GroupId): GroupId | null {
   for (const { from, to, slots, back } of slotMoves.moves) {
     if ((from !== former && to !== former) || !slots.includes(slot)) continue

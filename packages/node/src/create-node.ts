@@ -1,4 +1,4 @@
-// The life of one node. Storage, peers, replicas and clients are opened in this order, and closed in the reverse one.
+// The lifecycle of one node. Storage, peers, replicas and clients are opened in this order, and closed in reverse.
 import {
   type AdminRequest,
   type MapNode,
@@ -44,7 +44,7 @@ import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck 
 import { Ticker } from './lifecycle/ticker.ts'
 import { Turn } from './base/turn.ts'
 
-/** How often a node that leaves looks whether the copies have come that it waits for. */
+/** How often a leaving node checks whether its replacement replicas are ready. */
 const REPLICA_POLL_MS = 100
 
 /** Creates a node, which opens nothing before `start`. Throws a RangeError if the options contradict each other. */
@@ -80,7 +80,7 @@ class Node implements QuorateNode {
   #stopping: Promise<void> | undefined
   #isLeaving = false
   #haltReason: Error | null = null
-  /** Closes what is open, in the order of opening. */
+  /** The functions that close the open resources, in the order of opening. */
   readonly #closers: (() => Promise<void>)[] = []
   #closing: Promise<void> = Promise.resolve()
 
@@ -166,7 +166,7 @@ class Node implements QuorateNode {
     await this.#waitForReplacements(deps, timeoutMs)
   }
 
-  /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Rolling replacement"). */
+  /** Waits until other replicas have replaced this node's (docs/internals/shards.md, "Rolling replacement"). */
   async #waitForReplacements({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#isActive() ? copies.awaited() : [])
     const deadline = now() + timeoutMs
@@ -190,7 +190,7 @@ class Node implements QuorateNode {
   }
 
   async #stop(): Promise<void> {
-    // A node that is half open cannot be closed. The caller of `start` hears how the start went.
+    // Wait for a running start, because a half-open node cannot be closed. Its error goes to the caller of `start`.
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
       this.#deps.eligibility.markStopping()
@@ -225,7 +225,7 @@ class Node implements QuorateNode {
   }
 
   admits(token: string | undefined, right?: Right): boolean {
-    // The Redis port asks this for each command. `callerOf` would give the same result, but parses an address first.
+    // The Redis port calls this for each command. `callerOf` would give the same result, but parses an address first.
     if (token === undefined) return !this.#access.requiresToken
     const caller = this.#access.callerOf({ remote: '', token })
     if ('code' in caller) return false
@@ -296,7 +296,7 @@ class Node implements QuorateNode {
   async operate(operation: Operation): Promise<OperationAnswer> {
     const deps = this.#running()
     if (this.#phase !== 'running') throw new Error('the node has stopped')
-    // The object is the host's, and may hold what JSON cannot, or change later. As a text it means the same here as at any other node.
+    // Serialize the caller's object, which may change later or hold values that JSON lacks. It then means the same on every node.
     return deps.router.operateJson(JSON.stringify(operation))
   }
 
@@ -366,7 +366,7 @@ class Node implements QuorateNode {
     this.#assertRunning()
     await deps.replicas.recover()
     this.#assertRunning()
-    // Comes last, since a start that fails must say nothing, and must not count among the lives that peers may have met.
+    // This comes last, because a failed start must not contact peers or be recorded as a run.
     await deps.handshake.begin()
     this.#assertRunning()
     const forming = deps.joining.begin()
@@ -433,13 +433,13 @@ class Node implements QuorateNode {
   readonly #event = (event: NodeEvent): void => {
     const { log } = this.#options
     if (log === undefined) return
-    // People know nodes by their names, and no peer by the identity of its directory.
+    // Add the peer's name to the event, because operators do not know directory ids.
     const { code, peer } = event
     const name = typeof peer === 'string' ? this.#deps?.map.node(peer)?.name : undefined
     log(name === undefined ? event : { ...event, code, name })
   }
 
-  /** Halts the node, as it can no longer keep a promise. It says nothing more to anybody. */
+  /** Halts the node because it can no longer keep its guarantees. It sends nothing afterwards. */
   readonly #halt = (reason: Error): void => {
     if (this.#phase === 'halted' || this.#phase === 'stopped') return
     this.#phase = 'halted'

@@ -48,7 +48,7 @@ export interface NodeOptions {
   readonly shards?: number
   /**
    * Bytes that the entries of all shards together may take, if this node forms a cluster. Each entry counts its key, its value and 64
-   * bytes, and the shards share the limit evenly. Beyond it, entries that were not used lately are evicted. Default: no limit. Less than
+   * bytes, and the shards share the limit evenly. Beyond it, entries that were not used recently are evicted. Default: no limit. Less than
    * `limits.shardBytesMin` for each shard is a RangeError.
    */
   readonly maxBytes?: number
@@ -83,7 +83,7 @@ export interface NodeOptions {
   readonly redisNotify?: string
   /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. */
   readonly runtime?: Runtime
-  /** Lets clients ask for changes of members (`admin` frames). For fault tests only, as there is no authorisation. */
+  /** Lets clients request changes of members (`admin` frames). For fault tests only, as there is no authorisation. */
   readonly allowTestAdmin?: boolean
   /** Network over which peers are reached, if it is not that of the runtime. */
   readonly peerNetwork?: Network
@@ -167,7 +167,7 @@ export interface QuorateNode {
    */
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
   /**
-   * Opens the share of one connection of the port for Redis clients. Returns null while the node has not started.
+   * Adds one Redis connection to the fair queue. Returns null while the node has not started.
    * @internal
    */
   openShare(address: string, resume: () => void): CommandFlow | null
@@ -190,17 +190,17 @@ export interface QuorateNode {
    */
   transferLeadership(group: number): boolean
   /**
-   * Asks for the group to be hosted by the named nodes; 0 is the meta group, all others are shards. Resolves with the change's id when the
+   * Requests the group to be hosted by the named nodes; 0 is the meta group, all others are shards. Resolves with the change's id when the
    * meta group has accepted it; `status().changes` shows its progress. Rejects with a `MembershipRefusedError`, with `NOT_LEADER` at every
    * node but the one that leads the meta group.
    */
   changeMembership(group: number, nodes: readonly string[]): Promise<number>
   /**
-   * Asks for the group's open change to be undone; the group's own log decides whether it still can be. Resolves and rejects like
+   * Requests the group's open change to be undone; the group's own log decides whether it still can be. Resolves and rejects like
    * `changeMembership`.
    */
   cancelMembershipChange(group: number, change: number): Promise<number>
-  /** Asks for a node without shards to leave the cluster for good. Resolves and rejects like `changeMembership`. */
+  /** Requests a node without shards to leave the cluster for good. Resolves and rejects like `changeMembership`. */
   removeNode(node: string): Promise<number>
   /**
    * Performs an administrative operation, as `cache.admin` does over a connection. Any node accepts it. A refusal resolves with `ok:

@@ -7,7 +7,7 @@ import type { Durations } from '@quorate/storage'
 export interface NodeStatus {
   /** The node's name. */
   readonly id: string
-  /** The release and its commit, for example `0.2.0-dev+02fa112`. */
+  /** The release and its commit, for example `0.4.0-dev+1a2b3c4`. */
   readonly version?: string
   /** The feature bits that the node announces to clients. Absent from older nodes. */
   readonly features?: number
@@ -47,7 +47,7 @@ export interface NodeStatus {
   readonly busyMs?: number
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
-  /** The clients that were held to their share in the last ten minutes. At most 16, the most recent last. */
+  /** The clients that were throttled in the last ten minutes. At most 16, the most recent last. */
   readonly heldClients?: readonly HeldClient[]
   /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
   readonly clockAheadMs?: number | null
@@ -99,11 +99,11 @@ export interface ClientReport {
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number
-  /** For how long its requests have waited because it asked for more than its share. Absent from older nodes. */
+  /** How long its requests were throttled. Absent from older nodes. */
   readonly heldMs?: number
 }
 
-/** A client that has asked for more than its share, for a second within two. */
+/** A client that was throttled for one second out of two. */
 export interface HeldClient {
   /** Where the client connected from, `host:port`. */
   readonly address: string
@@ -111,23 +111,23 @@ export interface HeldClient {
   readonly protocol: 'quorate' | 'redis'
   /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
   readonly token: string | null
-  /** For how long it was held back; shorter bursts are left out. */
+  /** For how long it was throttled; shorter bursts are left out. */
   readonly heldMs: number
-  /** How long ago it was last held back. */
+  /** How long ago it was last throttled. */
   readonly lastMsAgo: number
 }
 
 /** The near caches of a node's clients. The counts begin when the node starts. */
 export interface NearStatus {
-  /** Reads that clients have answered from their own memory, as far as they have told this node. */
+  /** Reads that clients have answered from their own memory, as far as they have reported this node. */
   readonly reads: number
   /** How often this node has let a client remember a key. */
   readonly grants: number
-  /** How often this node has told a client to forget a key, or all keys of a shard. */
+  /** How often this node has reported a client to forget a key, or all keys of a shard. */
   readonly recalls: number
   /** Holders at the shards that this node leads: one for each connection and shard. */
   readonly holders: number
-  /** How long answers have waited for recalls. `counts` has one item for each of `boundsMs`, and one for longer waits. */
+  /** How long answers have waited for invalidations. `counts` has one item for each of `boundsMs`, and one for longer waits. */
   readonly waits: Durations & { readonly boundsMs: readonly number[] }
   /** The clients that answers have waited for in the last ten minutes, for 100 ms or more. At most 16, the most recent last. */
   readonly delays: readonly NearDelay[]
@@ -139,7 +139,7 @@ export interface NearDelay {
   readonly address: string
   /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
   readonly token: string | null
-  /** How many of its recalls were waited for so long. */
+  /** How many of its invalidations were waited for this long. */
   readonly recalls: number
   /** The longest of these waits, ms. */
   readonly longestMs: number
@@ -305,7 +305,7 @@ export interface NodeMeasures {
   readonly clients: {
     readonly connections: number
     readonly requests: readonly RequestCount[]
-    /** Keys read and commands carried out. */
+    /** Keys read and commands executed. */
     readonly operations: Readonly<Record<RequestKind, number>>
     readonly durations: RequestDurations
   }
@@ -313,7 +313,7 @@ export interface NodeMeasures {
   readonly overloads: Readonly<Record<OverloadReason, number>>
   /** The near caches of this node's clients. */
   readonly near: NearMeasures
-  /** The requests that had to wait for their client's share. */
+  /** The requests that fair queuing has throttled. */
   readonly shares: ShareMeasures
   /** The locks of this node's shards. */
   readonly locks: LockFigures
@@ -337,18 +337,18 @@ export interface NodeMeasures {
   readonly shards: readonly ShardMeasures[]
 }
 
-/** The metrics of shares. The counts begin when the node starts. */
+/** The metrics of fair queuing, counted since the node started. */
 export interface ShareMeasures {
   /** Requests and Redis commands that wait now. */
   readonly waiting: number
   readonly tokens: readonly HeldToken[]
 }
 
-/** What the clients of one token have asked for beyond their share. */
+/** The throttling of all clients with one token. */
 export interface HeldToken {
   /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
   readonly token: string
-  /** The sum of the times for which each of its connections was held back, ms. */
+  /** The sum of the times for which each of its connections was throttled, ms. */
   readonly heldMs: number
   /** Requests that have waited. */
   readonly waited: number
@@ -376,15 +376,15 @@ export interface PubSubMeasures {
 
 /** The metrics of near caches, counted since the process started. */
 export interface NearMeasures extends Omit<NearStatus, 'delays'> {
-  /** The recalls that answers have waited for, by the token of the recalled client. */
+  /** The invalidations that answers have waited for, by the token of the invalidated client. */
   readonly awaited: readonly AwaitedToken[]
 }
 
-/** The recalls that answers have waited for, of all clients with one token. */
+/** The invalidations that answers have waited for, of all clients with one token. */
 export interface AwaitedToken {
   /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
   readonly token: string
-  /** The sum of the waits, ms. A recall counts once, however many answers have waited for it. */
+  /** The sum of the waits, ms. An invalidation counts once, however many answers have waited for it. */
   readonly sumMs: number
   /** How many of the waits took 100 ms or more. */
   readonly delays: number
@@ -441,7 +441,7 @@ export type ReadinessCheck = HealthCheck
 export interface LockCounts {
   /** Locks that were given to a claim. */
   grants: number
-  /** Renewals that holders asked for. */
+  /** Renewals that holders requested. */
   renewals: number
   /** Locks that were taken from a holder that had stopped renewing. */
   expiries: number

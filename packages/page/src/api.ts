@@ -35,7 +35,7 @@ export const fetchKey = (key: string): Promise<KeyPreview | null> =>
 export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
   fetchJson(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
-/** Lets the nodes count for so long. */
+/** Lets the nodes count for this long. */
 export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
   fetchJson(`/page/hot?seconds=${seconds}`)
 
@@ -45,7 +45,7 @@ async function fetchJson<T>(path: string): Promise<T> {
   return (await response.json()) as T
 }
 
-/** Gives an order to `quorate dev`. Resolves with why it was refused; with null if it was carried out. */
+/** Gives an order to `quorate dev`. Resolves with why it was refused; with null if it was executed. */
 export async function postAction(path: string): Promise<string | null> {
   try {
     const response = await send('POST', `/page/${path}`)

@@ -1,7 +1,7 @@
 // Which nodes a screen shows, if there are more than it has room for.
 import type { NodeOverview } from './overview.ts'
 
-/** More columns are shown only to those who ask for them. */
+/** More columns are shown only to those who request them. */
 export const COLUMNS_MAX = 12
 
 export interface Choice {

@@ -1,13 +1,13 @@
 // What happened, as one list of all nodes.
 import type { EventsReport, LoggedEvent } from './reports.ts'
 
-/** The page remembers so many, and shows fewer: a list of thousands tells nobody anything. */
+/** The page remembers this many, and shows fewer: a list of thousands tells nobody anything. */
 export const EVENTS_MAX = 1000
 export const EVENTS_SHOWN = 20
 /** Some events tell every address that was tried. */
 const LINE_LENGTH_MAX = 160
 
-/** Adds what is new, the newest first. Nodes tell some events again, as they are asked from a little before the last one on. */
+/** Merges new events, newest first. Duplicates are dropped, because each query overlaps the previous one. */
 export function mergeEvents(
   known: readonly LoggedEvent[],
   reports: readonly EventsReport[],
@@ -60,7 +60,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   replica_removed: ({ group }) => `no longer has a copy of ${shard(group)}`,
 }
 
-/** Tells an event as a person would; one that is rare by its code and its facts, as the log does. */
+/** Describes a common event in a sentence, and a rare one by its code and fields. */
 export function describeEvent(event: LoggedEvent): string {
   const sentence = Object.hasOwn(sentences, event.code) ? sentences[event.code] : undefined
   if (sentence !== undefined) return sentence(event)

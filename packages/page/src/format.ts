@@ -65,7 +65,7 @@ export function verdictOf({ findings, checks, shards, servedShards }: ClusterOve
     : `${trouble}, and ${servedShards} of ${pluralize(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
 }
 
-/** Says why there is no new picture, and that the one on the screen is old. */
+/** Says why there is no new overview, and that the one on the screen is old. */
 export function describeFetchError(reason: string, last: Sample | undefined): string {
   if (last === undefined) return reason
   const { servedBy } = last.picture

@@ -1,4 +1,4 @@
-// The busiest and the largest keys of several nodes as one picture. Each node tells of the shards that it leads.
+// The busiest and the largest keys of several nodes as one overview. Each node reports the shards that it leads.
 import type { HotReport } from './reports.ts'
 
 const ROWS_MAX = 10
@@ -12,7 +12,7 @@ export interface HotSummary {
   readonly operationsPerSecond: number
   readonly busiestKeys: readonly Row[]
   readonly busiestPrefixes: readonly Row[]
-  /** Which part of the entries was looked at for the largest ones, 0 to 1. */
+  /** Which part of the entries was examined for the largest ones, 0 to 1. */
   readonly seen: number
   readonly largestKeys: readonly Row[]
   readonly largestPrefixes: readonly Row[]
@@ -57,7 +57,7 @@ export function summarizeHot(reports: readonly HotReport[]): HotSummary {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
 
-/** The keys of a prefix lie in all shards, so that several nodes tell of it. */
+/** The keys of a prefix lie in all shards, so that several nodes reports it. */
 function top(rows: readonly Row[]): Row[] {
   const amounts = new Map<string, number>()
   for (const { name, amount } of rows) amounts.set(name, (amounts.get(name) ?? 0) + amount)

@@ -1,4 +1,4 @@
-// The page: it asks its server for a picture of the cluster, shows it, and asks again, as long as somebody looks.
+// The page's entry point. It polls the server for the cluster overview while the tab is visible.
 import { render } from 'preact'
 import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
@@ -15,7 +15,7 @@ import { SignIn } from './views/sign-in.ts'
 import { Findings, Verdict } from './views/health.ts'
 import { describeFetchError } from './format.ts'
 
-/** After an answer without a picture. */
+/** After an answer without an overview. */
 const RETRY_MS = 2000
 
 /** How often the page asks what happened. */
@@ -25,7 +25,7 @@ let moments: readonly Sample[] = []
 let answer: Answer | null = null
 /** Null until the server has answered for the first time. */
 let events: readonly LoggedEvent[] | null = null
-/** Infinity while the question is open, so that only one is open at a time. */
+/** Infinity while the request is open, so that only one is open at a time. */
 let eventsAnsweredAt = 0
 /** The first frame has only the overview, so that it comes soon. */
 let showsDetails = false
@@ -35,17 +35,17 @@ let timer: number | undefined
 
 async function poll(): Promise<void> {
   clearTimeout(timer)
-  // A page that nobody sees asks for nothing.
+  // A page that nobody sees requests nothing.
   if (document.hidden) return
   await refreshOverview()
   draw()
   if (answer?.kind === 'picture') {
     if (!showsDetails) requestAnimationFrame(() => setTimeout(showDetails))
-    // Pictures do not wait for events: the events of a node that hangs take seconds.
+    // Overviews do not wait for events: the events of a node that hangs take seconds.
     if (Date.now() - eventsAnsweredAt > EVENTS_MS) void refreshEvents()
   }
   clearTimeout(timer)
-  // Without a token there is nothing to ask again.
+  // Without a token there is nothing to retry.
   if (answer?.kind !== 'token')
     timer = setTimeout(poll, answer?.kind === 'picture' ? answer.picture.askAgainMs : RETRY_MS)
 }
@@ -58,7 +58,7 @@ async function refreshOverview(): Promise<void> {
 
 async function refreshEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
-  // The next picture tells of a server that does not answer.
+  // Ignore a failure here, because the next overview request reports an unreachable server.
   const reports = await fetchEvents(nextQuerySince(events ?? [])).catch(() => [])
   events = mergeEvents(events ?? [], reports)
   eventsAnsweredAt = Date.now()

@@ -1,7 +1,7 @@
-// The document that the page asks for, again and again: a cluster at one moment.
+// The document that the page requests, again and again: a cluster at one moment.
 
 export interface ClusterOverview {
-  /** The page asks again after this time, or later. */
+  /** The page retries after this time, or later. */
   readonly askAgainMs: number
   /** The findings of `quorate doctor`, the worst first. */
   readonly findings: readonly FindingOverview[]
@@ -38,11 +38,11 @@ export interface NodeOverview {
   readonly leads: number
   readonly readsPerSecond: number | null
   readonly writesPerSecond: number | null
-  /** How long reads and writes of clients took there on average since the last picture: the wait for the event loop is in it. */
+  /** How long reads and writes of clients took there on average since the last overview: the wait for the event loop is in it. */
   readonly requestMs: number | null
-  /** The share of the time since the last picture in which its event loop had work, 0 to 1. */
+  /** The fraction of the time since the last overview in which its event loop had work, 0 to 1. */
   readonly busy: number | null
-  /** How long a write to the disk took lately, with its sync. */
+  /** How long a write to the disk took recently, with its sync. */
   readonly diskMs: number | null
   readonly isDiskFull: boolean
   readonly memoryBytes: number | null
@@ -66,7 +66,7 @@ export interface LoadOverview {
   readonly isOn: boolean
   readonly done: number
   readonly failed: number
-  /** For how long the oldest operation that is under way has waited. */
+  /** For how long the oldest operation that is in flight has waited. */
   readonly waitingMs: number
 }
 

@@ -1,5 +1,5 @@
-// What nodes tell of themselves in `/events` and `/hot` (docs/operations/monitoring.md, "Reports"), as far as the page shows it.
-// The server of the page answers with an array of them, one of each node that it can ask.
+// What nodes reports themselves in `/events` and `/hot` (docs/operations/monitoring.md, "Reports"), as far as the page shows it. The server
+// of the page answers with an array of them, one of each node that it can ask.
 
 export interface EventsReport {
   readonly node: string

@@ -1,7 +1,7 @@
 // The last minutes as curves. The page remembers them, so that they cost the cluster nothing.
 import type { NodeOverview, ClusterOverview } from './overview.ts'
 
-/** Five minutes, at a picture a second. */
+/** Five minutes, at an overview a second. */
 export const SAMPLES_MAX = 300
 /** With more nodes than this a chart shows the highest, the middle and the lowest of them. */
 export const LINES_MAX = 8

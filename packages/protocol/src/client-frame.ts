@@ -24,7 +24,7 @@ export type ClientFrame =
   /** A change of members. A node carries it out only if it was started with `--allow-test-admin`. */
   | { readonly type: 'admin'; readonly requestId: number; readonly request: AdminRequest }
   | OperateFrame
-  /** What the client was given with its sessions. A node that told `FEATURE_TOKENS` gets them ahead of the first writes in them. */
+  /** What the client was given with its sessions. A node that announced `FEATURE_TOKENS` gets them ahead of the first writes in them. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
   | LockRequestsFrame
   | CopyFrame
@@ -38,14 +38,14 @@ export interface SessionGrant {
   readonly seal: string
 }
 
-/** An operation, as the JSON text of an `Operation`. Only for a node that told `FEATURE_CLUSTER_PLAN`. Answered by one `operated`. */
+/** An operation, as the JSON text of an `Operation`. Only for a node that announced `FEATURE_CLUSTER_PLAN`. Answered by one `operated`. */
 export interface OperateFrame {
   readonly type: 'operate'
   readonly requestId: number
   readonly json: string
 }
 
-/** Only for a node that told `FEATURE_COPIES`. Answered by one `copied`. */
+/** Only for a node that announced `FEATURE_COPIES`. Answered by one `copied`. */
 export interface CopyFrame {
   readonly type: 'copy'
   readonly requestId: number
@@ -83,8 +83,8 @@ export type ClientRequest =
       readonly section: Uint8Array
     }
   /**
-   * A linearizable read, unless `how` says otherwise. `how` may only go to a node that told `FEATURE_RELAXED_READS`: any other node takes
-   * the frame for a bad one.
+   * A linearizable read, unless `how` says otherwise. `how` may only go to a node that announced `FEATURE_RELAXED_READS`: any other node
+   * takes the frame for a bad one.
    */
   | {
       readonly type: 'read'
@@ -93,7 +93,7 @@ export type ClientRequest =
       readonly how?: RelaxedRead
       readonly near?: NearRead
     }
-  /** Only for a node that told `FEATURE_SCANS`. Answered by one `page`. */
+  /** Only for a node that announced `FEATURE_SCANS`. Answered by one `page`. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
 
 /**
@@ -124,7 +124,7 @@ export type ServerFrame =
     }
   /** Sent when the client needs a newer map (docs/internals/shards.md, "The map at the clients"). */
   | { readonly type: 'map'; readonly map: ShardMap }
-  /** Travels ahead of the refusals that it belongs to, and only to a client that told `FEATURE_SLOT_MOVES`. */
+  /** Travels ahead of the refusals that it belongs to, and only to a client that announced `FEATURE_SLOT_MOVES`. */
   | { readonly type: 'hints'; readonly hints: readonly SlotHint[] }
   /** Travels ahead of the answers that open these sessions, and only to a client with a token. */
   | { readonly type: 'grants'; readonly grants: readonly SessionGrant[] }
@@ -156,7 +156,7 @@ export interface SlotHint {
 export type ClientReply =
   /**
    * Answers in the order of the section's commands or keys. `leaderTime` is L at the answer, for `notAfter`. Only answers to stale reads
-   * have an `age`: their data was current at most so many ms before the request came; null if that is not known. Their `leaderTime` is no
+   * have an `age`: their data was current at most this many ms before the request came; null if that is not known. Their `leaderTime` is no
    * L, as the replica need not lead.
    */
   | {

@@ -1,36 +1,39 @@
-// What requests cost, and the interface between the port for Redis clients and the shares of its node (docs/internals/node.md, "Shares").
-// The unit of cost is about the time of one small operation in a batch.
+// The cost model for requests, and the interface between the Redis port and its node's fair queuing (docs/internals/node.md, "Fair
+// queuing"). One unit of cost is roughly the time that one small operation takes within a batch.
 
-/** A request takes several times as long as one more operation in it. */
+/** The fixed overhead of a request, which is several times the cost of one extra operation within it. */
 const REQUEST_COST = 4
 /** A cluster logs, replicates and stores this many bytes in about the time of one small operation. */
 const BYTES_PER_UNIT = 256
-/** The port for Redis clients parses and answers each command on its own, in the node's thread. */
+/** The fixed overhead of a Redis command. The Redis port parses and answers each command individually, on the node's thread. */
 const REDIS_COMMAND_COST = 3
 
-/** `bytes` are those of the request, and those that its answer is expected to have. */
+/** `bytes` is the size of the request plus the expected size of its answer. */
 export const requestCost = (operations: number, bytes: number): number =>
   REQUEST_COST + operations + Math.floor(bytes / BYTES_PER_UNIT)
 
-/** `argCount` counts the name and the arguments. `bytes` are those of the command, and those that its reply is expected to have. */
+/** `argCount` includes the command name. `bytes` is the size of the command plus the expected size of its reply. */
 export const redisCommandCost = (argCount: number, bytes: number): number =>
   REDIS_COMMAND_COST + Math.floor(argCount / 2) + Math.floor(bytes / BYTES_PER_UNIT)
 
-/** The share of one connection. */
+/** One connection's handle on the node's fair queue. */
 export interface CommandFlow {
-  /** For how long the connection has waited for its share, ms. */
+  /** How long the connection has been throttled, in ms. */
   readonly heldMs: number
-  /** Sets the secret that the connection has shown; null for none. */
+  /** Sets the token that the connection authenticated with, or null if it has none. */
   useToken(token: string | null): void
-  /** Asked before each command. After false, the connection begins nothing until its `resume` is called, in a later turn. */
+  /**
+   * Called before each command. If it returns false, the connection must not start a command until its `resume` callback is called, in a
+   * later turn of the event loop.
+   */
   mayBegin(): boolean
-  /** Counts a command, and returns the period that `end` needs. */
+  /** Records that a command has started. Returns the current accounting period, which must be passed to `end`. */
   begin(cost: number): number
-  /** Called once for each `begin`, also after `close`. */
+  /** Must be called once for each `begin`, even after `close`. */
   end(cost: number, period: number): void
-  /** Ends a wait without a call of `resume`. */
+  /** Stops waiting in the fair queue, without calling `resume`. */
   close(): void
 }
 
-/** Opens the share of a connection from this address. Returns null while the node has not started. */
+/** Opens the flow for a connection from `address`. Returns null if the node has not started yet. */
 export type OpenFlow = (address: string, resume: () => void) => CommandFlow | null

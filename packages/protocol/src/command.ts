@@ -7,21 +7,21 @@ import { INTEGER_LENGTH, type Value } from './value.ts'
 export type CommandBody =
   | KeyCommandBody
   | { readonly op: 'incr'; readonly by: number }
-  /** Carries out all of these changes, or none if one of their conditions does not hold. */
+  /** Applies all of the changes, or none of them if any condition fails. */
   | { readonly op: 'transact'; readonly changes: readonly Change[] }
 
 /**
- * What a command asks of its key. `ttl` is in whole ms, 1 to `limits.ttlMs`: the deadline is the log clock at the command's application +
- * ttl (decision 6).
+ * The operation that a command performs on its key. `ttl` is an integer in ms, from 1 to `limits.ttlMs`. The entry expires `ttl` ms after
+ * the command is applied, measured on the log clock (decision 6).
  */
 export type KeyCommandBody =
   | {
       readonly op: 'set'
       readonly value: Value
       readonly condition: Condition
-      /** With 0 the entry gets no deadline, whatever deadline it had before. */
+      /** 0 means that the entry never expires, even if it had a deadline before. */
       readonly ttl: number
-      /** With false the entry is never evicted, until a `del` or another `set` without it. */
+      /** If false, the entry is exempt from eviction until it is deleted, or set again without this option. */
       readonly evict?: false | undefined
     }
   | { readonly op: 'del'; readonly condition: Condition }
@@ -31,29 +31,31 @@ export type KeyCommandBody =
   | { readonly op: 'persist'; readonly condition: Condition }
 
 /**
- * One change of a transaction. Their keys are all in one slot, and ascend. `check` changes nothing: the others depend on its key. A
- * transaction travels under its first key.
+ * One change in a transaction. All keys of a transaction are in the same slot and in ascending order. A `check` writes nothing, but makes
+ * the other changes conditional on its key. The first key serves as the key of the whole command.
  */
 export type Change = { readonly key: Uint8Array } & (
   | (KeyCommandBody & {
-      /** Only of a set without `ttl` and `evict`: an entry that is there keeps its deadline, and whether it may be evicted. */
+      /** If set, an existing entry keeps its deadline and its eviction setting. Only valid on a `set` without `ttl` and `evict`. */
       readonly keeps?: true | undefined
     })
   | { readonly op: 'check'; readonly condition: Condition }
 )
 
-/** A command that has no condition and no value, only integers: its *operands*. The codec needs nothing but its row in `commandForms`. */
+/**
+ * A command that has no condition or value, only integer *operands*. Its row in `commandForms` is all that the codec needs to handle it.
+ */
 export type NumericCommandBody = Exclude<CommandBody, KeyCommandBody | { op: 'transact' }>
 
-/** What the codec, the leader's admission and the client need to know of a command. */
+/** Describes a command type for the codec, the leader's admission control and the client. */
 export interface CommandForm {
-  /** The op's number on the wire. 7 is taken by `check`, in transactions. */
+  /** The opcode on the wire. 7 is reserved for `check` inside transactions. */
   readonly code: number
-  /** The level that the cluster needs before the command may enter a log; 0 if every version knows the command. */
+  /** The feature level that the cluster must have before the command may be appended to a log; 0 if every release supports the command. */
   readonly level: Level | 0
-  /** The results that may answer the command. A command with a condition may also get `lost`. */
+  /** The result types that the command can return. A conditional command can also return `lost`. */
   readonly results: readonly Result['type'][]
-  /** The fields that flags may announce. */
+  /** The optional fields that the command's flag bits may enable. */
   readonly options?: readonly ('condition' | 'ttl' | 'evict')[]
   /** The fields of a numeric command, in their order on the wire. */
   readonly operands?: Readonly<Record<string, 'int'>>
@@ -61,7 +63,7 @@ export interface CommandForm {
   readonly storedBytesMax?: number
 }
 
-/** Demands every field of a numeric command as an operand. A field that is not a number needs its own code in the codec. */
+/** Requires every field of a numeric command to be declared as an operand. A non-numeric field needs dedicated handling in the codec. */
 interface NumericForm<Body> {
   readonly operands: {
     readonly [Name in Exclude<keyof Body, 'op'>]: Body[Name] extends number ? 'int' : never
@@ -95,14 +97,14 @@ export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
   return false
 }
 
-/** A command as apply sees it. Keys are bytes; strings exist only at the API. */
+/** A command as the state machine applies it. Keys are bytes; only the public API uses strings. */
 export type Command = CommandBody & {
   readonly sequence: number
   readonly notAfter: number
   readonly key: Uint8Array
   /**
-   * The command is *marked*: if its slot is not served, the session keeps that refusal under the command's name. So no other attempt under
-   * that name is ever executed, and the client may ask another shard.
+   * If this flag is set (the command is *marked*) and the shard does not serve the slot, the session records the refusal under the
+   * command's sequence number. No other attempt with that number can then be executed, so the client may safely retry at another shard.
    */
   readonly settles?: true | undefined
 }
@@ -114,8 +116,8 @@ export type Condition =
   | { readonly type: 'ifPresent' }
 
 /**
- * A client sends sections, and a log entry holds them, byte for byte: the leader validates headers and copies. The payload of a log entry
- * is a concatenation of sections.
+ * The unit in which writes are sent and logged. The leader validates the headers of a client's section and copies it into a log entry byte
+ * for byte. The payload of a log entry is a concatenation of sections.
  */
 export type Section =
   | CommandSection
@@ -136,7 +138,7 @@ export type Section =
 export interface CommandSection {
   readonly kind: 'commands'
   readonly group: GroupId
-  /** The session id `group.version`. Its group may differ from `group` after a move. */
+  /** The session id, `group.version`. After a slot move, the session's group may differ from this section's `group`. */
   readonly session: SessionId
   readonly ackedUpTo: number
   readonly commands: readonly Command[]
@@ -147,7 +149,7 @@ export interface SessionId {
   readonly version: number
 }
 
-/** Opens a session. It takes the next version, which is the new session's id. */
+/** Opens a session. The shard's next version number becomes the id of the new session. */
 export interface OpenSessionSection {
   readonly kind: 'openSession'
   readonly group: GroupId
@@ -161,26 +163,26 @@ export interface CloseSessionSection {
 }
 
 /**
- * The shard's leader founds slots: those in state `none` with lastMove < epoch become `owned` in `epoch` (the meta index that founded the
- * group).
+ * Proposed by the shard's leader to claim its initial slots. Each listed slot in state `none` with lastMove < epoch becomes `owned` in
+ * `epoch`, the index of the meta group's log entry that created the group.
  */
 export interface BootstrapSlotsSection {
   readonly kind: 'found'
   readonly group: GroupId
   readonly epoch: number
-  /** 2,048 bytes, bit `slot & 7` of byte `slot >> 3`. */
+  /** A bitmap of 2,048 bytes. Each slot is bit `slot & 7` of byte `slot >> 3`. */
   readonly slots: Uint8Array
 }
 
-/** The shard's leader moves the log clock by the entry's stamp; nothing else changes. */
+/** Proposed by the shard's leader to advance the log clock to the log entry's timestamp. It changes nothing else. */
 export interface TickSection {
   readonly kind: 'tick'
   readonly group: GroupId
 }
 
 /**
- * A shard whose newest writes may be lost goes on with higher versions, so that none of them is ever given to another value. Only a
- * recovery without a quorum puts it into the log.
+ * Advances the version counter of a shard that may have lost its newest writes, so that their versions are never reused for other values.
+ * Only a recovery without a quorum appends this section to the log.
  */
 export interface RaiseVersionSection {
   readonly kind: 'raise'
@@ -189,8 +191,9 @@ export interface RaiseVersionSection {
 }
 
 /**
- * The shard's leader sets the mark before it lets a client remember a key, and clears it when no client remembers one. A new leader that
- * finds the mark waits for the near caches of the leaders before it (docs/internals/near-cache.md). Travels in a log entry of its own.
+ * The shard's leader sets this mark before it lets a client cache a key, and clears it when no key is tracked any more. A new leader that
+ * finds the mark set waits until the near cache grants of earlier leaders have expired (docs/internals/near-cache.md). The section gets its
+ * own log entry.
  */
 export interface TrackingMarkSection {
   readonly kind: 'mark'
@@ -199,31 +202,38 @@ export interface TrackingMarkSection {
 }
 
 /**
- * The shard's leader grants a lock, hands it over or deletes it (docs/internals/locks.md). Nothing changes unless the key still has `version`
- * and its slot still has `epoch`.
+ * Proposed by the shard's leader to grant, transfer or delete a lock (docs/internals/locks.md). It has no effect unless the key is still at
+ * `version` and its slot is still at `epoch`.
  */
 export interface LockSection {
   readonly kind: 'lock'
   readonly group: GroupId
   readonly key: Uint8Array
-  /** A slot that was away has another epoch, and its locks may have been renewed at another shard. */
+  /**
+   * The expected slot epoch. It detects a slot that has moved away and back, whose locks may have been renewed at another shard meanwhile.
+   */
   readonly epoch: number
-  /** 0: the key has no entry. */
+  /** The expected version of the key; 0 if the key is expected to be absent. */
   readonly version: number
   /** The next holder; null deletes the entry. */
   readonly claim: LockAcquisitionInfo | null
-  /** The former holder did not release the lock. Only watchers see the difference. */
+  /** True if the previous holder's lock expired instead of being released. Only watchers can observe the difference. */
   readonly hasExpired: boolean
 }
 
-/** While this bit is set, every replica keeps its recent changes for watchers (docs/internals/watch.md). Travels in a log entry of its own. */
+/**
+ * While `isWatched` is set, every replica keeps its recent changes for watchers (docs/internals/watch.md). The section gets its own log
+ * entry.
+ */
 export interface WatchedSection {
   readonly kind: 'watched'
   readonly group: GroupId
   readonly isWatched: boolean
 }
 
-/** The shard's leader removes the first `limit` expired entries in (deadline, key) order, each with its own version. */
+/**
+ * Proposed by the shard's leader to remove the first `limit` expired entries, in (deadline, key) order. Each removal gets its own version.
+ */
 export interface SweepSection {
   readonly kind: 'sweep'
   readonly group: GroupId
@@ -232,8 +242,8 @@ export interface SweepSection {
 }
 
 /**
- * The shard's leader removes entries to make room: each that still has exactly the named version and may be evicted, with its own
- * version.
+ * Proposed by the shard's leader to free space. It removes each victim that is evictable and still has exactly the given version. Each
+ * removal gets its own version.
  */
 export interface EvictSection {
   readonly kind: 'evict'
@@ -242,38 +252,41 @@ export interface EvictSection {
   readonly victims: readonly Victim[]
 }
 
-/** An entry with the version that it had when the leader chose it. */
+/** An entry to evict, with the version that it had when the leader selected it. */
 export interface Victim {
   readonly key: Uint8Array
   readonly version: number
 }
 
 /**
- * What the source or the target of a move does to slots; `purge` has a section of its own. `fence` and `own` belong to a census, which gives
- * slots their owners again after a recovery.
+ * The steps that the source or target shard performs in a slot move, except `purge`, which has its own section. `fence` and `own` are used
+ * by reconciliation, which reassigns slot owners after a recovery.
  */
 export type MoveStep = 'expect' | 'freeze' | 'accept' | 'drop' | 'thaw' | 'fence' | 'own'
 
 /**
- * The shard's leader does one step of a move to each of these slots, if the slot still is as an earlier step of the same move has left it.
- * Travels in a log entry of its own.
+ * Proposed by the shard's leader to apply one step of a move to each of `slots`. A slot is skipped unless it is still in the state produced
+ * by an earlier step of the same move. The section gets its own log entry.
  */
 export interface MoveSection {
   readonly kind: 'move'
   readonly group: GroupId
   readonly step: MoveStep
-  /** Number of the move: the index of its record in the meta group's log. */
+  /** The id of the move, which is the index of its record in the meta group's log. */
   readonly move: number
-  /** Ascending, at least one. */
+  /** A non-empty list in ascending order. */
   readonly slots: readonly number[]
-  /** An `accept` has one for each slot, as the source's `freeze` answered; every other step has none. */
+  /** For `accept`, one digest per slot, as returned by the source's `freeze`. Empty for every other step. */
   readonly digests: readonly SlotDigest[]
-  /** An `accept` has those of the source, as its `freeze` answered; an `own` may have a version; every other step has 0. */
+  /**
+   * For `accept`, `lastVersion` and `clock` are the source's values, as returned by its `freeze`. `own` may set `lastVersion`. Both are 0
+   * for every other step.
+   */
   readonly lastVersion: number
   readonly clock: number
 }
 
-/** Number and hash of a slot's entries: two copies with the same seal are equal. */
+/** The count and hash of a slot's entries. Two copies of a slot with the same digest are equal. */
 export interface SlotDigest {
   readonly count: number
   /** The two halves of the hash, 32 bits each. */
@@ -282,8 +295,8 @@ export interface SlotDigest {
 }
 
 /**
- * The target's leader makes rows of slots that arrive as they are at the source. Travels in a log entry of its own. At least one row, at
- * most `limits.movedRows`.
+ * Proposed by the target shard's leader to make the rows of incoming slots match the source. The section holds 1 to `limits.movedRows` rows
+ * and gets its own log entry.
  */
 export interface StageSection {
   readonly kind: 'stage'
@@ -299,27 +312,27 @@ export interface StagedEntry {
   readonly key: Uint8Array
   readonly version: number
   readonly value: Value
-  /** Log-clock ms; 0 = never. */
+  /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
   /** Written with `evict: false`. */
   readonly pinned: boolean
 }
 
 /**
- * The leader of either side deletes rows of slots that are served elsewhere; each of `slots` that holds no row then becomes `none`. Travels
- * in a log entry of its own.
+ * Proposed by the leader of a move's source or target to delete rows of slots that another shard serves. Each of `slots` that is empty
+ * afterwards changes to state `none`. The section gets its own log entry.
  */
 export interface PurgeSection {
   readonly kind: 'purge'
   readonly group: GroupId
   readonly move: number
-  /** Ascending, at least one. */
+  /** A non-empty list in ascending order. */
   readonly slots: readonly number[]
   /** At most `limits.movedRows`. */
   readonly keys: readonly Uint8Array[]
 }
 
-/** A linearizable read of up to 1,000 keys of one shard; never in a log. */
+/** A linearizable read of up to 1,000 keys of one shard. Reads are never written to the log. */
 export interface ReadSection {
   readonly group: GroupId
   readonly keys: readonly Uint8Array[]
@@ -332,7 +345,7 @@ export interface Position {
   readonly t: number
 }
 
-/** The verdict on one command, or the answer to a read. Only `refused` says that this attempt had and will have no effect. */
+/** The response to one command or read. Only `refused` guarantees that this attempt had no effect and never will. */
 export type Answer =
   | { readonly type: 'applied'; readonly position: Position; readonly result: Result }
   | { readonly type: 'refused'; readonly code: RefusalCode; readonly position: Position }
@@ -347,11 +360,11 @@ export type RefusalCode =
   | 'SESSIONS_FULL'
 
 export type Result =
-  /** Result of a set, conditional or not: `version` is the new one. */
+  /** The result of a successful set, conditional or not. `version` is the entry's new version. */
   | { readonly type: 'written'; readonly version: number }
   /**
-   * The condition did not hold. `value` is what the command saw instead; it is absent if there was none, or left out, with
-   * `valueOmitted`, in a repeated answer over 1 KiB.
+   * The condition failed. `value` is the value that the command found, or null if there was no entry. When an answer over 1 KiB is replayed
+   * for a retry, the value is dropped and `valueOmitted` is set.
    */
   | {
       readonly type: 'lost'
@@ -368,13 +381,16 @@ export type Result =
   | { readonly type: 'sessionOpened'; readonly session: SessionId }
   | { readonly type: 'done' }
   /**
-   * Result of `move` and `purge`: the slots for which the step holds now, and after a `freeze` the seal of each. The position has the
-   * shard's version counter and log clock.
+   * The result of `move` and `purge`: the slots for which the step is now in effect and, after a `freeze`, the digest of each. The answer's
+   * position carries the shard's version counter and log clock.
    */
   | { readonly type: 'slots'; readonly holds: readonly number[]; readonly digests: readonly SlotDigest[] }
   /** Results of a read: a hit (`expiresAt` 0 = never) and a miss. */
   | { readonly type: 'entry'; readonly version: number; readonly value: Value; readonly expiresAt: number }
   | { readonly type: 'absent' }
-  /** Stands for a hit whose version the reader named as known (`NearRead.versions`). The reader has the value and the deadline. */
+  /**
+   * A hit whose version matches the client's cached version (`NearRead.versions`). The value and deadline are omitted because the client
+   * already has them.
+   */
   | { readonly type: 'unchanged'; readonly version: number }
   | ({ readonly type: 'page' } & Page)

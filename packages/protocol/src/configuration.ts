@@ -1,4 +1,4 @@
-// A Raft configuration as bytes: in configuration entries, checkpoints and snapshots (dissertation 4.3).
+// The binary encoding of a Raft configuration, used in configuration entries, checkpoints and snapshots (dissertation 4.3).
 import assert from 'node:assert/strict'
 import type { Configuration, ReplicaId } from '@quorate/raft'
 import { ByteReader } from './bytes/byte-reader.ts'
@@ -23,7 +23,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
 }
 
 /**
- * Decodes a configuration that fills `bytes`. It may have no voters at all: a replica may know of no group yet.
+ * Decodes a configuration that spans all of `bytes`. It may have no voters, because a replica may not know its group's members yet.
  * @throws BadFrameError
  */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
@@ -47,7 +47,7 @@ function readList(reader: ByteReader): ReplicaId[] {
   return list
 }
 
-/** Says what is wrong with a configuration; null if nothing is. */
+/** Returns a description of the problem, or null if the configuration is valid. */
 function validateConfiguration({ voters, outgoing, learners, learnersNext }: Configuration): string | null {
   for (const list of [voters, outgoing, learners, learnersNext]) {
     if (list.length > limits.configurationReplicas) return 'too many replicas in a list'

@@ -1,30 +1,30 @@
-// Copies of whole shards, for backups: what a client asks the node that leads a shard, and the answers.
+// The requests and answers with which a client copies a whole shard from its leader, for backups.
 import type { ErrorCode } from './errors.ts'
 import type { GroupId } from './identity.ts'
 
 export type ShardCopyRequest =
   /**
-   * Begins a copy of the shard as it is now, with everything that was acknowledged before. `slots` has a bit for each slot that is wanted:
-   * `slot & 7` of byte `slot >> 3`.
+   * Starts a point-in-time copy of the shard, which includes every write acknowledged so far. `slots` is a bitmap of the requested slots:
+   * bit `slot & 7` of byte `slot >> 3`.
    */
   | { readonly type: 'begin'; readonly group: GroupId; readonly slots: Uint8Array }
-  /** Asks for the next entries. One question at a time for each copy. */
+  /** Requests the next page of entries. Each copy may have only one request in flight. */
   | { readonly type: 'next'; readonly copy: number }
   | { readonly type: 'end'; readonly copy: number }
   /**
-   * Makes the versions of the shard begin above all that any shard has given so far, in whatever cluster, so that entries of a backup may
-   * come. `ahead`: by how much the versions of the copied cluster were above 1,000 for each millisecond of its log clock; mostly 0.
+   * Prepares a restore by raising the shard's version counter above every version that any shard of any cluster has issued so far. The
+   * baseline is 1,000 versions per ms of log clock. `ahead` is how far the backed-up cluster was above that baseline, usually 0.
    */
   | { readonly type: 'raise'; readonly group: GroupId; readonly ahead: number }
 
 export type CopyAnswer =
   | StartedCopy
-  /** In the order of slots and, within one, of the bytes of their keys. Nothing follows the last page. */
+  /** A page of entries, ordered by slot and then by key bytes. Nothing is sent after the last page. */
   | { readonly type: 'entries'; readonly entries: readonly CopiedEntry[]; readonly isLast: boolean }
   | { readonly type: 'ended' }
-  /** `clock`: L, the log clock as the leader reads it, whole ms. */
+  /** `clock` is the leader's current reading of the log clock (L), in whole ms. */
   | { readonly type: 'raised'; readonly lastVersion: number; readonly clock: number }
-  /** `leader`: where the client should ask instead, as in a reply. */
+  /** `leader` is the address at which the client should retry, as in an ordinary refusal. */
   | {
       readonly type: 'refused'
       readonly code: ErrorCode
@@ -34,16 +34,16 @@ export type CopyAnswer =
 
 export interface StartedCopy {
   readonly type: 'begun'
-  /** Names the copy on this connection. */
+  /** The id of the copy on this connection. */
   readonly copy: number
-  /** The log of the shard is in the copy up to this index. */
+  /** The copy reflects the shard's log up to this index. */
   readonly index: number
-  /** The log clock at that index, ms. */
+  /** The log clock at `index`, in ms. */
   readonly clock: number
   readonly lastVersion: number
-  /** Those of the wanted slots that the shard served at that index. The copy has all entries of these and no others. */
+  /** The requested slots that the shard served at `index`. The copy contains exactly the entries of these slots. */
   readonly slots: Uint8Array
-  /** What these slots hold, with entries that have expired and that the copy leaves out. */
+  /** The number and size of the entries in `slots`, including expired entries, which the copy omits. */
   readonly count: number
   readonly bytes: number
 }
@@ -54,7 +54,7 @@ export interface CopiedEntry {
   /** The value in its tagged form. */
   readonly value: Uint8Array
   readonly version: number
-  /** Log-clock ms; 0 = never. */
+  /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
   /** Written with `evict: false`. */
   readonly pinned: boolean

@@ -1,10 +1,10 @@
 /** The outcome of a failed operation. After `not-done` the operation never takes effect. After `unknown` it may have happened. */
 export type Outcome = 'not-done' | 'unknown'
 
-/** Every code that a user can meet. Codes are stable. `npm run fix` copies their comments to docs/guide/errors.md. */
+/** Every error code that a user can encounter. Codes are stable. `npm run fix` copies their comments to docs/guide/errors.md. */
 export const errorCodes = [
   /**
-   * One node does not lead the shard. The client asks the others, and reports `NO_LEADER` if it finds no leader.
+   * The node does not lead the shard. The client tries the others, and reports `NO_LEADER` if it finds no leader.
    * @outcome not-done
    * @do See `NO_LEADER`.
    */
@@ -16,7 +16,7 @@ export const errorCodes = [
    */
   'NO_LEADER',
   /**
-   * A queue or table is full, or the shard has no room yet. The message names the reason.
+   * A queue or table is full, or the shard has no free space yet. The message gives the reason.
    * @outcome not-done
    * @do Look up the [reason](docs/guide/errors.md#why-a-node-is-overloaded).
    */
@@ -34,7 +34,7 @@ export const errorCodes = [
    */
   'WRONG_SHARD',
   /**
-   * The shard's log says that the slot is served elsewhere.
+   * According to the shard's log, the slot is served elsewhere.
    * @outcome not-done
    * @do Retry.
    */
@@ -76,7 +76,7 @@ export const errorCodes = [
    */
   'NOT_A_NUMBER',
   /**
-   * `incr` would leave the range of safe integers.
+   * `incr` would exceed the range of safe integers.
    * @outcome not-done
    * @do Reset or split the counter.
    */
@@ -88,7 +88,7 @@ export const errorCodes = [
    */
   'KEY_INVALID',
   /**
-   * The value would not come back equal (a function, class instance, `-0` or cycle), or cannot be decoded.
+   * The value would not survive encoding (a function, class instance, `-0` or cycle), or cannot be decoded.
    * @outcome not-done
    * @do Store plain data or bytes.
    */
@@ -112,7 +112,7 @@ export const errorCodes = [
    */
   'UNKNOWN_COMMAND',
   /**
-   * One side sent bytes that the other cannot read, for example a newer client.
+   * One side, for example a newer client, sent bytes that the other cannot decode.
    * @outcome either
    * @do Check the port and the versions.
    */
@@ -124,7 +124,7 @@ export const errorCodes = [
    */
   'PROTOCOL_VERSION',
   /**
-   * The node belongs to another cluster than the one that this client first connected to.
+   * The node is not in the cluster that this client first connected to.
    * @outcome not-done
    * @do If the cluster was rebuilt, restart the program or connect again. Otherwise check the addresses.
    */
@@ -154,7 +154,7 @@ export const errorCodes = [
    */
   'CLOSED',
   /**
-   * The shard lost its leader. A write that the next leader may still commit is retried, and fails as `TIMEOUT`, `unknown`, instead.
+   * The shard lost its leader. If the next leader may still commit the write, the client retries instead, until `TIMEOUT` (`unknown`).
    * @outcome not-done
    * @do See `NO_LEADER`.
    */
@@ -223,9 +223,9 @@ export const errorCodes = [
    */
   'LOCK_LOST',
   /**
-   * The name of a lock is a key that has an ordinary value.
+   * The lock's name is a key that holds an ordinary value.
    * @outcome not-done
-   * @do Give locks names of their own, or delete the key.
+   * @do Use separate names for locks, or delete the key.
    */
   'NOT_A_LOCK',
 ] as const
@@ -241,7 +241,7 @@ export class QuorateError extends Error {
   readonly code: ErrorCode
   /** Whether the operation may have taken effect. */
   readonly outcome: Outcome
-  /** Advice for a person, if there is any. */
+  /** Human-readable advice, if any. */
   readonly hint: string | undefined
   constructor(
     code: ErrorCode,

@@ -1,15 +1,19 @@
-// Checks of every frame, in both directions.
+// Checks that apply to every frame, sent or received.
 import assert from 'node:assert/strict'
 import { BadFrameError } from './bad-frame-error.ts'
 import { limits } from './limits.ts'
 
-/** Returns a frame that may be sent. Callers that fill frames cut them before: a longer one is a programming mistake. */
+/**
+ * Asserts that a frame is within the size limit, and returns it. Callers must split their data beforehand, so an oversized frame is a bug.
+ */
 export function checkedFrame(frame: Uint8Array): Uint8Array {
   if (frame.length > limits.frameBytes) assert.fail(`frame too large: ${frame.length} bytes`)
   return frame
 }
 
-/** Returns a rare frame after its own decoder accepted it: a field beyond its limits shows here, and not at the other side. */
+/**
+ * Verifies a frame by decoding it, so that an out-of-range field fails at the sender rather than the receiver. Used for infrequent frames.
+ */
 export function decodableFrame(frame: Uint8Array, decode: (bytes: Uint8Array) => unknown): Uint8Array {
   try {
     decode(checkedFrame(frame))

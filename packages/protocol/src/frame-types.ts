@@ -17,11 +17,11 @@ export const clientFrameTypes = {
   operate: 0x05,
   /** `count u16` (at most 1,000), each `sessionGroup u32, sessionVersion nat` and a seal of 16 bytes */
   claims: 0x06,
-  /** MessagePack `[requestId, question, [fields]]`: see [Copies of shards](packages/protocol/README.md#copies-of-shards) */
+  /** MessagePack `[requestId, request, [fields]]`: see [Copies of shards](packages/protocol/README.md#copies-of-shards) */
   copy: 0x07,
   /** `renewal pos, reads nat`: see [Near caches](packages/protocol/README.md#near-caches) */
   renew: 0x08,
-  /** `upTo pos`: the number of the last recall that the client has carried out */
+  /** `upTo pos`: the number of the last invalidation that the client has applied */
   invalidationAck: 0x09,
   /** `count u16` (at most 4,096), each `holder pos` */
   release: 0x0a,
@@ -32,7 +32,7 @@ export const clientFrameTypes = {
   watch: 0x0b,
   /** `stream nat` */
   unwatch: 0x0c,
-  /** `count u16` (at most 1,000), questions: see [Locks](packages/protocol/README.md#locks) */
+  /** `count u16` (at most 1,000), requests: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x0e,
 } as const
 
@@ -52,19 +52,22 @@ export const serverFrameTypes = {
   /** MessagePack `[requestId, JSON text]`: an `OperationAnswer` */
   operated: 0x27,
   /**
-   * `count u16`, each `from u32, to u32, hasLeader bool, [leader text], count u16`, a `u16` per slot: these slots went to group `to`.
-   * Precedes the refusals that it explains.
+   * `count u16`, each `from u32, to u32, hasLeader bool, [leader text], count u16`, a `u16` per slot: these slots moved to group `to`. Sent
+   * before the refusals that it explains.
    */
   hints: 0x28,
-  /** as `claims` */
+  /** same layout as the client's `claims` */
   grants: 0x29,
   /** MessagePack `[requestId, answer, [fields]]` */
   copied: 0x2a,
-  /** `stream nat`, a reach, `t nat, count u32`, records: see [Watches](packages/protocol/README.md#watches) */
+  /** `stream nat`, a reach (`version, index, move`), `t nat, count u32`, records: see [Watches](packages/protocol/README.md#watches) */
   changes: 0x2b,
-  /** `stream nat, hasBegun bool`; if so a reach, `hasSlots bool, [bitmap]`; if it has ended `why text, hasLeader bool, [leader text]` */
+  /**
+   * `stream nat, hasBegun bool`; if true, a reach (`version, index, move`), `hasSlots bool, [bitmap]`; if ended, `why text, hasLeader bool,
+   * [leader text]`
+   */
   stream: 0x2c,
-  /** `count u16`, each `group u32` and a reach */
+  /** `count u16`, each `group u32` and a reach (`version, index, move`) */
   progress: 0x2d,
   /** `count u16` (at most 1,000), answers: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x2e,
@@ -72,7 +75,7 @@ export const serverFrameTypes = {
 
 export const peerFrameTypes = {
   /**
-   * MessagePack `[protocolMin, protocolMax, features, clusterId or nil, dirId, boot, life, earlierLives, name, peerAddress, clientAddress,
+   * MessagePack `[protocolMin, protocolMax, features, clusterId or nil, dirId, boot, runId, earlierRuns, name, peerAddress, clientAddress,
    * to (dirId or nil), mapEpoch, recoveredLog, channel, link >= 1]`
    */
   hello: 0x41,
@@ -84,11 +87,11 @@ export const peerFrameTypes = {
   messages: 0x44,
   /**
    * `setNumber nat, sequence nat, answers nat, answersBoot nat, syncedLog nat, confirmedAge ms, wallMs ms, flags u8` (1 led groups follow,
-   * 2 patient, 4 confirms, 8 resting), `[count u32`, each `group u32, term nat, leader pos, receiver pos]`, `count u32`, each `group u32,
-   * commitIndex nat, capped bool`
+   * 2 allows a delayed ack, 4 confirms, 8 idle), `[count u32`, each `group u32, term nat, leader pos, receiver pos]`, `count u32`, each
+   * `group u32, commitIndex nat, capped bool`
    */
   heartbeat: 0x45,
-  /** `boot nat, setNumber nat, sequence nat, wallMs ms, fitness u8, count u32`, a `group u32` per exception */
+  /** `boot nat, setNumber nat, sequence nat, wallMs ms, eligibility u8, count u32`, a `group u32` per exception */
   heartbeatAnswer: 0x46,
   /** MessagePack `[map (bin)]` */
   map: 0x47,
@@ -115,28 +118,26 @@ export const peerFrameTypes = {
   load: 0x50,
   /** MessagePack `[epoch, JSON text (at most 1 MiB)]` */
   plan: 0x51,
-  /** as a client's `operate` */
+  /** same layout as a client's `operate` */
   operate: 0x52,
-  /** as `operated` to a client */
+  /** same layout as `operated` sent to a client */
   operated: 0x53,
-  /** MessagePack `[[groups of condemned replicas], [dirIds of silent members]]` */
+  /** MessagePack `[[groups of quarantined replicas], [dirIds of silent members]]` */
   findings: 0x54,
   /** MessagePack `[epoch, moves (bin)]`: `count u16`, each `id pos, from u32, to u32, back bool, maxPauseMs u32, slots` */
   slotMoves: 0x55,
-  /**
-   * MessagePack `[requestId, group, question, [fields]]`: see [Questions about slots](packages/protocol/README.md#questions-about-slots)
-   */
+  /** MessagePack `[requestId, group, request, [fields]]`: see [Slot requests](packages/protocol/README.md#slot-requests) */
   slotRequest: 0x56,
   /** MessagePack `[requestId, answer, [fields]]` */
   slotAnswer: 0x57,
   /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members of level 4 */
   silences: 0x58,
-  /** `stream pos, sequence pos, count u32`, [posts](packages/protocol/README.md#posts); to peers of level 6 */
+  /** `stream pos, sequence pos, count u32`, [bus messages](packages/protocol/README.md#bus-messages); sent to peers of level 6 */
   bus: 0x59,
-  /** `stream pos, sequence nat`: the receiver's `posts` are carried out up to this frame */
+  /** `stream pos, sequence nat`: acknowledges that `bus` frames up to this sequence are processed */
   busAck: 0x5a,
-  /** MessagePack `[least]`: sent only by nodes of 66dfe779, to peers of level 7; later nodes ignore it */
+  /** MessagePack `[least]`: sent only by 0.3.0 nodes, to peers of level 7; newer nodes ignore it */
   demand: 0x5b,
-  /** MessagePack `[dirId, peerAddress]`: the sender reaches that member at another address than the map has; to peers of level 8 */
+  /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map; sent to peers of level 8 */
   addressHint: 0x5c,
 } as const

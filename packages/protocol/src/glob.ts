@@ -1,6 +1,6 @@
-// Redis's patterns for keys and channels: `*`, `?`, `[abc]`, `[^a-z]`, and `\` in front of one of these.
+// Redis glob patterns for keys and channels: `*`, `?`, `[abc]`, `[^a-z]`, and `\` to escape a special character.
 
-/** A byte, a set with a bit for each byte, or null for any bytes, also none. */
+/** A literal byte, a bitmap of allowed bytes, or null for `*` (zero or more arbitrary bytes). */
 type GlobToken = number | Uint8Array | null
 
 const SET_BYTES = 32
@@ -8,7 +8,7 @@ const anyByte = new Uint8Array(SET_BYTES).fill(0xff)
 
 export class Glob {
   readonly #tokens: GlobToken[] = []
-  /** Bytes of the shortest text that matches. */
+  /** The length of the shortest possible match, in bytes. */
   readonly #minLength: number
 
   constructor(pattern: Uint8Array) {
@@ -19,21 +19,21 @@ export class Glob {
     for (const [, literal, not, set, one] of found) {
       if (set !== undefined) tokens.push(setOf(set, not === '^'))
       else if (one !== '*') tokens.push(one === '?' ? anyByte : byteOf(literal ?? one))
-      // Several stars are one.
+      // Consecutive stars collapse into a single token.
       else if (tokens.at(-1) !== null) tokens.push(null)
     }
     this.#minLength = tokens.filter((token) => token !== null).length
   }
 
-  /** The bytes with which every matching text begins. */
+  /** The prefix that every match must start with. */
   get literalPrefix(): Uint8Array {
     const end = this.#tokens.findIndex((token) => typeof token !== 'number')
     return Uint8Array.from(this.#tokens.slice(0, end === -1 ? undefined : end), Number)
   }
 
   /**
-   * Backtracks to the last star only, since more bytes for an earlier star would change nothing. A match therefore takes at most the square
-   * of the text's length in steps, and never exponential time.
+   * Backtracks only to the most recent star, because letting an earlier star consume more bytes cannot change the result. Matching is
+   * therefore at worst quadratic in the length of the text, never exponential.
    */
   matches(text: Uint8Array): boolean {
     if (text.length < this.#minLength) return false

@@ -1,8 +1,8 @@
-// Judges from the status documents of nodes whether groups are served, and whether replicas do their part. Clients, commands, probes and
-// tests all ask here, so that they cannot disagree (docs/operations/commands.md, "Looking at a cluster").
+// Determines from the nodes' status documents whether groups are served and replicas are healthy. Clients, CLI commands, probes and tests
+// all use this module, so they cannot disagree (docs/operations/commands.md, "Looking at a cluster").
 import { type GroupId, META_GROUP } from './identity.ts'
 
-/** The fields that tell whether a replica serves its group, as its node's status document has them. */
+/** The fields of a node's status document that determine whether a replica serves its group. */
 export interface ReplicaStatus {
   readonly group: GroupId
   /** `live`, `stopped`, `condemned` or `removed`. */
@@ -12,7 +12,7 @@ export interface ReplicaStatus {
   readonly servesReads: boolean
 }
 
-/** A node's name and its replicas, as its status document has them. */
+/** A node's name and replicas, as reported in its status document. */
 export interface NodeReplicas<Replica extends ReplicaStatus = ReplicaStatus> {
   readonly id: string
   readonly shards: readonly Replica[]
@@ -23,13 +23,13 @@ export type PlacedReplica<Replica> = Replica & { readonly node: string }
 
 export interface GroupHealth<Replica extends ReplicaStatus = ReplicaStatus> {
   readonly group: GroupId
-  /** The replica that serves the group; null if none of the nodes has one. */
+  /** The leader that serves the group; null if no node reports a serving leader. */
   readonly leader: PlacedReplica<Replica> | null
   /** All replicas that the nodes report, live or not. */
   readonly replicas: readonly PlacedReplica<Replica>[]
 }
 
-/** The part of a shard map that says which groups there must be. */
+/** The subset of a shard map that lists the expected groups. */
 interface MapOfGroups {
   readonly groups: readonly { readonly group: GroupId }[]
 }
@@ -46,8 +46,8 @@ export interface HealthCheck {
 export const healthCheck = (name: string, ok: boolean, detail: string): HealthCheck => ({ name, ok, detail })
 
 /**
- * Judges every group that a node reports, in the order of their numbers. With a `map` it also judges the map's groups that no node
- * reports, as they are not formed yet or all their nodes are down.
+ * Assesses every group that any node reports, in order of group id. If `map` is given, the result also includes the map's groups that no
+ * node reports, because they have not formed yet or all their nodes are down.
  */
 export function assessGroups<Replica extends ReplicaStatus>(
   nodes: readonly NodeReplicas<Replica>[],
@@ -65,38 +65,38 @@ export function assessGroups<Replica extends ReplicaStatus>(
     .toSorted((one, other) => one.group - other.group)
 }
 
-/** Returns the groups that nobody serves, of the map, of the nodes' reports, and the meta group: none if all is well. */
+/** Returns the groups that have no serving leader. It checks the meta group, the groups in `map` and the groups that the nodes report. */
 export function unservedGroups(nodes: readonly NodeReplicas[], map: MapOfGroups): GroupId[] {
   return assessGroups(nodes, { groups: [{ group: META_GROUP }, ...map.groups] })
     .filter(({ leader }) => leader === null)
     .map(({ group }) => group)
 }
 
-/** Returns true if each of `groups` is served. Other groups that the nodes report do not count. */
+/** Returns true if each of `groups` has a serving leader. Other groups that the nodes report are ignored. */
 export function areServed(nodes: readonly NodeReplicas[], groups: readonly GroupId[]): boolean {
   const replicas = nodes.flatMap(({ shards }) => shards)
   return groups.every((group) => servingLeader(replicas.filter((one) => one.group === group)) !== null)
 }
 
-/** Returns the one of a group's replicas that serves it. Two may both believe that they lead: the one with the higher term is right. */
+/** Returns the replica that serves the group. If two replicas both claim to be the leader, the higher term wins. */
 export function servingLeader<Replica extends ReplicaStatus>(replicas: readonly Replica[]): Replica | null {
   return replicas.filter(isServingLeader).toSorted((one, other) => other.term - one.term)[0] ?? null
 }
 
-/** Returns true if the replica leads and serves reads, as far as it knows itself. */
+/** Returns true if the replica reports that it is the leader and serves reads. */
 export function isServingLeader({ state, role, servesReads }: ReplicaStatus): boolean {
   return state === 'live' && role === 'leader' && servesReads
 }
 
-/** What a replica knows of itself and of its leader. */
+/** A replica's view of its own state and of its leader. */
 export interface ReplicaReadiness extends Pick<ReplicaStatus, 'state' | 'role' | 'servesReads'> {
   /** Why the replica is not live. */
   readonly reason: string | null
-  /** The leader's name or replica id; null if the replica hears none. */
+  /** The leader's name or replica id; null if the replica has no contact with a leader. */
   readonly leader: string | number | null
 }
 
-/** Checks whether a node's replica of `group` does its part. `replica` is undefined if the node has not brought it up. */
+/** Checks whether a node's replica of `group` is healthy. `replica` is undefined if the node has not started it. */
 export function replicaCheck(group: GroupId, replica: ReplicaReadiness | undefined): HealthCheck {
   const name = group === META_GROUP ? 'meta group' : `shard ${group}`
   if (replica === undefined) return healthCheck(name, false, 'not up yet')

@@ -1,9 +1,9 @@
-/** 32 lower-case hex digits: a random identity of a cluster. */
+/** The random id of a cluster, as 32 lower-case hex digits. */
 export type ClusterId = string
-/** 32 lower-case hex digits: the identity of a data directory, written before anything else in it. */
+/** The id of a data directory, as 32 lower-case hex digits. It is the first thing written to the directory. */
 export type DirId = string
-/** A Raft group. 0 is the meta group; shards count from 1 and are never reused. */
+/** The id of a Raft group. 0 is the meta group. Shard ids start at 1 and are never reused. */
 export type GroupId = number
 
-/** The meta group: nodes, shard map, epochs. */
+/** The Raft group that replicates the node list, the shard map and the epochs. */
 export const META_GROUP: GroupId = 0

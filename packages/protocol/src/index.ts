@@ -1,12 +1,12 @@
 /**
- * What two processes of Quorate must agree on, byte for byte: the types of all that travels between clients and nodes or lies in a log, and
- * their encoders and decoders. The package is pure: it has no I/O, clock or randomness.
+ * The formats that Quorate processes must agree on byte for byte: the types, encoders and decoders for everything that is sent between
+ * clients and nodes or stored in a log. The package is pure: it uses no I/O, clock or randomness.
  *
  * A decoder takes untrusted bytes, and throws `BadFrameError` unless they are exactly one well-formed encoding. An encoder asserts that its
- * input fits the format. Some decoders return views of their input: packages/protocol/README.md says which, and specifies the wire format.
+ * input fits the format. Some decoders return views of their input. packages/protocol/README.md lists them and specifies the wire format.
  */
 
-// Names, limits and errors, which all other parts use.
+// Ids, limits and errors, which all other modules use.
 export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
 export { limits } from './limits.ts'
 export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
@@ -30,7 +30,7 @@ export { ABORT_IF_REFUSED } from './abort-if-refused.ts'
 export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 
-// Writes: commands, the sections in which they travel and lie in the log, and their answers.
+// Writes: commands, the sections that carry them on the wire and in the log, and their answers.
 export * from './command.ts'
 export { COMMAND_EXPANSION_MAX } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
@@ -110,11 +110,11 @@ export { channelOf, channels, isAllowedOnChannel } from './peer/channel.ts'
 export type * from './slot-request.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 
-// Pub/sub: what nodes post to each other, and what a door asks of its node.
+// Pub/sub: the messages between nodes, and the interface that a node offers to the Redis port.
 export * from './pubsub/bus-message.ts'
 export type * from './pubsub/message-client.ts'
 
-// Shares: what a door asks of its node.
+// Fair queuing: the interface that a node offers to the Redis port.
 export * from './command-flow.ts'
 export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
 
@@ -124,7 +124,7 @@ export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotEncoding } from
 export { validateShardMap } from './map/check-shard-map.ts'
 export { defaultShards, validateMaxBytes } from './shard-count.ts'
 
-// What operators ask for, and what the meta group keeps of it: the plan, tokens, moves of slots.
+// Operator requests, and the state that the meta group keeps for them: the cluster plan, tokens and slot moves.
 export type * from './operator/operation.ts'
 export * from './operator/cluster-plan.ts'
 export { type AccessToken, type Right, rights, tokenHash } from './operator/access-token.ts'
@@ -137,7 +137,7 @@ export {
   type SlotMove,
 } from './operator/slot-move.ts'
 
-// Health: whether groups are served, by what the nodes report.
+// Health: whether groups are served, based on the nodes' status reports.
 export {
   areServed,
   type HealthCheck,
@@ -152,7 +152,7 @@ export {
   unservedGroups,
 } from './health.ts'
 
-// Versions, feature bits and levels, with which releases work beside each other.
+// Versions, feature bits and levels, which let different releases interoperate.
 export {
   negotiateProtocol,
   FEATURE_CLUSTER_PLAN,
@@ -187,5 +187,5 @@ export {
 } from './lock.ts'
 export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFeatures } from './levels.ts'
 
-// Copies of decoded bytes, for those who keep them.
+// Functions that copy decoded bytes, for callers that need to retain them.
 export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'

@@ -1,23 +1,23 @@
-// Keys: 1 byte to 1 KiB of bytes; as text at the API, as bytes everywhere else.
+// A key is 1 byte to 1 KiB long. Keys are strings in the public API and bytes everywhere else.
 import { isWellFormed, utf8 } from './bytes/text.ts'
 import { QuorateError } from './errors.ts'
 import { limits } from './limits.ts'
 
 /**
- * Encodes a key's text as UTF-8.
- * @throws QuorateError `KEY_INVALID`, `not-done`: empty, above 1,024 bytes, or with a lone surrogate.
+ * Encodes a string key as UTF-8.
+ * @throws QuorateError `KEY_INVALID`, `not-done`, if the key is empty, exceeds 1,024 bytes or contains a lone surrogate.
  */
 export function encodeKey(text: string): Uint8Array {
   return borrowKey(text).slice()
 }
 
 /**
- * As `encodeKey`, in memory that the next call overwrites: for callers that copy the key synchronously. An array of its own would cost
- * more than everything else that happens to a key.
+ * Like `encodeKey`, but returns a scratch buffer that the next call overwrites, so the caller must copy the key synchronously. Allocating a
+ * new array would cost more than all other processing of the key.
  */
 export function borrowKey(text: string): Uint8Array {
   if (typeof text !== 'string') throw invalidKey('a key must be a string')
-  // Each character takes at least one byte: a huge text is refused before it is copied.
+  // Each character takes at least one byte, so a huge string can be rejected before it is copied.
   if (text.length > limits.keyBytes) throw invalidKey(`a key must be at most ${limits.keyBytes} bytes`)
   const key = asciiBytes(text) ?? utf8(text)
   if (key.length !== text.length && !isWellFormed(text)) throw invalidKey('a key must be well-formed Unicode')
@@ -26,7 +26,7 @@ export function borrowKey(text: string): Uint8Array {
 }
 
 /**
- * Accepts a key of 1 to 1,024 bytes.
+ * Checks that a key is 1 to 1,024 bytes long.
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
 export function assertKey(key: Uint8Array): void {
@@ -35,20 +35,20 @@ export function assertKey(key: Uint8Array): void {
     throw invalidKey(`a key must be at most ${limits.keyBytes} bytes, got ${key.length}`)
 }
 
-/** With escapes, so many bytes still fit in the message of a frame. */
+/** A key of this length still fits in a frame's error message after escaping. */
 const QUOTED_BYTES_MAX = 128
 
-/** Quotes a key for a message. A long key is cut short. */
+/** Quotes a key for an error message, truncating it if it is long. */
 export function quotedKey(key: Uint8Array): string {
   const text = Buffer.from(key.subarray(0, QUOTED_BYTES_MAX)).toString()
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
 }
 
 const scratch = new Uint8Array(limits.keyBytes)
-/** Views of the beginning of `scratch`, by their length. */
+/** Cached views of the start of `scratch`, indexed by length. */
 const scratchViews: Uint8Array[] = []
 
-/** Encodes an ASCII key, as most are, with a loop that beats the encoder; null if the key is not ASCII. */
+/** The fast path for ASCII keys, the common case: a plain loop is faster than the UTF-8 encoder. Returns null if the key is not ASCII. */
 function asciiBytes(text: string): Uint8Array | null {
   const { length } = text
   for (let at = 0; at < length; at += 1) {

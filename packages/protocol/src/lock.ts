@@ -1,28 +1,28 @@
-// What clients and leaders say to each other about locks, and the value of a lock's entry (docs/internals/locks.md).
+// The lock messages between clients and leaders, and the value stored at a lock's key (docs/internals/locks.md).
 import { isIdentity, decodeUtf8, utf8 } from './bytes/text.ts'
 import type { GroupId } from './identity.ts'
 import { limits } from './limits.ts'
 import { startsWith } from './scan-codec.ts'
 import type { CodeWithReason } from './overload.ts'
 
-/** One program's wish to hold one lock once. */
+/** Describes a single acquisition of a lock by a client. */
 export interface LockAcquisitionInfo {
-  /** 32 hex digits that the client has drawn. A leader recognises a repeated question by them. */
+  /** 32 random hex digits chosen by the client. The leader uses them to recognise a retried request. */
   readonly id: string
-  /** Milliseconds from the last renewal until the leader takes the lock away. */
+  /** The time from the last renewal until the leader revokes the lock, in ms. */
   readonly ttl: number
-  /** For people: who holds the lock. */
+  /** A human-readable name of the lock's holder. */
   readonly holder: string
 }
 
 export type LockRequestBody =
-  /** `place` is the place in the queue that a leader has named before; 0 if none has. Repeating an `acquire` does no harm. */
+  /** `place` is the position in the wait queue that a leader assigned earlier, or 0 if there is none yet. `acquire` is safe to retry. */
   | ({ readonly type: 'acquire'; readonly place: number; readonly waits: boolean } & LockAcquisitionInfo)
   | { readonly type: 'renew'; readonly token: number }
-  /** Gives the lock back, or leaves the queue. */
+  /** Releases the lock, or removes the acquisition from the wait queue. */
   | { readonly type: 'release'; readonly id: string }
 
-/** `number` grows over all connections of a client, so that a leader can tell which of two questions is newer. */
+/** `number` increases across all connections of a client, so that a leader can determine which of two requests is newer. */
 export type LockRequest = LockRequestBody & {
   readonly number: number
   readonly group: GroupId
@@ -30,22 +30,22 @@ export type LockRequest = LockRequestBody & {
 }
 
 export type LockOutcome =
-  /** The claim holds the lock, which is renewed as of the sending of this question. */
+  /** The acquisition holds the lock. The lock is renewed as of the time this request was sent. */
   | { readonly type: 'held'; readonly token: number }
-  /** The claim waits. This is the only outcome after which the same question gets another one. */
+  /** The acquisition is in the wait queue. This is the only outcome that is followed by another answer to the same request. */
   | { readonly type: 'queued'; readonly place: number }
-  /** Ask again now: the claim may have got the lock. */
+  /** The client should repeat its request now, because it may have been granted the lock. */
   | { readonly type: 'turn' }
-  /** The claim neither holds nor waits: it was released, it has lost the lock, or it did not want to wait. */
+  /** The acquisition neither holds the lock nor waits for it: it was released, lost the lock, or chose not to wait. */
   | { readonly type: 'ended' }
-  /** Ask again, later or elsewhere. */
+  /** The client should retry, later or at another node. */
   | ({ readonly type: 'refused'; readonly leader: string | null } & CodeWithReason)
-  /** Asking again would not help. */
+  /** A permanent failure: retrying would not help. */
   | ({ readonly type: 'failed'; readonly message: string } & CodeWithReason)
 
 export type LockAnswer = LockOutcome & { readonly number: number }
 
-/** Only for a node that told `FEATURE_LOCKS`. A frame without questions asks for a sign of life: a frame without answers. */
+/** Sent only to nodes that advertise `FEATURE_LOCKS`. An empty frame is a ping, to which the node responds with an empty frame. */
 export interface LockRequestsFrame {
   readonly type: 'locks'
   readonly requests: readonly LockRequest[]
@@ -81,7 +81,7 @@ export function encodeLockValue({ id, ttl, holder }: LockAcquisitionInfo): Uint8
   )
 }
 
-/** Returns the claim that holds the lock with this value; null if the value is not a lock's. */
+/** Returns the acquisition stored in a lock's value, or null if the bytes are not a lock value. */
 export function decodeLockValue(bytes: Uint8Array): LockAcquisitionInfo | null {
   if (bytes[0] !== BEFORE_ID[0] || bytes.length !== HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0)) return null
   const isWellFormed =
@@ -95,7 +95,7 @@ export function decodeLockValue(bytes: Uint8Array): LockAcquisitionInfo | null {
   return isIdentity(id) && isLockTtl(ttl) && holder !== null ? { id, ttl, holder } : null
 }
 
-/** Returns true for the value of a lock as a client has decoded it. */
+/** Returns true if a value that the client has already decoded is a lock value. */
 export const isDecodedLock = (value: unknown): boolean =>
   typeof value === 'object' &&
   value !== null &&

@@ -1,48 +1,57 @@
-// What a client's near cache and a node say to each other (docs/internals/near-cache.md). All of it is only for a node that told
+// The messages between a client's near cache and a node (docs/internals/near-cache.md). They are used only with nodes that advertise
 // `FEATURE_NEAR_CACHES`.
 //
-// A *holder* is one connection of a client at the leader of one shard, in one term. The node draws a number for it.
+// A *holder* represents one client connection at the leader of one shard, during one term. The node assigns its id.
 
-/** What a read tells of the client's near cache. */
+/** The near cache information that a client attaches to a read. */
 export interface NearRead {
-  /** For each key of the read the version that the client has; 0 if it has none. The answer leaves out a value of that version. */
+  /**
+   * The client's cached version of each key in the read, or 0 if the key is not cached. If the version is still current, the answer omits
+   * the value.
+   */
   readonly versions: readonly number[]
-  /** The client wants to remember the answers. Only a `lease` read may ask for that. */
+  /** True if the client wants to cache the answers and have the keys tracked. Only a `lease` read may request this. */
   readonly wantsTracking: boolean
 }
 
-/** Comes with the answers to a read, and allows the client to remember some of them. It also renews the holder. */
+/** Sent with the answers to a read to allow the client to cache some of them. It also renews the holder. */
 export interface NearGrant {
   readonly holder: number
-  /** For each answer whether the client may remember it. */
+  /** For each answer, whether the client may cache it. */
   readonly keys: readonly boolean[]
 }
 
 /** From client to node. */
 export type NearFrame =
   /**
-   * Asks to renew every holder of the connection. `renewal` is the client's number for this question. `reads` is how many reads the client
-   * has answered from memory since it last said so; the node only counts them.
+   * Requests a renewal of every holder on the connection. `renewal` is the client's id for this request. `reads` is the number of reads
+   * that the client has served from memory since its last report; the node uses it only for metrics.
    */
   | { readonly type: 'renew'; readonly renewal: number; readonly reads: number }
-  /** The client has carried out all recalls of this connection up to this number. */
+  /** Acknowledges that the client has applied all invalidations on this connection up to number `upTo`. */
   | { readonly type: 'invalidationAck'; readonly upTo: number }
-  /** The client will never again answer from what these holders got. They may be holders of an earlier connection. */
+  /** The client will never again serve values that were granted to these holders. The holders may belong to an earlier connection. */
   | { readonly type: 'release'; readonly holders: readonly number[] }
 
 /**
- * From node to client. Notices travel among the replies, because their order matters: a recall comes after the grant that it takes back,
- * and before every answer and every renewal that the node made later.
+ * From node to client. Notices are interleaved with replies because order matters: an invalidation must arrive after the grant that it
+ * revokes, and before every answer and renewal that the node produced later.
  */
 export type NearNotice =
-  /** The holder must forget the key; with null all keys, and the holder ends. Recalls of a connection have the numbers 1, 2, 3 and so on. */
+  /**
+   * An invalidation: the client must drop `key`. If `key` is null, the client must drop all keys of the holder, and the holder ends.
+   * Invalidations are numbered consecutively from 1 on each connection.
+   */
   | {
       readonly type: 'invalidation'
       readonly number: number
       readonly holder: number
       readonly key: Uint8Array | null
     }
-  /** The node still led the holder's shard after the question `renewal` had arrived. `leaderTime` is L. */
+  /**
+   * Confirms that the node still led the holder's shard after the request `renewal` arrived. `leaderTime` is the leader's reading of the
+   * log clock (L).
+   */
   | {
       readonly type: 'renewed'
       readonly renewal: number

@@ -1,9 +1,13 @@
-// The reasons for `OVERLOADED`. Errors, the metric `quorate_overloaded_total` and the table in docs/guide/errors.md all come from here.
+// The reasons for `OVERLOADED`. Error messages, the metric `quorate_overloaded_total` and the table in docs/guide/errors.md are all derived
+// from this file.
 import type { ByteReader } from './bytes/byte-reader.ts'
 import type { ByteWriter } from './bytes/byte-writer.ts'
 import { type ErrorCode, errorCodes, QuorateError } from './errors.ts'
 
-/** The names travel to clients and label a metric, so they are stable. The texts reach Redis clients, so they are ASCII. */
+/**
+ * The names are sent to clients and used as metric labels, so they must not change. The messages reach Redis clients, so they must be
+ * ASCII.
+ */
 export const overloadReasons = {
   client_requests: {
     cause: 'this client has too many operations in flight',
@@ -80,13 +84,16 @@ export type OverloadReason = keyof typeof overloadReasons
 
 export const isOverloadReason = (text: string): text is OverloadReason => Object.hasOwn(overloadReasons, text)
 
-/** An error code as it travels. Only `OVERLOADED` has a reason, and only for a client that announced `FEATURE_OVERLOAD_REASONS`. */
+/** An error code as sent on the wire. Only `OVERLOADED` has a reason, and only for a client that announced `FEATURE_OVERLOAD_REASONS`. */
 export interface CodeWithReason {
   readonly code: ErrorCode
   readonly reason?: OverloadReason
 }
 
-/** Returns the cause, followed by the name that users look up. `cause` replaces the general words, for example to give a number. */
+/**
+ * Returns the cause, followed by the reason's name so that users can look it up. Pass `cause` to override the default text, for example to
+ * include a number.
+ */
 export function describeOverload(
   reason: OverloadReason,
   cause: string = overloadReasons[reason].cause,
@@ -99,7 +106,7 @@ export function overloadError(reason: OverloadReason, cause?: string): QuorateEr
   return new QuorateError('OVERLOADED', 'not-done', describeOverload(reason, cause), { hint })
 }
 
-/** The longest code with its reason, in ASCII. */
+/** The maximum length of a code including its reason, in ASCII. */
 export const CODE_BYTES = 64
 
 export function writeCode(writer: ByteWriter, { code, reason }: CodeWithReason): void {

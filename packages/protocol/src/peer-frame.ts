@@ -6,31 +6,33 @@ import type { ShardMap } from './shard-map.ts'
 import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 
 /**
- * The three connections of a link: one for what is small and urgent, one for log entries, one for snapshots and pub/sub. peer/channel.ts says which
- * frame travels on which.
+ * The three connections of a peer link: `control` for small, urgent frames, `append` for log entries, and `bulk` for snapshots and pub/sub.
+ * peer/channel.ts assigns frames to channels.
  */
 export type Channel = 'control' | 'append' | 'bulk'
 
 /** How busy a node and its machine are. */
 export interface NodeUtilization {
-  /** Share of time in which the event loop of its process has work. */
+  /** The percentage of time that the node's event loop is busy. */
   readonly busyPercent: number
-  /** CPUs of its machine that nobody needs: 150 = one and a half. */
+  /** The idle CPU capacity of the node's machine; 150 means one and a half cores. */
   readonly freeCpuPercent: number
 }
 
 /**
- * Peer links are one-way: each node dials every other, three times, and sends on the connections that it dialled. The accepting side
- * answers `welcome` or `unwelcome` once for each connection, and then only `progress`, about that connection. Every frame of a link
- * belongs to the sender's (dirId, boot, link) of its hellos.
+ * Peer links are one-way: each node opens three connections to every other node, and sends only on the connections that it opened. The
+ * accepting side responds once per connection with `welcome` or `unwelcome`, and afterwards sends only `progress` for that connection.
+ * Every frame on a link is attributed to the (dirId, boot, link) in the link's hellos.
  */
 export type PeerFrame =
   | PeerHello
-  /** The bytes of frames that the dialling side has sent on this connection before this frame; answered by `progress`. */
+  /**
+   * `sent` is the number of bytes that the dialling side has sent on this connection before this frame. The peer responds with `progress`.
+   */
   | { readonly type: 'probe'; readonly sent: number }
   /**
-   * How many of those bytes have arrived, and how many are done: on the append connection, the writes that they caused are synced in the
-   * receiver's log. The sender keeps at most `limits.appendCreditBytes` sent and not done.
+   * How many bytes the receiver has received and finished processing on this connection. On the append connection, `done` means synced to
+   * the receiver's log. The sender keeps at most `limits.appendCreditBytes` in flight (sent but not done).
    */
   | { readonly type: 'progress'; readonly received: number; readonly done: number }
   | {
@@ -42,13 +44,13 @@ export type PeerFrame =
       readonly mapEpoch: number
     }
   | { readonly type: 'unwelcome'; readonly code: PeerRefusal; readonly message: string }
-  /** One frame per connection and turn: messages of every group, in order. */
+  /** The Raft messages of all groups, in order, batched into one frame per connection and event loop turn. */
   | { readonly type: 'messages'; readonly messages: readonly GroupMessage[] }
   | PairHeartbeat
   | HeartbeatAnswer
   /** The sender's shard map, sent if the receiver's epoch is older. */
   | { readonly type: 'map'; readonly map: ShardMap }
-  /** A node that is in no map asks a member to be added; the member answers with `map` once it is. */
+  /** A new node's request to join the cluster, sent to a member. The member responds with `map` once the node has been added. */
   | {
       readonly type: 'join'
       readonly name: string
@@ -66,8 +68,8 @@ export type PeerFrame =
       readonly hash: string
     }
   /**
-   * For the node of a replica `to` that spoke to a peer whose committed configuration, at `configurationIndex`, lacks it. If that index
-   * is above the one at which the replica was added, the replica was removed (docs/internals/node.md, "Heartbeats").
+   * Sent in response to a message from replica `to` when the sender's committed configuration, at `configurationIndex`, does not include
+   * that replica. If the replica was added at a lower index, it has been removed (docs/internals/node.md, "Heartbeats").
    */
   | {
       readonly type: 'excluded'
@@ -75,35 +77,45 @@ export type PeerFrame =
       readonly to: number
       readonly configurationIndex: number
     }
-  /** A report of a group's leader to the meta group: an encoded meta command, for the leader of the meta group. */
+  /** A report from a group's leader to the meta group's leader, as an encoded meta command. */
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeUtilization | null }
-  /** Only nodes of 66dfe779 send this, about their lightest client. Later nodes ignore it. */
+  /** Only 0.3.0 nodes send this, to report their least demanding client. Newer nodes ignore it. */
   | { readonly type: 'demand'; readonly least: number }
-  /** The sender reaches a member at this address, which is not the one in the sender's map. */
+  /** An address hint: the sender can reach this member at an address that differs from the sender's map. */
   | { readonly type: 'addressHint'; readonly dirId: DirId; readonly peerAddress: string }
-  /** The plan, from the leader of the meta group; `epoch` is the index in the meta log that changed it last. This and all below only for
-   * peers that told `FEATURE_CLUSTER_PLAN`. */
+  /**
+   * The cluster plan, sent by the meta group's leader. `epoch` is the meta log index of its last change. This frame and all frames below
+   * require a peer that supports `FEATURE_CLUSTER_PLAN`.
+   */
   | { readonly type: 'plan'; readonly epoch: number; readonly text: string }
-  /** An operation that this node passes on to the one that decides. Answered by one `operated`, which may be lost. */
+  /** An operator request, forwarded to the responsible leader. The response is one `operated` frame, which may be lost. */
   | { readonly type: 'operate'; readonly requestId: number; readonly json: string }
   | { readonly type: 'operated'; readonly requestId: number; readonly json: string }
-  /** For the leader of the meta group: groups whose replica on the sender is condemned, and members that the sender does not hear. Repeated
-   * while there are any. */
+  /**
+   * A failure report to the meta group's leader: the groups whose replica on the sender is quarantined, and the members that the sender has
+   * lost contact with. It is repeated until both lists are empty.
+   */
   | {
       readonly type: 'findings'
       readonly quarantined: readonly GroupId[]
       readonly silent: readonly DirId[]
     }
-  /** For how long nodes have been silent, ms: from the leader of the meta group to its other members, once a second while there are any. Only for
-   * peers that told `FEATURE_SILENCES`. */
+  /**
+   * How long each unreachable node has been silent, in ms. While there are such nodes, the meta group's leader sends this to the group's
+   * other members once a second. Requires a peer at `levels.silences`.
+   */
   | { readonly type: 'silences'; readonly silences: readonly (readonly [node: DirId, ms: number])[] }
-  /** Open moves of slots, from the leader of the meta group; `epoch` is the index in the meta log that changed them last. Only for peers
-   * that told `FEATURE_SLOT_MOVES`. */
+  /**
+   * The slot moves in progress, sent by the meta group's leader. `epoch` is the meta log index of their last change. Requires a peer that
+   * supports `FEATURE_SLOT_MOVES`.
+   */
   | { readonly type: 'slotMoves'; readonly epoch: number; readonly moves: readonly SlotMove[] }
-  /** The leader of a move's target asks a node of the source. Answered by one `slotAnswer`, which may be lost. Both only for peers that told
-   * `FEATURE_SLOT_MOVES`. */
+  /**
+   * A request from the leader of a move's target shard to a node of the source shard. The response is one `slotAnswer`, which may be lost.
+   * Both frames require a peer that supports `FEATURE_SLOT_MOVES`.
+   */
   | {
       readonly type: 'slotRequest'
       readonly requestId: number
@@ -112,7 +124,7 @@ export type PeerFrame =
     }
   | { readonly type: 'slotAnswer'; readonly requestId: number; readonly answer: SlotAnswer }
 
-/** One process that used a data directory: its boot number, a number that it drew, and its `recoveredLog`. */
+/** One run of a node on a data directory: its boot number, its random run id and its `recoveredLog`. */
 export type RunRecord = readonly [boot: number, life: number, recoveredLog: number]
 
 export interface PeerHello {
@@ -120,30 +132,33 @@ export interface PeerHello {
   readonly protocolMin: number
   readonly protocolMax: number
   readonly features: number
-  /** Null for a blank node. */
+  /** Null if the node does not belong to a cluster yet. */
   readonly clusterId: ClusterId | null
   readonly dirId: DirId
   readonly boot: number
   readonly name: string
   readonly peerAddress: string
   readonly clientAddress: string
-  /** The node that the sender means to reach; null while it does not know the id. */
+  /** The intended receiver; null if the sender does not know its id yet. */
   readonly to: DirId | null
   readonly mapEpoch: number
-  /** Drawn when the process began: two processes with one boot number run from two copies of a directory. */
+  /** A random id chosen at process start. Two run ids with the same boot number reveal that the data directory was copied. */
   readonly runId: number
-  /** Earlier processes of this directory, newest first, at most `limits.earlierRuns`. */
+  /** Earlier runs on this data directory, newest first, at most `limits.earlierRuns`. */
   readonly earlierRuns: readonly RunRecord[]
-  /** How far the sender's log could be read at its start. If a peer was told more in an earlier boot, the directory is an old copy. */
+  /**
+   * The log position that the sender recovered at startup. If an earlier boot reported a higher position to a peer, the directory is an old
+   * copy.
+   */
   readonly recoveredLog: number
   readonly channel: Channel
-  /** Counts the links of a boot: the three connections of one link name the same number, a later link a higher one. */
+  /** The link's number within this boot. All three connections of a link send the same number, and each new link uses a higher one. */
   readonly link: number
 }
 
 /**
- * RESTORED: the receiver has met this dirId with a higher boot number, in a life that this one does not know of, or with a log synced
- * further: the directory is an old copy.
+ * RESTORED: the data directory is an old copy. The receiver has seen this dirId with a higher boot number, with a run id that the sender
+ * does not know, or with a longer synced log.
  * REMOVED: this directory was removed from the cluster.
  */
 export type PeerRefusal =
@@ -157,7 +172,7 @@ export type PeerRefusal =
 
 export interface GroupMessage {
   readonly group: GroupId
-  /** Incarnations of sender and receiver. A message for another incarnation changes nothing. */
+  /** The incarnations (replica ids) of the sender and receiver. A message addressed to another incarnation is ignored. */
   readonly from: number
   readonly to: number
   readonly message: Message
@@ -165,10 +180,10 @@ export interface GroupMessage {
   readonly payloads: readonly EntryPayload[]
 }
 
-/** The host's part of a log entry; the core's part is `EntryMeta`. */
+/** The content of a log entry, which the node manages. The Raft core sees only `EntryMeta`. */
 export interface EntryPayload {
   readonly type: 'noop' | 'commands' | 'configuration'
-  /** Log clock stamp, ms. */
+  /** The entry's timestamp on the log clock, in ms. */
   readonly stamp: number
   /** Sections (commands), an encoded configuration, or nothing (noop). */
   readonly payload: Uint8Array
@@ -178,21 +193,27 @@ export interface EntryPayload {
 export interface PairHeartbeat {
   readonly type: 'heartbeat'
   readonly setNumber: number
-  /** The number of the heartbeat: per pair and boot, never used twice. */
+  /** The heartbeat's sequence number, unique per pair of nodes and boot. */
   readonly sequence: number
-  /** The newest sequence heard from the receiver in its present boot; 0 = none. */
+  /** The latest heartbeat sequence received from the peer during its current boot, or 0 if none. */
   readonly answers: number
   readonly answersBoot: number
-  /** How far the sender's log is synced: it never goes back, not even over boots. Peers detect an old copy of the directory by it. */
+  /**
+   * The position up to which the sender's log is synced. It never decreases, even across restarts, so peers use it to detect an old copy of
+   * the directory.
+   */
   readonly syncedLog: number
-  /** Milliseconds since a quorum confirmed the group for which that is longest ago, of those that the sender leads. */
+  /** The longest time since any group that the sender leads was last confirmed by a quorum, in ms. */
   readonly confirmedAge: number
   readonly wallMs: number
-  /** Nobody waits for the answer: it may come as `confirms` in the receiver's next heartbeat. */
+  /** The answer is not urgent, so the receiver may piggyback it on its own next heartbeat by setting `confirms`. */
   readonly allowsDelayedAck: boolean
-  /** This heartbeat also answers the patient heartbeat `answers`: from a fit node, without exceptions. */
+  /**
+   * This heartbeat is also the delayed ack for heartbeat number `answers`. It implies that the sender is eligible to lead and confirms
+   * every group.
+   */
   readonly confirms: boolean
-  /** Nothing happens at the sender: its next heartbeat may take `idleHeartbeatMs`. */
+  /** The sender is idle, so its next heartbeat may take up to `idleHeartbeatMs`. */
   readonly idle: boolean
   /** All groups that the sender leads, present when `setNumber` is new to the receiver. */
   readonly ledSet: readonly LedGroup[] | null
@@ -213,24 +234,27 @@ export interface LedGroup {
 }
 
 /**
- * What a node says of itself. Only a `fit` node is asked to take over leadership. `stopping`: it ends as soon as nobody needs it, and is well until
- * then; said only to peers that told `FEATURE_STOPPING_NODES`, others hear `fit`. `unfit`: its disk hangs or is damaged. `full`: short of space, and otherwise well as far as known; said only to peers that told `FEATURE_FULL_DISKS`, others hear `unfit`.
+ * A node's own report of whether it can lead. Leadership is transferred only to a `fit` node.
+ *
+ * - `unfit`: the node's disk hangs or is damaged.
+ * - `full`: the node is low on disk space, but has no other known problem.
+ * - `stopping`: the node is healthy, but exits as soon as it is no longer needed. Sent as `fit` to peers below `levels.stoppingNodes`.
  */
 export type LeaderEligibility = 'fit' | 'unfit' | 'full' | 'stopping'
 
 export interface HeartbeatAnswer {
   readonly type: 'heartbeatAnswer'
-  /** The boot number in the hello of the heartbeat's sender. */
+  /** Echoes the boot number from the hello of the node that sent the heartbeat. */
   readonly boot: number
   readonly setNumber: number
   readonly sequence: number
   readonly wallMs: number
   readonly eligibility: LeaderEligibility
-  /** Groups of the set that this answer does not confirm. */
+  /** The groups in the heartbeat's `ledSet` whose leadership this answer does not confirm. */
   readonly exceptions: readonly GroupId[]
 }
 
-/** Several chunks may be on their way; the sender chooses how many, within what the receiver buffers (`limits`). */
+/** Several chunks may be in flight. The sender chooses how many, up to the number that the receiver buffers (see `limits`). */
 export type SnapshotFrame =
   | {
       readonly type: 'snapshotChunk'
@@ -249,9 +273,9 @@ export type SnapshotFrame =
       readonly from: number
       readonly to: number
       readonly snapshot: string
-      /** The first chunk that the receiver has not stored; it has all before it. 0: it does not know this snapshot. */
+      /** The next chunk that the receiver needs; it has stored all earlier chunks. 0 if it does not know this snapshot. */
       readonly nextChunk: number
-      /** `more`: the receiver is at work, also while the last chunk is being installed. */
+      /** `more` means that the transfer is still in progress, which includes installing the last chunk. */
       readonly outcome: 'more' | 'installed' | 'refused'
     }
 
@@ -262,7 +286,7 @@ export interface SnapshotIdentity {
   readonly term: number
   readonly configuration: Configuration
   readonly configurationIndex: number
-  /** The state machine's head (clock, lastVersion, hash, ...), opaque here. */
+  /** The state machine's metadata (clock, lastVersion, hash, ...), opaque to this package. */
   readonly machine: Uint8Array
   readonly rowCount: number
 }
@@ -272,6 +296,6 @@ export interface SnapshotRow {
   readonly slot: number
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** crc32 over kind, slot, key, value: checked before staging. */
+  /** The crc32 of kind, slot, key and value. The receiver verifies it before staging the row. */
   readonly checksum: number
 }

@@ -1,13 +1,13 @@
-// The part of a client that only the port for Redis clients uses (docs/internals/redis-port.md, "Order").
+// The low-level client methods that only the Redis port uses (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
 import type { Value } from './value.ts'
 
 export interface RawClient {
-  /** Reads a key linearizably, and resolves with its value as it is stored; with null if `get` would find none. */
+  /** Reads a key linearizably. Resolves with the stored, undecoded value, or with null if `get` would miss. */
   getRaw(key: Uint8Array): Promise<Value | null>
   /**
-   * Applies commands to one key in their order, in one log entry, and resolves with the result of each. They are retried together, and an
-   * error holds for all of them. The caller checks the values, and keeps the commands within the limits of one section.
+   * Applies commands to one key, in order and in one log entry, and resolves with the result of each. The commands are retried as a unit,
+   * and an error applies to all of them. The caller must validate the values and keep the commands within the limits of one section.
    */
   writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]>
 }

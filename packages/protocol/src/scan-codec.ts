@@ -1,4 +1,4 @@
-// Scans on the wire: the fields of the request behind its id, and the page in its answer.
+// The wire format of scans: the request fields that follow the request id, and the page in the answer.
 import assert from 'node:assert/strict'
 import type { ByteReader } from './bytes/byte-reader.ts'
 import type { ByteWriter } from './bytes/byte-writer.ts'
@@ -9,11 +9,11 @@ import { readValue, valueLength, writeValue } from './value.ts'
 const SLOTS_BYTES = limits.slots / 8
 /** `group u32 | slots | afterLength u16 | prefixLength u16 | limit u16`. */
 const SECTION_BYTES = 4 + SLOTS_BYTES + 6
-/** `count u16 | hasNext bool | slot u16 | length u16`, and the longest key behind it. */
+/** `count u16 | hasNext bool | slot u16 | length u16`, plus a cursor key of maximum length. */
 const PAGE_BYTES_MAX = 7 + limits.keyBytes
 /** `keyLength u16 | version f64 | expiresAt f64 | valueLength u32`. */
 const ENTRY_BYTES = 22
-/** The bit of an entry's `keyLength` that marks it as pinned. No key is that long. */
+/** The bit of an entry's `keyLength` that marks the entry as pinned. Real key lengths never use this bit. */
 const PINNED = 0x80_00
 
 export function scanSectionBytes({ after, prefix }: ScanSection): number {
@@ -41,7 +41,7 @@ export function writeScanSection(writer: ByteWriter, section: ScanSection): void
   writer.u16(limit, 'limit')
 }
 
-/** Reads the request. Its bytes are *views* of the frame. */
+/** Reads a scan request. Its byte arrays are *views* of the frame. */
 export function readScanSection(reader: ByteReader): ScanSection {
   const group = reader.u32()
   const slots = reader.view(SLOTS_BYTES)
@@ -83,7 +83,7 @@ export function writePage(writer: ByteWriter, { entries, next }: Page): void {
   writeKey(writer, next.after)
 }
 
-/** Reads a page. Everything in it is a copy. */
+/** Reads a page. All keys and values are copied out of the frame. */
 export function readPage(reader: ByteReader): Page {
   const entries: ScannedEntry[] = []
   const count = reader.u16()

@@ -1,17 +1,22 @@
-// A walk through the entries of a shard, page by page: the request and its result.
+// The request and result types for scanning a shard's entries page by page.
 import type { GroupId } from './identity.ts'
 import type { Value } from './value.ts'
 
-/** Asks for the next page of the entries whose keys begin with a prefix. The order is that of slots, and of bytes within one. */
+/** Requests the next page of entries whose keys start with `prefix`. Entries are ordered by slot, then by key bytes. */
 export interface ScanSection {
   readonly group: GroupId
-  /** The slots that are left: 2,048 bytes, bit `slot & 7` of byte `slot >> 3`; at least one, all of them the group's. */
+  /**
+   * The slots that remain to be scanned, as a bitmap of 2,048 bytes (bit `slot & 7` of byte `slot >> 3`). It must be non-empty, and contain
+   * only slots of this group.
+   */
   readonly slots: Uint8Array
-  /** The last key that was seen in the first of these slots; it begins with the prefix. Empty if none was. */
+  /**
+   * The scan resumes after this key in the first of `slots`. The key starts with `prefix`, or is empty to scan the slot from the beginning.
+   */
   readonly after: Uint8Array
   /** 0 to 1,024 bytes. */
   readonly prefix: Uint8Array
-  /** Wanted entries: 1 to `limits.scanEntries`. A page may hold fewer, or none, and still not be the last one. */
+  /** The maximum number of entries to return, from 1 to `limits.scanEntries`. A short or even empty page is not necessarily the last. */
   readonly limit: number
 }
 
@@ -19,20 +24,23 @@ export interface ScannedEntry {
   readonly key: Uint8Array
   readonly version: number
   readonly value: Value
-  /** Log-clock ms; 0 = never. */
+  /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
-  /** Written with `evict: false`. Travels only to a client that announced `FEATURE_PINNED_IN_PAGES`: any other would refuse the page. */
+  /**
+   * Set if the entry was written with `evict: false`. Sent only to clients that announced `FEATURE_PINNED_IN_PAGES`, because other clients
+   * would reject the page.
+   */
   readonly pinned?: true
 }
 
-/** Entries of a scan, as they were at one moment. */
+/** One page of a scan. All its entries are from the same point in time. */
 export interface Page {
   readonly entries: readonly ScannedEntry[]
-  /** Null if these were the last ones. */
+  /** Null if this is the last page. */
   readonly next: ScanCursor | null
 }
 
-/** The beginning of the next page. All slots before it are done. */
+/** The position at which the next page starts. All earlier slots have been fully scanned. */
 export interface ScanCursor {
   readonly slot: number
   readonly after: Uint8Array

@@ -1,16 +1,16 @@
-// The number of shards of a new cluster, and the least that they may be allowed to hold.
+// The default shard count of a new cluster, and the minimum size limit for a given shard count.
 import { limits } from './limits.ts'
 
 const SHARDS_DEFAULT = 8
 const MIB = 1_048_576
 
-/** Returns the number of shards if the operator names none: eight, or fewer if `maxBytes` has no room for so many. 0 = no limit. */
+/** Returns the default number of shards: eight, or fewer if `maxBytes` is too small for eight. A `maxBytes` of 0 means no limit. */
 export function defaultShards(maxBytes: number): number {
   if (maxBytes === 0) return SHARDS_DEFAULT
   return Math.max(1, Math.min(SHARDS_DEFAULT, Math.floor(maxBytes / limits.shardBytesMin)))
 }
 
-/** Says in words why so many shards cannot share so few bytes; null if they can. */
+/** Returns an error message if `maxBytes` is too small for this many shards, or null if it is sufficient. */
 export function validateMaxBytes(
   maxBytes: number,
   shards: number,

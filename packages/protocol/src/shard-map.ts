@@ -1,9 +1,9 @@
 import type { ClusterId, DirId, GroupId } from './identity.ts'
 
-/** A node as the meta group knows it. */
+/** The meta group's record of a node. */
 export interface MapNode {
   readonly dirId: DirId
-  /** The operator's name (`n1`); unique in the cluster. */
+  /** The name that the operator gave the node (`n1`); unique in the cluster. */
   readonly name: string
   /** `host:port` for peers. */
   readonly peerAddress: string
@@ -16,30 +16,30 @@ export interface MapReplica {
   readonly node: DirId
 }
 
-/** An open change of a group's members (docs/internals/shards.md, "Members of a group"): at most one per group. */
+/** A membership change in progress (docs/internals/shards.md, "Members of a group"). A group has at most one at a time. */
 export interface MapChange {
   /** Index in the meta log at which the change was accepted. */
   readonly id: number
-  /** Incarnations that are to be the group's voters, ascending; its other replicas are removed. */
+  /** The incarnations of the group's future voters, in ascending order. All other replicas will be removed. */
   readonly target: readonly number[]
-  /** The change is to be undone; the group's own log decides whether that is still possible. */
+  /** True if cancellation was requested. The group's own log decides whether the change can still be undone. */
   readonly cancelled: boolean
-  /** Term of the group's leader that carries the change out, as it told the meta group; 0 before the first. */
+  /** The term of the leader that executes the change, as reported to the meta group; 0 until a leader has reported. */
   readonly term: number
 }
 
 export interface MapGroup {
   readonly group: GroupId
-  /** All replicas; during a change those that come and those that go. */
+  /** All replicas. During a change, this includes both joining and leaving replicas. */
   readonly replicas: readonly MapReplica[]
-  /** Incarnations that the group began with, ascending: its first configuration. All others are added through its log. */
+  /** The incarnations in the group's bootstrap configuration, in ascending order. Later members are added through its log. */
   readonly founders: readonly number[]
   readonly change: MapChange | null
-  /** Index in the meta log at which the group's slots were founded: their first epoch. 0 for the meta group. */
+  /** The meta log index at which the group got its initial slots, which is also their first epoch. 0 for the meta group. */
   readonly foundedAt: number
 }
 
-/** The shard map. It only routes; each shard's own log decides on ownership (docs/internals/shards.md). */
+/** The shard map. It is only used for routing; each shard's own log decides slot ownership (docs/internals/shards.md). */
 export interface ShardMap {
   /** The cluster's random identity: 32 hex digits. */
   readonly clusterId: ClusterId
@@ -47,15 +47,15 @@ export interface ShardMap {
   readonly epoch: number
   /** Every member, with its name and addresses. */
   readonly nodes: readonly MapNode[]
-  /** All incarnations below this one are minted. A minted incarnation that is in no group was removed, for ever. */
+  /** The next replica id to issue. A lower incarnation that is in no group was permanently removed. */
   readonly nextIncarnation: number
-  /** Nodes that get no replica any more, and are removed as soon as they have none. */
+  /** Nodes that get no new replicas, and are removed once they host none. */
   readonly leaving: readonly DirId[]
-  /** Removed directories, oldest first: they never come back. At the limit the oldest are forgotten. */
+  /** Permanently removed nodes, oldest first. When the list is full, the oldest are dropped. */
   readonly removed: readonly DirId[]
-  /** Ascending by group; the meta group first. */
+  /** Sorted by group id, so the meta group is first. */
   readonly groups: readonly MapGroup[]
-  /** The bytes that the entries of all shards together may take, as shards count them, evenly split; 0 = no limit. */
+  /** The total size limit for entries, by the shards' accounting, split evenly among shards; 0 = no limit. */
   readonly bytesMax: number
   /** 16,384 group ids, one per slot; 0 = unassigned. */
   readonly slots: Uint32Array

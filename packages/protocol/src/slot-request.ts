@@ -1,26 +1,30 @@
-// What the leader of a move's target asks of its source, and the answers (docs/internals/shards.md, "Moving slots").
+// The requests that the leader of a slot move's target shard sends to the source shard, and their answers (docs/internals/shards.md,
+// "Moving slots").
 import type { SlotDigest, StagedEntry } from './command.ts'
 import type { DirId } from './identity.ts'
 
-/** A place among the rows of a slot: behind the key `after`, or at the beginning if that is empty. */
+/** A position among the rows of a slot: just past the key `after`, or at the start if `after` is empty. */
 export interface SlotCursor {
   readonly slot: number
   readonly after: Uint8Array
 }
 
-/** What a shard says of slots that it serves, or has served. */
+/** A shard's report on slots that it serves or used to serve. */
 export interface ReportedSlots {
   readonly isServed: boolean
-  /** The number under which it got them. */
+  /** The epoch in which the shard acquired the slots. */
   readonly epoch: number
   readonly slots: readonly number[]
 }
 
-/** The leader of the meta group asks the leader of a shard in a census; `move` is its number. */
+/** A request from the meta group's leader to a shard's leader during a slot reconciliation. `move` is the id of the reconciliation. */
 export type ReconciliationRequest =
-  /** All earlier moves have ended: which slots are here? `recoveryId` is what the shard's recovery left in its state; 0 if it was not recovered. */
+  /**
+   * Ends all earlier moves, and requests a report of the shard's slots. `recoveryId` is the id that a recovery stored in the shard's state,
+   * or 0 if the shard was not recovered.
+   */
   | { readonly type: 'fence'; readonly move: number; readonly recoveryId: number }
-  /** These slots are the shard's. With `isAll` nothing else is, and what is left of it has to go. */
+  /** Assigns these slots to the shard. With `isAll`, the shard owns no other slots and must purge their leftover rows. */
   | {
       readonly type: 'own'
       readonly move: number
@@ -28,20 +32,20 @@ export type ReconciliationRequest =
       readonly isAll: boolean
     }
 
-/** All slots are ascending. */
+/** Every slot list in a request is in ascending order. */
 export type SlotRequest =
   | ReconciliationRequest
-  /** How large are these slots, and what is the time? Its leader answers. */
+  /** Queries the source's leader for the size of each slot and for its log clock. */
   | { readonly type: 'sizes'; readonly move: number; readonly slots: readonly number[] }
-  /** The leader of the source shall do this in its log. */
+  /** Makes the source's leader propose this step in its log. */
   | {
       readonly type: 'freeze' | 'thaw' | 'purge'
       readonly move: number
       readonly slots: readonly number[]
     }
   /**
-   * Rows behind `after` in the first slot, then those of the others: at most `limit`, and as many as fit a page. With `isFrozen` only a
-   * replica answers where these slots stand still, without it only one that serves them.
+   * Requests one page of at most `limit` rows, starting past the key `after` in the first slot and continuing with the other slots. A
+   * replica answers only if it has frozen the slots (with `isFrozen`) or serves them (without).
    */
   | {
       readonly type: 'versions' | 'entries'
@@ -51,7 +55,7 @@ export type SlotRequest =
       readonly after: Uint8Array
       readonly limit: number
     }
-  /** The first entry behind each place. */
+  /** Requests the first entry after each cursor. */
   | {
       readonly type: 'pick'
       readonly move: number
@@ -61,7 +65,8 @@ export type SlotRequest =
 
 export type SlotAnswer =
   /**
-   * NOT_LEADER: another replica leads, perhaps that on `leader`. NOT_HERE: the slots are not in that state at this replica. OVERLOADED: later, perhaps.
+   * NOT_LEADER: another replica is the leader, possibly on node `leader`. NOT_HERE: the slots are not in the required state at this
+   * replica. OVERLOADED: retry later.
    */
   | {
       readonly type: 'refused'
@@ -69,9 +74,12 @@ export type SlotAnswer =
       readonly leader: DirId | null
     }
   | { readonly type: 'told'; readonly reported: readonly ReportedSlots[] }
-  /** `clock` is L at the leader of the source, ms. */
+  /** `clock` is the source leader's reading of the log clock (L), in ms. */
   | { readonly type: 'sizes'; readonly clock: number; readonly bytes: readonly number[] }
-  /** The slots for which that holds now, and of a `freeze` the seal of each, with the source's version counter and log clock. */
+  /**
+   * The slots for which the requested step is now in effect, with the source's version counter and log clock. After a `freeze`, it also has
+   * the digest of each slot.
+   */
   | {
       readonly type: 'holds'
       readonly slots: readonly number[]
@@ -85,5 +93,5 @@ export type SlotAnswer =
       readonly next: SlotCursor | null
     }
   | { readonly type: 'entries'; readonly entries: readonly StagedEntry[]; readonly next: SlotCursor | null }
-  /** `cursors` says behind how many places was looked. */
+  /** `cursors` is the number of requested cursors that were processed. */
   | { readonly type: 'picked'; readonly entries: readonly StagedEntry[]; readonly cursors: number }

@@ -1,4 +1,5 @@
-// The slot of a key, as in Redis Cluster, so that existing clients can route (Redis Cluster specification, key distribution model).
+// Maps keys to slots exactly as Redis Cluster does, so that existing clients can route requests (Redis Cluster specification, key
+// distribution model).
 import { limits } from './limits.ts'
 
 const OPEN_BRACE = 0x7b
@@ -24,21 +25,21 @@ export function crc16(bytes: Uint8Array, start = 0, end: number = bytes.length):
 }
 
 /**
- * Returns the slot (0..16383) of a key: crc16 of its hash tag, or of the whole key, mod 16384. The hash tag is the text between the first
- * `{` and the first `}` behind it; an empty one counts as none.
+ * Returns the slot (0..16383) of a key: the crc16 of its hash tag, or of the whole key, mod 16384. The hash tag is the text between the
+ * first `{` and the next `}`. An empty tag is ignored.
  */
 export function slotOf(key: Uint8Array): number {
   return slotAt(key, 0, key.length)
 }
 
-/** Returns the slot of all keys that begin with `prefix`, if the prefix holds a whole hash tag; else null. */
+/** If `prefix` contains a complete hash tag, returns the slot of all keys with that prefix. Otherwise returns null. */
 export function slotOfPrefix(prefix: Uint8Array): number | null {
   const open = prefix.indexOf(OPEN_BRACE)
   const close = open < 0 ? -1 : prefix.indexOf(CLOSE_BRACE, open)
   return close > open + 1 ? slotOf(prefix) : null
 }
 
-/** As `slotOf`, for the key bytes[at..at + length). */
+/** Like `slotOf`, for the key in bytes[at..at + length). */
 export function slotAt(bytes: Uint8Array, at: number, length: number): number {
   const end = at + length
   let crc = 0

@@ -1,7 +1,7 @@
-// The branch that no value of a closed union takes.
+// An exhaustiveness check for union types.
 import assert from 'node:assert/strict'
 
-/** Ends an exhaustive `switch`: a value from outside the types is a programming mistake. */
+/** Call this in the `default` branch of an exhaustive `switch`. Reaching it at runtime is a bug. */
 export function unreachable(value: never): never {
   assert.fail(`unreachable: unexpected value ${JSON.stringify(value)}`)
 }

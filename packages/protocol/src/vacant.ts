@@ -1,5 +1,5 @@
-// What a program gives a client in place of a value, so that a key is missing for reads and all the same has a version, by which a later write can
-// tell whether others have written or deleted the key meanwhile.
+// A sentinel that a program can write instead of a value. Reads treat the key as missing, but it still has a version, so a later
+// conditional write can detect whether another client has written or deleted the key meanwhile.
 
-/** Becomes the placeholder of a load that is over (decision 20): nobody waits for its end. */
+/** Stored as a `getOrSet` placeholder whose lease has already expired (decision 20), so no client waits for a load to finish. */
 export const VACANT: unique symbol = Symbol('vacant')

@@ -6,8 +6,8 @@ import { allocOwned } from './bytes/allocate.ts'
 import { limits } from './limits.ts'
 
 /**
- * A user's value: opaque bytes, made by the client's codec, or a safe integer. On the wire one tag byte (0 bytes, 1 integer) precedes the
- * bytes, or the integer as a float64 LE.
+ * A user's value: either opaque bytes from the client's codec, or a safe integer. On the wire, a tag byte (0 for bytes, 1 for an integer)
+ * is followed by the bytes or a little-endian float64.
  */
 export type Value =
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
@@ -15,9 +15,9 @@ export type Value =
 
 export const TAG_BYTES = 0
 export const TAG_INTEGER = 1
-/** Length of a tag and a float64. */
+/** The encoded size of an integer: the tag byte plus a float64. */
 export const INTEGER_LENGTH = 9
-/** Length of a tag and the largest value. */
+/** The encoded size of the largest value, including its tag byte. */
 export const VALUE_LENGTH_MAX: number = limits.valueBytes + 1
 
 /** Returns the length of a value's tagged form. */
@@ -25,7 +25,7 @@ export function valueLength(value: Value): number {
   return value.type === 'bytes' ? value.bytes.length + 1 : INTEGER_LENGTH
 }
 
-/** Returns the tagged form of a value alone, for rows and stored answers. */
+/** Encodes a standalone value with its tag, for storage rows and stored answers. */
 export function encodeValue(value: Value): Uint8Array {
   if (value.type === 'bytes') {
     if (value.bytes.length > limits.valueBytes) assert.fail(`value too large: ${value.bytes.length} bytes`)
@@ -40,11 +40,11 @@ export function encodeValue(value: Value): Uint8Array {
 }
 
 /**
- * Decodes a tagged value that fills `bytes`. A bytes value is a *view*: copy it before keeping it longer than `bytes`.
+ * Decodes a tagged value that spans all of `bytes`. A bytes value is a *view*, so copy it if it must outlive `bytes`.
  * @throws BadFrameError
  */
 export function decodeValue(bytes: Uint8Array): Value {
-  // Each read of an entry comes here, and a reader would cost more than the rest of that read.
+  // Fast path: every read of an entry calls this function, and creating a `ByteReader` would cost more than the rest of the read.
   if (bytes[0] === TAG_BYTES && bytes.length <= VALUE_LENGTH_MAX && bytes.constructor === Uint8Array)
     return { type: 'bytes', bytes: bytes.subarray(1) }
   const reader = new ByteReader(bytes)
@@ -62,7 +62,7 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   writer.raw(value.bytes)
 }
 
-/** Reads a tagged form of `length` bytes. */
+/** Reads a tagged value of `length` bytes. */
 export function readValue(reader: ByteReader, length: number, take: 'view' | 'copy'): Value {
   if (readTag(reader, length) === TAG_INTEGER) return { type: 'integer', integer: reader.integer() }
   return {
@@ -71,7 +71,7 @@ export function readValue(reader: ByteReader, length: number, take: 'view' | 'co
   }
 }
 
-/** As `readValue`, without making an object. */
+/** Validates and skips a value like `readValue`, without allocating an object. */
 export function skipValue(reader: ByteReader, length: number): void {
   if (readTag(reader, length) === TAG_INTEGER) reader.integer()
   else reader.skip(length - 1)

@@ -27,7 +27,7 @@ export const FEATURE_SCANS = 2
  */
 export const FEATURE_CLUSTER_PLAN = 16
 /**
- * The node accepts marked commands; the client reads `hints`.
+ * The node accepts commands marked `settles`; the client reads `hints`.
  * @sender both
  */
 export const FEATURE_SLOT_MOVES = 32
@@ -52,7 +52,7 @@ export const FEATURE_TRANSACTIONS = 1_024
  */
 export const FEATURE_COPIES = 32_768
 /**
- * The node accepts near reads, `renew`, `forgotten` and `release`.
+ * The node accepts near reads, `renew`, `invalidationAck` and `release`.
  * @sender node
  */
 export const FEATURE_NEAR_CACHES = 65_536
@@ -67,12 +67,12 @@ export const FEATURE_WATCHES = 131_072
  */
 export const FEATURE_LOCKS = 262_144
 /**
- * The node marks the entries with `evict: false` in a page; the client reads that mark.
+ * The node flags entries with `evict: false` in scan pages; the client reads that flag.
  * @sender both
  */
 export const FEATURE_PINNED_IN_PAGES = 524_288
 /**
- * The client reads a reason behind the code `OVERLOADED`.
+ * The client reads a reason after the code `OVERLOADED`.
  * @sender client
  */
 export const FEATURE_OVERLOAD_REASONS = 1_048_576
@@ -92,8 +92,8 @@ export const NODE_FEATURES: number =
   FEATURE_PINNED_IN_PAGES
 
 /**
- * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with
- * `PROTOCOL_VERSION`.
+ * Returns the newest version that both sides support, given the other side's range. Returns null if there is none, and the caller then
+ * refuses with `PROTOCOL_VERSION`.
  */
 export function negotiateProtocol(protocolMin: number, protocolMax: number): number | null {
   const version = Math.min(protocolMax, PROTOCOL_VERSION_MAX)
@@ -101,8 +101,8 @@ export function negotiateProtocol(protocolMin: number, protocolMax: number): num
 }
 
 /**
- * True for a hello, of a client or a peer, that names only unknown versions. Its first two fields mean the same in every version,
- * whatever follows them, so that the sender gets `PROTOCOL_VERSION` instead of `BAD_FRAME`.
+ * Returns true for a client or peer hello that offers only unsupported versions. The first two fields of a hello are the same in every
+ * version, so the sender can get `PROTOCOL_VERSION` instead of `BAD_FRAME` even if the rest is unreadable.
  */
 export function isIncompatibleHello(bytes: Uint8Array): boolean {
   if (bytes[0] !== clientFrameTypes.hello && bytes[0] !== peerFrameTypes.hello) return false

@@ -1,21 +1,21 @@
-// What a client and a shard's leader say to each other about watches (docs/internals/watch.md). A watch has one *stream* for each shard.
+// The watch messages between a client and a shard's leader (docs/internals/watch.md). A watch has one *stream* for each shard.
 import type { ErrorCode } from './errors.ts'
 import type { GroupId } from './identity.ts'
 import { slotOf, slotOfPrefix } from './slot.ts'
 import type { Value } from './value.ts'
 
 /**
- * A place in a shard's history, the same on every replica. The version orders changes. Slots come and go without a version, so the index of
- * the log entry orders them.
+ * A position in a shard's history, identical on every replica. Changes are ordered by `version`. Slot moves do not get a version, so the
+ * log `index` breaks ties.
  */
 export interface WatchPosition {
   readonly version: number
   readonly index: number
 }
 
-/** A position up to which a stream has been told everything. */
+/** The position up to which a stream has received every change. */
 export interface WatchProgress extends WatchPosition {
-  /** The highest number of a move of which the shard had applied a step by then; 0 if none. */
+  /** The id of the latest slot move for which the shard had applied a step at this position, or 0 if there was none. */
   readonly move: number
 }
 
@@ -26,21 +26,21 @@ export interface WatchFilter {
   /** The key, or the prefix, which may be empty. */
   readonly key: Uint8Array
   readonly isPrefix: boolean
-  /** Changes that only prolong a time to live are wanted, too. */
+  /** Whether to also report changes that only extend a ttl. */
   readonly renewals: boolean
 }
 
-/** Returns the slot of all keys that the filter lets through; null if they may be in any slot. */
+/** Returns the single slot of all keys that match the filter, or null if they may be in any slot. */
 export const slotOfFilter = ({ key, isPrefix }: WatchFilter): number | null =>
   isPrefix ? slotOfPrefix(key) : slotOf(key)
 
-/** Where a stream begins. */
+/** The starting point of a stream. */
 export type WatchOrigin =
   | { readonly type: 'now' }
   | ({ readonly type: 'after' } & WatchPosition)
-  /** Before the first slot came: for a shard that is newer than the watch. */
+  /** Starts before the shard received its first slot. Used for shards that were created after the watch began. */
   | { readonly type: 'birth' }
-  /** Before this move brings the filter's only slot. */
+  /** Starts just before this move brings the filter's only slot to the shard. */
   | { readonly type: 'arrival'; readonly move: number }
 
 export type RemovalReason = 'deleted' | 'expired' | 'evicted'
@@ -51,13 +51,13 @@ export type WatchedChange = WatchPosition &
     | { readonly type: 'gone'; readonly key: Uint8Array; readonly why: RemovalReason }
   )
 
-/** The shard serves these slots from here on (`arrived`), or up to here (`left`). */
+/** Records that the shard started (`arrived`) or stopped (`left`) serving these slots at this position. */
 export interface WatchedMove extends WatchPosition {
   readonly type: 'arrived' | 'left'
   readonly move: number
-  /** The shard that the slots come from or go to: the shard itself if a move is undone, 0 if the node does not know it. */
+  /** The other shard in the move. It is this shard's own id if the move was undone, and 0 if unknown. */
   readonly other: GroupId
-  /** The source's version counter when it had frozen the slots; 0 unless they arrive from another shard. */
+  /** The source's version counter at the time it froze the slots; 0 unless the slots arrive from another shard. */
   readonly sourceVersion: number
   readonly slots: readonly number[]
 }
@@ -72,28 +72,28 @@ export type WatchRequest =
       readonly group: GroupId
       readonly filter: WatchFilter
       readonly origin: WatchOrigin
-      /** The node ends the stream with `more` once it has sent so many bytes. */
+      /** Flow control: the node ends the stream with `more` after sending this many bytes. */
       readonly credit: number
     }
   | { readonly type: 'unwatch'; readonly stream: number }
 
 /**
- * Why a stream has ended. `more`: ask again from where you are. `gap`: the window does not reach back so far. `full`: the node has
- * `limits.watchStreams` streams.
+ * Why a stream ended. `more`: the credit is used up, so the client should resume from its current position. `gap`: the requested position
+ * is older than the retained history. `full`: the node has reached `limits.watchStreams`.
  */
 export type StreamEnd = 'more' | 'gap' | 'full' | ErrorCode
 
 /** From node to client. */
 export type WatchNotice =
-  /** The node leads the shard, and `head` is at or after every write that was acknowledged before the client asked. */
+  /** The stream has started. The node leads the shard, and `head` covers every write that was acknowledged before the client's request. */
   | {
       readonly type: 'begun'
       readonly stream: number
       readonly head: WatchProgress
-      /** The slots that the shard serves at `head`, as a bitmap: only for a stream of all slots that begins `now`. */
+      /** A bitmap of the slots that the shard serves at `head`. Present only if the stream covers all slots and its origin is `now`. */
       readonly served: Uint8Array | null
     }
-  /** The records up to `upTo` that the stream has not had yet. They never end within a `transact`. `t` is the leader's log time. */
+  /** The stream's new records, up to `upTo`. A `transact` is never split across frames. `t` is the leader's log clock. */
   | {
       readonly type: 'changes'
       readonly stream: number
@@ -107,5 +107,5 @@ export type WatchNotice =
       readonly why: StreamEnd
       readonly leader: string | null
     }
-  /** A sign of life. Each position holds for all streams of its shard on this connection that have begun and not ended. */
+  /** A keepalive. Each shard's position applies to all active streams of that shard on this connection. */
   | { readonly type: 'progress'; readonly shards: readonly (WatchProgress & { readonly group: GroupId })[] }

@@ -1,4 +1,4 @@
-// Implements 3.5, log replication: what a leader learns from the answers to its appends.
+// Implements 3.5, log replication: how the leader handles responses to its appends.
 import type { ReplicaId } from './configuration.ts'
 import { advanceCommitIndex } from './commit.ts'
 import { violated } from './invariant.ts'
@@ -23,7 +23,7 @@ export function handleAppendAccepted(
     violated('PROGRESS_OUT_OF_RANGE', `${from} has ${matchIndex}, the leader ${replica.log.lastIndex}`)
   }
   recordContact(progress, replica.now)
-  // No peer can hold what this leader never sent in this term: such an answer proves nothing, and the next probe asks again.
+  // Ignore an acknowledgement of entries that this leader never sent in this term, because it cannot be valid. The next probe will retry.
   if (matchIndex > progress.sentIndex) return
   progress.appendAnsweredAt = replica.now
   const advanced = matchIndex > progress.matchIndex
@@ -33,7 +33,7 @@ export function handleAppendAccepted(
   }
   updateProgressState(replica, progress, matchIndex, advanced)
   if (advanced) advanceCommitIndex(replica, leader)
-  // The commit may have ended this leadership, or the peer's membership.
+  // The commit may have made this leader step down, or removed the peer from the group.
   if (replica.role !== leader || leader.progress.get(from) !== progress) return
   maybeSendTimeoutNow(replica, leader)
   sendAppends(replica, from, progress)
@@ -50,14 +50,14 @@ export function handleAppendRejected(
   recordContact(progress, replica.now)
   progress.appendAnsweredAt = replica.now
   if (isStaleRejection(progress, message.rejectedIndex)) return
-  // Up to the hint the terms differ, so the logs cannot meet there: one question skips a whole term instead of one entry.
+  // Entries with a term above `hintTerm` cannot match the peer's log, so each probe skips whole terms instead of a single entry.
   const possibleMatchIndex = replica.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm)
   const nextIndex = Math.min(message.rejectedIndex, possibleMatchIndex + 1)
   becomeProbe(progress, Math.max(progress.matchIndex + 1, nextIndex))
   sendAppends(replica, from, progress)
 }
 
-/** True for a rejection that an acceptance or a newer question has overtaken. It says nothing about the log as it is now (B2, B7). */
+/** Returns true if a later acceptance or probe has superseded the rejection, so that it no longer describes the peer's log (B2, B7). */
 function isStaleRejection(progress: Progress, rejectedIndex: number): boolean {
   if (progress.state.kind === 'snapshot' || rejectedIndex <= progress.matchIndex) return true
   return progress.state.kind === 'probe'
@@ -80,7 +80,7 @@ function updateProgressState(
       releaseInflight(state.inflight, matchIndex)
       return
     case 'snapshot':
-      // Any answer that reaches the log again ends the wait, whichever snapshot brought the peer there (B14).
+      // Resume replication as soon as the peer has caught up to the start of the log, regardless of which snapshot it installed (B14).
       if (progress.matchIndex >= replica.log.compactedIndex) becomeReplicate(progress)
   }
 }

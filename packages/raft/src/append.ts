@@ -5,7 +5,7 @@ import type { AppendRequest } from './message.ts'
 import { send, sendAfterPersist, setCommitIndex, writeEntries } from './replica.ts'
 import type { Replica } from './replica.ts'
 
-/** Handles an append of the current term's leader. */
+/** Handles an append from the leader of the current term. */
 export function handleAppendEntries(replica: Replica, from: ReplicaId, message: AppendRequest): void {
   if (!isConsistent(message)) return
   if (!matchesPreviousEntry(replica, message)) {
@@ -17,11 +17,11 @@ export function handleAppendEntries(replica: Replica, from: ReplicaId, message: 
   if (firstNew < entries.length) {
     writeEntries(replica, firstNew === 0 ? entries : entries.slice(firstNew))
   }
-  // The message proves this log equal to the leader's up to here only; what lies behind may still be truncated (rule 3, B3).
+  // The message proves that this log matches the leader's only up to this index. Later entries may still be truncated (rule 3, B3).
   const proven = previousIndex + entries.length
   const commitIndex = Math.min(message.commitIndex, proven)
   if (commitIndex > replica.commitIndex) setCommitIndex(replica, commitIndex)
-  // The acknowledgement leaves when everything written up to here is durable, also if an earlier append brought these entries.
+  // Acknowledge only when all writes so far are durable, even if the entries arrived in an earlier append.
   sendAfterPersist(replica, from, {
     type: 'appendAccepted',
     term: replica.currentTerm,
@@ -32,7 +32,7 @@ export function handleAppendEntries(replica: Replica, from: ReplicaId, message: 
 /** "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm" (Figure 3.1). */
 function matchesPreviousEntry(replica: Replica, message: AppendRequest): boolean {
   const { previousIndex, previousTerm } = message
-  // Compacted entries are committed, so that every later leader has them.
+  // Compacted entries are committed, so they match the log of every later leader.
   if (previousIndex < replica.log.compactedIndex) return true
   const term = replica.log.termAt(previousIndex)
   if (term === previousTerm) return true
@@ -46,8 +46,8 @@ function matchesPreviousEntry(replica: Replica, message: AppendRequest): boolean
 }
 
 /**
- * Returns the position of the first entry that the log lacks or contradicts. Nothing before a proven conflict is touched: it may be
- * acknowledged already (B2, B4).
+ * Returns the position of the first entry in the message that is missing from the log or conflicts with it. Earlier entries must not be
+ * overwritten, because they may already have been acknowledged (B2, B4).
  */
 function firstNewPosition(replica: Replica, message: AppendRequest): number {
   const { log, commitIndex } = replica
@@ -77,7 +77,7 @@ function reject(replica: Replica, to: ReplicaId, message: AppendRequest): void {
   })
 }
 
-/** False for a message that no leader can have sent. It changes nothing. */
+/** Returns false for a malformed append that no correct leader could have sent. Such a message is ignored. */
 function isConsistent(message: AppendRequest): boolean {
   let { previousIndex: index, previousTerm: term } = message
   for (const entry of message.entries) {

@@ -1,11 +1,12 @@
-// Implements 6.2, CheckQuorum: a leader that hears of no quorum steps down, so that its clients look elsewhere.
+// Implements 6.2, CheckQuorum: a leader that has lost contact with a quorum steps down, so that its clients try another node.
 import { isQuorum } from './quorum.ts'
 import { becomeFollower } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
 
 /**
- * Returns whether the leader may stay. Any message of this term counts as contact, also one about a snapshot, which may take long (F10).
+ * Returns whether the leader is still in contact with a quorum. Any message in this term is treated as contact, including snapshot
+ * messages, because a snapshot may take a long time (F10).
  */
 export function checkQuorum(replica: Replica, leader: LeaderState): boolean {
   const { checkQuorumMs } = replica.limits

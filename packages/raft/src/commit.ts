@@ -1,4 +1,4 @@
-// Implements 3.6.2 (paper 5.4.2), commitment: only entries of the own term are committed by counting.
+// Implements 3.6.2 (paper 5.4.2), commitment: a leader commits by counting replicas only for entries of its own term.
 import { leaderIsRemoved, leaveJointWhenCommitted } from './configuration-change.ts'
 import { quorumValue } from './quorum.ts'
 import { releaseReads } from './read-index.ts'
@@ -6,10 +6,13 @@ import { becomeFollower, setCommitIndex } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
 
-/** Advances the commit index. To be called whenever this replica or a peer made something durable, and when the configuration changed. */
+/**
+ * Advances the commit index. Call it whenever more entries become durable on this replica or a peer, and whenever the configuration
+ * changes.
+ */
 export function advanceCommitIndex(replica: Replica, leader: LeaderState): void {
   const { log, durability } = replica
-  // The leader is a voter like any other: its own log counts up to what its disk holds. A leader that is no voter does not count.
+  // The leader contributes to the quorum like any other replica: only if it is a voter, and only up to its durable index.
   const index = quorumValue(log.configuration, (voter) =>
     voter === replica.self ? durability.durableIndex : (leader.progress.get(voter)?.matchIndex ?? 0),
   )
@@ -17,7 +20,7 @@ export function advanceCommitIndex(replica: Replica, leader: LeaderState): void 
   commitTo(replica, leader, index)
 }
 
-/** Does what a leader owes as soon as everything up to `index` is committed. */
+/** Commits everything up to `index`, then releases waiting reads and advances any membership change. */
 export function commitTo(replica: Replica, leader: LeaderState, index: number): void {
   leader.uncommittedBytes -= replica.log.bytesBetween(replica.commitIndex, index)
   setCommitIndex(replica, index)

@@ -1,4 +1,4 @@
-// Implements 4.3, membership by joint consensus: which change is allowed, and how the joint configuration is left.
+// Implements 4.3, membership changes by joint consensus: validating a change, and entering and leaving the joint configuration.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { DropReason } from './effects.ts'
 import { isJoint, isVoter, sorted } from './membership.ts'
@@ -9,7 +9,10 @@ import { servesReads } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
 
-/** Appends the configuration that leads to `voters` and `learners`, or says why not. */
+/**
+ * Appends a configuration entry that starts the change to `voters` and `learners`. Returns the reason if the change is refused, otherwise
+ * null.
+ */
 export function proposeConfiguration(
   replica: Replica,
   leader: LeaderState,
@@ -24,8 +27,8 @@ export function proposeConfiguration(
 }
 
 /**
- * Leaves a joint configuration as soon as its entry is committed. A later leader does so too if it finds one. It never happens twice, as
- * the newest configuration is not joint from the leaving entry on (F2).
+ * Exits the joint configuration as soon as its entry is committed, even if an earlier leader entered it. This cannot happen twice, because
+ * the newest configuration is no longer joint once the exit entry is appended (F2).
  */
 export function leaveJointWhenCommitted(replica: Replica, leader: LeaderState): void {
   const { configuration, configurationIndex } = replica.log
@@ -34,7 +37,7 @@ export function leaveJointWhenCommitted(replica: Replica, leader: LeaderState): 
   appendConfiguration(replica, leader, leaveConfiguration(configuration))
 }
 
-/** True for a leader whose removal (or demotion) is committed: it has led to the end of the change (4.2.2). */
+/** Returns true once the leader's own removal or demotion is committed. It keeps leading until then (4.2.2). */
 export function leaderIsRemoved(replica: Replica): boolean {
   const { configuration, configurationIndex } = replica.log
   return configurationIndex <= replica.commitIndex && !isVoter(configuration, replica.self)
@@ -68,8 +71,8 @@ export function leaveConfiguration(joint: Configuration): Configuration {
 }
 
 /**
- * True while no change may begin. There is one change at a time, and none before an entry of this term is committed: otherwise two
- * leaders could each add a change, and the majorities of the two need not overlap (F1, Ongaro 2015).
+ * Returns true while a new change must wait. Only one change may run at a time, and only after an entry of this term is committed.
+ * Otherwise two leaders could each append a change, and the resulting majorities might not overlap (F1, Ongaro 2015).
  */
 function changeIsInFlight(replica: Replica, leader: LeaderState): boolean {
   const { configuration, configurationIndex } = replica.log
@@ -88,7 +91,7 @@ function isSafe(replica: Replica, leader: LeaderState, target: Target): boolean 
   return voters.filter((voter) => isReachable(replica, leader, voter)).length >= majority(voters.length)
 }
 
-/** True if a single window of appends brings the learner up to the commit index: then it may be promoted (4.2.1). */
+/** Returns true if the learner is within one window of appends of the commit index, which is close enough for promotion (4.2.1). */
 function isCaughtUp(replica: Replica, leader: LeaderState, learner: ReplicaId): boolean {
   const { log, limits, commitIndex } = replica
   if (!log.configuration.learners.includes(learner)) return false

@@ -1,4 +1,4 @@
-// Puts a replica together from what its disk held.
+// Builds a replica from the state recovered from disk.
 import { Durability } from './durability.ts'
 import { type RaftImage, replicaOf } from './image.ts'
 import { violated } from './invariant.ts'
@@ -11,15 +11,15 @@ import { RaftReplica } from './raft-replica.ts'
 import { type Replica, resetElectionTimer } from './replica.ts'
 
 /**
- * Creates a replica from what its disk held. The replica says nothing before its first step. Throws `InvariantViolation` if `recovered`
- * is impossible.
+ * Creates a replica from the state recovered from disk. It produces no effects until its first step. Throws `InvariantViolation` if
+ * `recovered` is inconsistent.
  */
 export function createRaft(options: RaftOptions): Raft {
   return new RaftReplica(recoverReplica(options))
 }
 
 /**
- * Restores the replica that `Raft.image` saw, ready for the input that came next. Throws `InvariantViolation` if the image is impossible.
+ * Restores a replica from the result of `Raft.image`, ready for its next input. Throws `InvariantViolation` if the image is inconsistent.
  */
 export function raftFromImage(image: RaftImage): Raft {
   return new RaftReplica(replicaOf(image))
@@ -34,13 +34,14 @@ function recoverReplica(options: RaftOptions): Replica {
   if (commitIndex > lastIndex) {
     violated('LOST_ACKNOWLEDGED', `committed up to ${commitIndex}, the log ends at ${lastIndex}`)
   }
-  // A crash can come between the installation of a snapshot and the record of its term. Nothing was said in that term yet.
+  // The node may have crashed after installing a snapshot but before persisting its term. It sent nothing in that term, so it can adopt the
+  // term without a vote.
   const { currentTerm, votedFor } =
     compacted.term > hardState.currentTerm ? { currentTerm: compacted.term, votedFor: null } : hardState
   if (lastIndex > compacted.index && log.lastTerm > currentTerm) {
     violated('LOST_ACKNOWLEDGED', `an entry of term ${log.lastTerm}, recorded term ${currentTerm}`)
   }
-  // A replica without a past has answered no heartbeat that it could have forgotten.
+  // A brand-new replica never answered a heartbeat, so no lease depends on it and it need not wait after startup.
   const isNew = hardState.currentTerm === 0 && lastIndex === 0
   const replica: Replica = {
     self,
@@ -59,7 +60,7 @@ function recoverReplica(options: RaftOptions): Replica {
     draw,
     out: newOutbox(),
   }
-  // A sole voter has nobody to wait for: it campaigns at its first tick.
+  // A sole voter has no other leader to wait for, so it campaigns at its first tick.
   if (!isSoleVoter(log.configuration, self)) resetElectionTimer(replica)
   return replica
 }

@@ -1,4 +1,5 @@
-// Knows what the own disk holds: numbers the persists, and derives from their ends what is durable (dissertation 10.2.1).
+// Tracks how much of the local state is on disk. Each persist (disk write) gets a number, and their completions determine the durable index
+// and term (dissertation 10.2.1).
 import type { EntryMeta } from './entry.ts'
 import type { HardState, Persist } from './effects.ts'
 import { violated } from './invariant.ts'
@@ -20,9 +21,9 @@ export interface DurabilityImage {
 }
 
 /**
- * An entry is durable when the last persist that wrote its index has ended. A persist that writes at index i drops everything above, so
- * exactly the indexes below the first index of every pending persist are durable. Index and term of an ended persist would not tell: the
- * same index may have been overwritten twice since (B12).
+ * An entry is durable once the last persist that wrote its index has completed. A write at index i truncates everything above i, so an
+ * index is durable exactly if it is below the first index of every pending persist. Comparing the index and term of a completed persist
+ * would not be enough, because that index may have been overwritten twice since (B12).
  */
 export class Durability {
   #number = 0
@@ -62,7 +63,7 @@ export class Durability {
     return this.#durableTerm
   }
 
-  /** Entries from `firstIndex` on have changed in memory. */
+  /** Records that the entries from `firstIndex` on have changed in memory, so they are no longer durable. */
   overwritten(firstIndex: number): void {
     if (firstIndex <= this.#durableIndex) this.#durableIndex = firstIndex - 1
   }
@@ -77,7 +78,7 @@ export class Durability {
     return { number, hardState, entries }
   }
 
-  /** Notes that the persists up to `number` have ended. `lastIndex` is the end of the log. */
+  /** Records that all persists up to `number` have completed. `lastIndex` is the last index of the log. */
   end(number: number, lastIndex: number): void {
     if (!Number.isSafeInteger(number) || number > this.#number) {
       violated('HOST', `persist ${number} ended, the last one begun is ${this.#number}`)
@@ -97,14 +98,17 @@ export class Durability {
     }
   }
 
-  /** Notes a durable snapshot that covers everything up to `index`. With `replaced` it replaces the log, and pending entries are void. */
+  /**
+   * Records that a durable snapshot covers everything up to `index`. If `replaced`, the snapshot replaced the whole log, so the entries of
+   * pending persists no longer matter.
+   */
   covered(index: number, replaced: boolean): void {
     if (replaced) {
       this.#pending = this.#pending.map((pending) => ({ ...pending, firstIndex: null }))
       this.#durableIndex = index
       return
     }
-    // Entries below the snapshot's end need no write any more; a pending persist counts only for what lies above.
+    // The snapshot makes the entries up to `index` durable, so pending persists now matter only for later entries.
     this.#pending = this.#pending.map((pending) => {
       const { firstIndex } = pending
       return firstIndex !== null && firstIndex <= index ? { ...pending, firstIndex: index + 1 } : pending

@@ -2,27 +2,29 @@ import type { ReplicaId } from './configuration.ts'
 import type { EntryMeta } from './entry.ts'
 import type { Envelope } from './message.ts'
 
-/** What the host has to do after a step (the loop in index.ts gives the order). */
+/** The work that the host must do after a step. The loop in index.ts shows the order. */
 export interface Effects {
-  /** May leave before the local write ends (dissertation 10.2.1): appends, refusals, pre-votes. */
+  /** Messages that may be sent before the local write completes (dissertation 10.2.1): appends, refusals and pre-votes. */
   readonly send: readonly Envelope[]
-  /** To be written; the input `persisted` says when it is durable. */
+  /** The state to write to disk. The host reports its durability with the `persisted` input. */
   readonly persist: Persist | null
-  /** Leave only after this step's `persist` (and all before) is durable: votes, vote requests, acknowledgements. */
+  /**
+   * Messages that must wait until this step's `persist` and all earlier persists are durable: votes, vote requests and acknowledgements.
+   */
   readonly sendAfterPersist: readonly Envelope[]
   /**
-   * Entries that this step made: of `propose` or `proposeConfiguration`, the no-op of a new leader, or the end of a joint configuration.
+   * The entries that this step created: for `propose` or `proposeConfiguration`, as a new leader's no-op, or to exit a joint configuration.
    */
   readonly appended: readonly EntryMeta[]
-  /** Why this step's proposal was not appended; null if it was. A dropped proposal certainly has no effect. */
+  /** The reason why this step's proposal was not appended, or null. A dropped proposal is guaranteed to have no effect. */
   readonly dropped: DropReason | null
-  /** Everything up to this index is committed and may be applied. Never goes back; null if unchanged by this step. */
+  /** Everything up to this index is committed and may be applied. It never decreases, and is null if this step did not change it. */
   readonly commitIndex: number | null
   /** Confirmed reads: each may be evaluated as soon as the state machine has applied `index`. */
   readonly reads: readonly ReadReady[]
-  /** Tags of reads that lost their leader: this replica will never answer them. */
+  /** The tags of reads that this replica will never answer, because it is not, or is no longer, the leader. */
   readonly readsDropped: readonly number[]
-  /** Peers that need a snapshot because the log in front of them is compacted. */
+  /** The peers that need a snapshot because their next entries have been compacted. */
   readonly snapshotWanted: readonly ReplicaId[]
   /** The role, term or known leader after this step, if any of them changed. */
   readonly status: Status | null
@@ -31,9 +33,9 @@ export interface Effects {
 export interface Persist {
   /** Strictly increasing from 1 for each replica and boot. */
   readonly number: number
-  /** Term and vote, one record (rule 1); null if unchanged. */
+  /** The term and vote, which must be written as one record (rule 1); null if unchanged. */
   readonly hardState: HardState | null
-  /** Appending at index i drops whatever the log has at i and above. May be empty. */
+  /** The entries to write, possibly none. Writing at index i first truncates the log from i on. */
   readonly entries: readonly EntryMeta[]
 }
 
@@ -46,7 +48,7 @@ export type DropReason =
   | 'notLeader'
   /** Leadership is being transferred. */
   | 'transferring'
-  /** More bytes are uncommitted than allowed. */
+  /** The limit on uncommitted bytes would be exceeded. */
   | 'uncommittedFull'
   /** Another membership change is in flight, or no entry of this term is committed yet. */
   | 'changeInFlight'

@@ -9,7 +9,7 @@ import { adoptTerm, becomeFollower, resetElectionTimer, send, sendAfterPersist, 
 import type { Replica } from './replica.ts'
 import type { CandidateState, LeaderState, PreCandidateState } from './role.ts'
 
-/** Campaigns if it is time. Called at each tick of a replica that is not the leader. */
+/** Campaigns if the election timeout has elapsed. Called on every tick, except on the leader. */
 export function campaignWhenDue(replica: Replica): void {
   if (replica.now < replica.electionDeadline) return
   // The leader was silent for a whole election timeout.
@@ -20,8 +20,8 @@ export function campaignWhenDue(replica: Replica): void {
 }
 
 /**
- * Campaigns because the leader asked for it (3.10): without a pre-vote, without the silence after a start, and not deferring to the live
- * leader.
+ * Campaigns at the leader's request (3.10). This skips the pre-vote and the waiting period after startup, and voters ignore the current
+ * leader's lease.
  */
 export function campaignForTransfer(replica: Replica): void {
   if (replica.role.name === 'leader' || !mayCampaign(replica)) return
@@ -35,13 +35,16 @@ export function handleVoteReply(replica: Replica, from: ReplicaId, message: Vote
     if (message.granted && message.term !== currentTerm + 1) return
     recordVote(replica, role, from, message.granted)
   } else {
-    // A refusal for an older term may be the answer to an older request.
+    // Ignore replies from other terms, because a refusal may belong to an earlier request.
     if (role.name !== 'candidate' || message.term !== currentTerm) return
     recordVote(replica, role, from, message.granted)
   }
 }
 
-/** Counts the own vote only when it is durable: otherwise this replica could vote for another in the same term after a crash. */
+/**
+ * Records the candidate's own vote only once it is durable. Otherwise the replica could crash and then vote for another candidate in the
+ * same term.
+ */
 export function countOwnVoteWhenDurable(replica: Replica, candidate: CandidateState): void {
   if (replica.durability.durableTerm !== replica.currentTerm) return
   if (!isVoter(replica.log.configuration, replica.self)) return
@@ -49,9 +52,9 @@ export function countOwnVoteWhenDurable(replica: Replica, candidate: CandidateSt
 }
 
 /**
- * True for voters that have applied every committed change of members: an older configuration could elect a second leader (rule 8, A17).
- * A voter whose removal is not known to be committed still campaigns: the entry may be in its log alone, and then nobody else could win
- * (4.2.2).
+ * Returns true for a voter that has applied every committed membership change, since an outdated configuration could elect a second leader
+ * (rule 8, A17). A voter keeps campaigning until it knows that its removal is committed: if only its own log has that entry, no other
+ * replica may be able to win (4.2.2).
  */
 function mayCampaign(replica: Replica): boolean {
   const { log, appliedIndex, commitIndex, self } = replica
@@ -87,7 +90,7 @@ function recordVote(
   from: ReplicaId,
   granted: boolean,
 ): void {
-  // A second reply of the same voter is a duplicate (A6); a vote once granted stays granted.
+  // A second reply from the same voter is a duplicate (A6), and never revokes a granted vote.
   if (campaign.votes.get(from) !== true) campaign.votes.set(from, granted)
   switch (voteOutcome(replica.log.configuration, campaign.votes)) {
     case 'pending':
@@ -101,7 +104,10 @@ function recordVote(
   }
 }
 
-/** Appends a no-op at once: before an entry of this term is committed, no older one can be, and nothing may be read (6.4). */
+/**
+ * A new leader appends a no-op immediately, because it can neither commit older entries nor serve reads until an entry of its term is
+ * committed (6.4).
+ */
 function becomeLeader(replica: Replica): void {
   const { log } = replica
   const progress: LeaderState['progress'] = new Map()

@@ -1,8 +1,8 @@
 import type { Configuration } from './configuration.ts'
 
-/** What the core knows of a log entry. The payload stays with the host. */
+/** The metadata of a log entry, which is all that the core sees. The host keeps the payload. */
 export interface EntryMeta {
-  /** Counts from 1, without gaps. */
+  /** Indexes start at 1 and have no gaps. */
   readonly index: number
   readonly term: number
   /** Size of the encoded payload, for the limits on appends in flight and on uncommitted bytes. */

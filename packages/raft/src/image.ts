@@ -1,4 +1,5 @@
-// A replica's whole consensus state as plain data: what a recording begins with and what its replay must come to.
+// A replica's complete consensus state as plain data. A recording starts from such an image, and its replay is checked against later
+// images.
 import type { ReplicaId } from './configuration.ts'
 import { Durability, type DurabilityImage } from './durability.ts'
 import { LogIndex, type LogImage } from './log-index.ts'
@@ -25,7 +26,7 @@ export interface RaftImage {
   readonly draw: number
 }
 
-/** A `RoleState` whose maps are rows, in their order. */
+/** A `RoleState` with each map converted to an ordered array of entries. */
 export type RoleImage =
   | { readonly name: 'follower'; readonly leader: ReplicaId | null }
   | {
@@ -35,8 +36,8 @@ export type RoleImage =
   | (Omit<LeaderState, 'progress'> & { readonly progress: readonly (readonly [ReplicaId, Progress])[] })
 
 /**
- * Copies the state, so that later steps do not change the image. Each field is written out, since hosts take many images: a spread that
- * copies a fraction gives each copy a hidden class of its own.
+ * Copies the state, so that later steps do not change the image. Hosts take many images, so the fields are listed explicitly for speed:
+ * spreading an object with floating-point fields makes V8 create a new hidden class for each copy.
  */
 export function imageOf(replica: Replica): RaftImage {
   return {
@@ -57,7 +58,7 @@ export function imageOf(replica: Replica): RaftImage {
   }
 }
 
-/** Restores the replica that `imageOf` saw. Throws `InvariantViolation` if the image is impossible. */
+/** Restores a replica from the result of `imageOf`. Throws `InvariantViolation` if the image is inconsistent. */
 export function replicaOf(image: RaftImage): Replica {
   const { log, durability, role, ...plain } = image
   return {
@@ -108,7 +109,7 @@ function copyOfProgress(progress: Progress): Progress {
 function copyOfState(state: ProgressState): ProgressState {
   if (state.kind !== 'replicate') return { ...state }
   const { bytes, appends } = state.inflight
-  // An append on its way never changes.
+  // A shallow copy is enough, because the records of in-flight appends are immutable.
   return { kind: 'replicate', inflight: { bytes, appends: [...appends] } }
 }
 

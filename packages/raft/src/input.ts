@@ -1,9 +1,9 @@
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { Message } from './message.ts'
 
-/** The time and the chance that every input brings, so that the core needs neither clock nor generator. */
+/** Every input carries the current time and a random number, so the core needs no clock or random generator. */
 export interface Moment {
-  /** Monotonic milliseconds of this host. */
+  /** The host's monotonic time, in ms. */
   readonly now: number
   /** Uniform in [0, 1); fresh for every input. */
   readonly draw: number
@@ -13,16 +13,21 @@ export type Input = Moment &
   (
     | { readonly type: 'tick' }
     | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }
-    /** A heartbeat names this group: `from` leads it in `term`. `commitIndex` is already capped by `matchIndexOf` this replica. */
+    /**
+     * A heartbeat from `from`, which leads this group in `term`. The leader has already capped `commitIndex` at its `matchIndexOf` for this
+     * replica.
+     */
     | {
         readonly type: 'heartbeat'
         readonly from: ReplicaId
         readonly term: number
         readonly commitIndex: number
       }
-    /** The leader's node rebooted, was lost, or no longer lists this group. */
+    /** The leader's node has restarted, is unreachable, or no longer lists this group in its heartbeats. */
     | { readonly type: 'leaderLost'; readonly from: ReplicaId }
-    /** `from` has confirmed this leader in `term` for every read round up to `round`; the heartbeat left at `sentAt`. */
+    /**
+     * `from` has confirmed this leader in `term` for every read round up to `round`. `sentAt` is the send time of the confirmed heartbeat.
+     */
     | {
         readonly type: 'confirmed'
         readonly from: ReplicaId
@@ -30,28 +35,31 @@ export type Input = Moment &
         readonly round: number
         readonly sentAt: number
       }
-    /** Append one entry of `bytes`. Answered by `appended` or `dropped` in the effects of this step. */
+    /** Proposes one entry with a payload of size `bytes`. This step's effects report the result in `appended` or `dropped`. */
     | { readonly type: 'propose'; readonly bytes: number }
-    /** Change membership to `voters` and `learners` (joint if more than one voter differs; always allowed to be joint). */
+    /** Changes the membership to `voters` and `learners`. Any change to the voters uses a joint configuration. */
     | {
         readonly type: 'proposeConfiguration'
         readonly voters: readonly ReplicaId[]
         readonly learners: readonly ReplicaId[]
       }
     | { readonly type: 'transferLeadership'; readonly to: ReplicaId }
-    /** Step down without a successor (stuck disk, stopped apply). */
+    /** Steps down without choosing a successor, for example when the disk hangs or the state machine has stopped. */
     | { readonly type: 'stepDown' }
-    /** Linearizable reads arrived, which `tag` stands for; `round` is the first round that begins after them. */
+    /** A batch of linearizable reads, identified by `tag`. `round` is the first heartbeat round that starts after they arrived. */
     | { readonly type: 'read'; readonly round: number; readonly tag: number }
     /** The persist with this number, and all before it, are durable. */
     | { readonly type: 'persisted'; readonly number: number }
-    /** The host's state machine has applied up to `index`. Due at once for a configuration, else before `compacted`. */
+    /**
+     * The host's state machine has applied up to `index`. The host must report a configuration entry immediately, and other entries at the
+     * latest before `compacted`.
+     */
     | { readonly type: 'applied'; readonly index: number }
     /** The host dropped the log up to `index`, which a durable checkpoint covers. */
     | { readonly type: 'compacted'; readonly index: number }
-    /** The payloads of an append that was to leave are no longer in the log (compacted): the peer needs a snapshot. */
+    /** The host could not send an append because its payloads have been compacted, so the peer needs a snapshot. */
     | { readonly type: 'unavailable'; readonly peer: ReplicaId }
-    /** A snapshot is durably installed here and replaces the log; the answer goes to `from` if given. */
+    /** A snapshot has been durably installed on this replica and replaces the log. If `from` is given, it gets the acknowledgement. */
     | {
         readonly type: 'snapshotInstalled'
         readonly from: ReplicaId | null
@@ -60,7 +68,7 @@ export type Input = Moment &
         readonly configuration: Configuration
         /** Index of the configuration's entry; default `index`. */ readonly configurationIndex?: number
       }
-    /** Outcome of a snapshot that this leader's host sent to `peer`. `index` is the snapshot's when it arrived. */
+    /** The outcome of sending a snapshot to `peer`. On success, `index` is the last index that the snapshot covers. */
     | { readonly type: 'snapshotSent'; readonly peer: ReplicaId; readonly index: number }
     | { readonly type: 'snapshotFailed'; readonly peer: ReplicaId }
   )

@@ -16,7 +16,7 @@ export function appendAsLeader(replica: Replica, leader: LeaderState, bytes: num
   sendAppendsToAll(replica, leader)
 }
 
-/** Appends a configuration. It is in force from here on, and so decides already which peers get its entry. */
+/** Appends a configuration entry. It takes effect immediately, so the entry itself is replicated to the new set of members. */
 export function appendConfiguration(
   replica: Replica,
   leader: LeaderState,
@@ -32,7 +32,7 @@ export function appendConfiguration(
   sendAppendsToAll(replica, leader)
 }
 
-/** Keeps one `Progress` for each member but the leader itself, in the order of their ids. */
+/** Keeps one `Progress` for each member except the leader, in order of replica id. */
 export function trackMembers(replica: Replica, progress: LeaderState['progress']): void {
   const members = membersOf(replica.log.configuration)
   for (const peer of progress.keys()) {

@@ -7,8 +7,8 @@ import { sendAppends } from './replication.ts'
 import type { LeaderState } from './role.ts'
 
 /**
- * Begins a transfer. Proposals are refused until the target has taken over or an election timeout has passed. A new request replaces the
- * old.
+ * Starts a leadership transfer, replacing any transfer in progress. Proposals are refused until the target has taken over or an election
+ * timeout has passed.
  */
 export function beginTransfer(replica: Replica, leader: LeaderState, to: ReplicaId): void {
   const progress = leader.progress.get(to)
@@ -19,7 +19,9 @@ export function beginTransfer(replica: Replica, leader: LeaderState, to: Replica
   maybeSendTimeoutNow(replica, leader)
 }
 
-/** Tells the target to campaign once it has the whole log: with a shorter one it could not win, and would only disturb. */
+/**
+ * Sends `timeoutNow` once the target has the whole log. With a shorter log it could not win, and its campaign would only disrupt the group.
+ */
 export function maybeSendTimeoutNow(replica: Replica, leader: LeaderState): void {
   const { transfer } = leader
   if (transfer === null || transfer.told) return

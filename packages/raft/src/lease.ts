@@ -1,4 +1,4 @@
-// Implements 6.4.1, reads on a lease, as far as the core decides: until when no other leader can be elected.
+// Implements the core's side of 6.4.1, lease reads: it computes the time until which no other leader can be elected.
 import { LEASE_DIVISOR } from './limits.ts'
 import { isVoter } from './membership.ts'
 import { quorumValue } from './quorum.ts'
@@ -7,8 +7,8 @@ import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
 
 /**
- * Returns the send time of the newest heartbeat that a quorum has answered: at that moment nobody led a later term. Null before an entry
- * of this term is committed, as the commit index may until then miss what a predecessor acknowledged.
+ * Returns the send time of the newest heartbeat that a quorum has answered. No later term had a leader at that time. Returns null until an
+ * entry of this term is committed, because the commit index may not yet cover writes that a previous leader acknowledged.
  */
 export function confirmedSentAt(replica: Replica, leader: LeaderState, now: number): number | null {
   if (!servesReads(replica, leader)) return null
@@ -19,12 +19,12 @@ export function confirmedSentAt(replica: Replica, leader: LeaderState, now: numb
 }
 
 /**
- * Returns until when nobody else can be elected; 0 without a lease. A replica that answered a heartbeat neither votes nor campaigns for
- * the shortest election timeout, and any other leader needs the vote of such a replica. Two leaders cannot rely on that, and have no
- * lease for the rest of their term:
+ * Returns the time until which no other leader can be elected, or 0 if there is no lease. A replica that answered a heartbeat neither votes
+ * nor campaigns for the minimum election timeout, and any other leader would need the vote of such a replica. In two cases this does not
+ * hold, so the leader has no lease for the rest of its term:
  *
- * * A leader that began a transfer. Its `timeoutNow` may arrive late, and votes for the target are given at once (D5).
- * * A leader that is no voter. A sole voter does not wait after a restart, as it has nobody to wait for.
+ * * The leader has started a transfer. Its `timeoutNow` may arrive late, and the target gets votes immediately (D5).
+ * * The leader is not a voter. The group may then have a sole voter, which campaigns immediately after a restart.
  */
 export function leaseUntil(replica: Replica, leader: LeaderState, now: number): number {
   if (leader.transferBegan || !isVoter(replica.log.configuration, replica.self)) return 0

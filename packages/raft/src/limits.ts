@@ -1,4 +1,4 @@
-// Numbers of the core: the defaults of those that hosts may choose, and the constants that they may not.
+// The core's tuning parameters: defaults for the limits that hosts can configure, and fixed constants.
 import { violated } from './invariant.ts'
 
 export interface RaftLimits {
@@ -6,17 +6,17 @@ export interface RaftLimits {
   readonly electionTimeoutMsMin: number
   /** The longest election timeout. Default 600. */
   readonly electionTimeoutMsMax: number
-  /** A leader without contact to a quorum for this long steps down. Default 600. */
+  /** A leader that has had no contact with a quorum for this long steps down. Default 600. */
   readonly checkQuorumMs: number
-  /** Appends in flight to one peer. Default 4. */
+  /** The maximum number of appends in flight to one peer. Default 4. */
   readonly inflightAppends: number
-  /** Payload bytes in flight to one peer; the first append is admitted whatever its size. Default 1 MiB. */
+  /** The maximum payload bytes in flight to one peer. The first append is allowed regardless of its size. Default 1 MiB. */
   readonly inflightBytes: number
-  /** Payload bytes of one append; the first entry is admitted whatever its size. Default 1 MiB. */
+  /** The maximum payload bytes per append. The first entry is allowed regardless of its size. Default 1 MiB. */
   readonly appendBytes: number
   /**
-   * Payload bytes appended and not committed; the first entry is admitted whatever its size. Default 4 MiB: four times what is in flight to a
-   * peer keeps its disk busy, and more would only wait longer behind what cannot be taken back.
+   * The maximum payload bytes that are appended but not yet committed. The first entry is allowed regardless of its size. Default 4 MiB:
+   * four times `inflightBytes` keeps a peer's disk busy, and more would only lengthen a queue of entries that can no longer be cancelled.
    */
   readonly uncommittedBytes: number
 }
@@ -31,28 +31,30 @@ export const defaultLimits: RaftLimits = {
   uncommittedBytes: 4_194_304,
 }
 
-/** An append unanswered for two heartbeats is probably lost; asking again with an empty one costs little. */
+/** An append that is unanswered for two heartbeat intervals is probably lost, and retrying with an empty append is cheap. */
 export const PROBE_RETRY_MS = 100
 
-/** The pause after a failed snapshot: sending one is expensive, and the reason of the failure probably lasts. */
+/** The delay before retrying a failed snapshot. Snapshots are expensive, and the cause of the failure is likely to persist. */
 export const SNAPSHOT_RETRY_MS = 1_000
 
 /**
- * Assumed size of an entry that was on disk at the start, since `Recovered` does not tell it. Sixteen of them fill a default append. If
- * the payloads turn out larger, the host may send a prefix of the append.
+ * The assumed size of an entry recovered from disk, since `Recovered` has no sizes. Sixteen such entries fill a default append. If the real
+ * payloads are larger, the host may send a prefix of the append.
  */
 export const RECOVERED_ENTRY_BYTES = 65_536
 
-/** Assumed size of a configuration entry made here: the host encodes it, and the core cannot know its size. */
+/**
+ * The assumed size of a configuration entry that this replica creates. The host encodes the entry, so the core cannot know its real size.
+ */
 export const CONFIGURATION_ENTRY_BYTES = 256
 
-/** A lease lasts the shortest election timeout divided by this: clocks may run at rates up to four times apart. */
+/** A lease lasts for the minimum election timeout divided by this number, because clock rates may differ by up to a factor of four. */
 export const LEASE_DIVISOR = 4
 
 /** A no-op has no payload. */
 export const NOOP_ENTRY_BYTES = 0
 
-/** Entries of one append: a bound for empty or tiny payloads, of which `appendBytes` would admit too many. */
+/** The maximum number of entries per append. With empty or tiny payloads, `appendBytes` alone would allow too many. */
 export const APPEND_ENTRIES_MAX = 1_024
 
 export function resolveLimits(given: Partial<RaftLimits> | undefined): RaftLimits {

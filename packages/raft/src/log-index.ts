@@ -1,4 +1,5 @@
-// What the core knows of the log: runs of equal term, sizes, configurations, and where it begins (dissertation 3.5, 5.1).
+// The core's metadata about the log: runs of entries with the same term, entry sizes, configurations and the compaction point (dissertation
+// 3.5, 5.1).
 import type { Configuration } from './configuration.ts'
 import type { EntryMeta } from './entry.ts'
 import { violated } from './invariant.ts'
@@ -25,20 +26,20 @@ export interface LogImage {
   readonly sizesFirst: number
 }
 
-/** Sizes of compacted entries are removed in blocks: removing them at each compaction would copy the array every time. */
+/** The sizes of compacted entries are discarded in batches of at least this many, to avoid copying the array at every compaction. */
 const SIZES_TRIM_MIN = 4_096
 
 export class LogIndex {
-  /** The last entry that is no longer in the log; its term is known. */
+  /** The index and term of the last compacted entry. */
   #compactedIndex: number
   #compactedTerm: number
   #lastIndex: number
-  /** Ascending, covering compactedIndex + 1 .. lastIndex. */
+  /** Runs of entries with the same term, in ascending order, covering compactedIndex + 1 .. lastIndex. */
   #runs: TermRun[]
-  /** Sizes of entries from `#sizesFirst` on; older ones were recovered and are not known. */
+  /** The sizes of the entries from `#sizesFirst` on. Older entries were recovered from disk, so their sizes are unknown. */
   #sizes: number[] = []
   #sizesFirst: number
-  /** Ascending; the first one is in force at `#compactedIndex`, so that the list is never empty. */
+  /** Sorted by index. The list is never empty, because it starts with the configuration in effect at `#compactedIndex`. */
   #configurations: IndexedConfiguration[]
 
   constructor(recovered: Pick<Recovered, 'compacted' | 'terms' | 'lastIndex' | 'configurations'>) {
@@ -93,14 +94,14 @@ export class LogIndex {
     return this.#newest().index
   }
 
-  /** Returns the term of an entry, also of the last compacted one; null outside the log. */
+  /** Returns the term of the entry at `index`, which may be the last compacted entry. Returns null outside the log. */
   termAt(index: number): number | null {
     if (index === this.#compactedIndex) return this.#compactedTerm
     if (index < this.#compactedIndex || index > this.#lastIndex) return null
     return this.#runs[this.#runAt(index)]?.term ?? null
   }
 
-  /** Returns the largest index at or below `index`, not below the compacted one, whose term is at most `term`. */
+  /** Returns the largest index at or below `index` whose term is at most `term`. The result is never below the compacted index. */
   lastIndexWithTermAtMost(index: number, term: number): number {
     let candidate = Math.min(index, this.#lastIndex)
     let run = this.#runAt(candidate)
@@ -118,13 +119,13 @@ export class LogIndex {
     return this.#configurations.some(({ index }) => index > after && index <= upTo)
   }
 
-  /** Returns the configuration in force at `index`, which is not compacted, with the index of its entry. */
+  /** Returns the configuration in effect at `index`, with the index of its entry. `index` must not be compacted. */
   configurationAt(index: number): IndexedConfiguration {
     const placed = this.#configurations.findLast((one) => one.index <= index) ?? this.#configurations[0]
     return placed ?? violated('LOG_SHAPE', 'no configuration left')
   }
 
-  /** Returns the configuration in force at `index`, and every newer one. */
+  /** Returns the configuration in effect at `index`, and all later configurations. */
   configurationsFrom(index: number): readonly Configuration[] {
     const inForce = this.#configurations.findLastIndex((placed) => placed.index <= index)
     return this.#configurations.slice(Math.max(inForce, 0)).map(({ configuration }) => configuration)
@@ -137,7 +138,7 @@ export class LogIndex {
     return bytes
   }
 
-  /** Returns entries from `first` on, as many as fit `bytesMax`; the first one whatever its size. */
+  /** Returns as many entries from `first` on as fit in `bytesMax`. The first entry is included regardless of its size. */
   entriesFrom(first: number, bytesMax: number): EntryMeta[] {
     const entries: EntryMeta[] = []
     if (first > this.#lastIndex) return entries
@@ -181,13 +182,13 @@ export class LogIndex {
     this.#lastIndex = index - 1
   }
 
-  /** Lets the log begin behind `index`, which it holds. */
+  /** Discards the entries up to and including `index`, which must be in the log. */
   compact(index: number): void {
     const term = this.termAt(index) ?? violated('LOG_SHAPE', `compaction at ${index} outside the log`)
     const run = this.#runAt(index)
     this.#runs =
       index === this.#lastIndex ? [] : [{ firstIndex: index + 1, term }, ...this.#runs.slice(run + 1)]
-    // The next entry may begin a run of its own; then the shortened run is empty.
+    // If the next entry starts a new run, the shortened run is empty and must be dropped.
     if (this.#runs[1]?.firstIndex === index + 1) this.#runs.shift()
     this.#compactedIndex = index
     this.#compactedTerm = term
@@ -195,7 +196,7 @@ export class LogIndex {
     this.#trimSizes()
   }
 
-  /** Replaces the whole log by a snapshot. The snapshot's configuration counts, not what the discarded log said of members (C2). */
+  /** Replaces the whole log with a snapshot. The snapshot's configuration overrides any configuration in the discarded log (C2). */
   reset(index: number, term: number, configuration: Configuration, configurationIndex: number): void {
     assertWellFormed(configuration)
     this.#compactedIndex = index
@@ -212,7 +213,7 @@ export class LogIndex {
   }
 
   #entry(index: number, term: number, bytes: number): EntryMeta {
-    // Nearly every log ends behind its newest configuration, so this one comparison decides.
+    // Fast path: almost all requested entries come after the newest configuration entry.
     if (index > this.#newest().index) return { index, term, bytes }
     const placed = this.#configurations.find((candidate) => candidate.index === index)
     return placed === undefined
@@ -228,7 +229,7 @@ export class LogIndex {
   #runAt(index: number): number {
     let low = 0
     let high = this.#runs.length - 1
-    // Nearly every question is about the newest run.
+    // Fast path: almost all lookups are for the newest run.
     if (index >= (this.#runs[high]?.firstIndex ?? Infinity)) return high
     while (low < high) {
       const middle = Math.ceil((low + high) / 2)

@@ -1,10 +1,10 @@
-// What a configuration says about a replica, and what makes a configuration well formed (dissertation 4.3).
+// Membership queries on a configuration, and its validation (dissertation 4.3).
 import type { Configuration, ReplicaId } from './configuration.ts'
 import { violated } from './invariant.ts'
 
 export const emptyConfiguration: Configuration = { voters: [], outgoing: [], learners: [], learnersNext: [] }
 
-/** True if the replica counts in either majority. */
+/** Returns true if the replica is a voter in the incoming or the outgoing configuration. */
 export function isVoter(configuration: Configuration, replica: ReplicaId): boolean {
   return configuration.voters.includes(replica) || configuration.outgoing.includes(replica)
 }
@@ -18,7 +18,7 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0
 }
 
-/** Returns the voters of both halves, sorted. */
+/** Returns the incoming and outgoing voters, sorted. */
 export function votersOf(configuration: Configuration): readonly ReplicaId[] {
   return isJoint(configuration)
     ? sorted(new Set([...configuration.voters, ...configuration.outgoing]))
@@ -34,7 +34,7 @@ export function sorted(replicas: Iterable<ReplicaId>): ReplicaId[] {
   return [...replicas].toSorted((left, right) => left - right)
 }
 
-/** Throws unless lists are sorted and without repetition, no learner is a voter, and `learnersNext` holds outgoing voters alone. */
+/** Throws unless the lists are sorted and have no duplicates, no learner is a voter, and `learnersNext` contains only outgoing voters. */
 export function assertWellFormed(configuration: Configuration): void {
   const { voters, outgoing, learners, learnersNext } = configuration
   for (const list of [voters, outgoing, learners, learnersNext]) {

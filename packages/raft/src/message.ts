@@ -2,8 +2,8 @@ import type { EntryMeta } from './entry.ts'
 import type { ReplicaId } from './configuration.ts'
 
 /**
- * Messages between replicas of one group. The host's envelope adds the group, both incarnations and, to appends, the payloads. Heartbeats
- * are no messages of the core: one per pair of nodes serves all groups (inputs `heartbeat`, `confirmed`).
+ * Messages between the replicas of one group. The host adds the group id, the incarnations of sender and receiver and, for appends, the
+ * payloads. Heartbeats are not included: the host sends one per pair of nodes for all groups (see the inputs `heartbeat` and `confirmed`).
  */
 export type Message =
   | VoteRequest
@@ -21,11 +21,11 @@ export interface VoteRequest {
   readonly preVote: boolean
   readonly lastIndex: number
   readonly lastTerm: number
-  /** Set after `timeoutNow`: the receiver does not defer to the live leader (dissertation 4.2.3, 3.10). */
+  /** Set in a campaign triggered by `timeoutNow`. The receiver then votes even if it has a live leader (dissertation 4.2.3, 3.10). */
   readonly transfer: boolean
 }
 
-/** `term` echoes the request's when granted; a refusal carries the replier's own term. */
+/** A granted vote echoes the request's `term`. A refusal carries the voter's own term. */
 export interface VoteReply {
   readonly type: 'voteReply'
   readonly term: number
@@ -45,27 +45,27 @@ export interface AppendRequest {
 export interface AppendAccepted {
   readonly type: 'appendAccepted'
   readonly term: number
-  /** The last index that this append proved equal to the leader's *and* that is durable here. */
+  /** The last index that this append proved to match the leader's log *and* that is durable on the follower. */
   readonly matchIndex: number
 }
 
 export interface AppendRejected {
   readonly type: 'appendRejected'
   readonly term: number
-  /** `previousIndex` of the append that was rejected: a late rejection is recognised by it. */
+  /** The `previousIndex` of the rejected append, which lets the leader detect stale rejections. */
   readonly rejectedIndex: number
   /** The largest index at or below `rejectedIndex` whose term is at most the append's `previousTerm`. */
   readonly hintIndex: number
   readonly hintTerm: number
 }
 
-/** Tells the target of a transfer to campaign at once, without PreVote (dissertation 3.10). */
+/** Instructs the target of a leadership transfer to campaign immediately, without PreVote (dissertation 3.10). */
 export interface TimeoutNow {
   readonly type: 'timeoutNow'
   readonly term: number
 }
 
-/** Tells a replica with an older term of the newer one. It also answers appends of a deposed leader. */
+/** Notifies a replica that its term is outdated. It is also the response to appends from a deposed leader. */
 export interface TermNotice {
   readonly type: 'termNotice'
   readonly term: number

@@ -1,4 +1,4 @@
-// Says when a tick can next have an effect, so that a host may leave out the others.
+// Computes when a tick can next have an effect, so that the host can skip earlier ticks.
 import type { ReplicaId } from './configuration.ts'
 import { PROBE_RETRY_MS } from './limits.ts'
 import { isRecentlyActive } from './progress.ts'
@@ -7,8 +7,8 @@ import { quorumValue } from './quorum.ts'
 import type { Replica } from './replica.ts'
 
 /**
- * Returns the earliest moment at which a tick can have an effect, whatever is heard until then; Infinity if none can. `confirmedAt` says
- * when the host heard a confirmation of the peer that it may not have stepped yet.
+ * Returns the earliest time at which a tick can have an effect even if heartbeats and confirmations keep arriving, or Infinity if there is
+ * none. `confirmedAt` returns when the host last received a peer's confirmation, which it may not have passed to the core yet.
  */
 export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => number): number {
   const { role } = replica
@@ -24,7 +24,7 @@ export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => n
   return at
 }
 
-/** Returns the moment from which a tick gives up leadership, another's or the own, if nothing more is heard. */
+/** Returns the time at which, if no further messages arrive, a follower gives up on its leader or a leader steps down. */
 export function silentAt(replica: Replica): number {
   const { role, self, limits } = replica
   if (role.name === 'follower') return role.leader === null ? Infinity : replica.electionDeadline
@@ -35,12 +35,15 @@ export function silentAt(replica: Replica): number {
   return lastContactAt + limits.checkQuorumMs
 }
 
-/** Returns when `retryAppends` will act. The result may be early, if the peer falls silent until then, but never late. */
+/**
+ * Returns when `retryAppends` will next act for this peer. The result may be too early if the peer stops responding meanwhile, but is never
+ * too late.
+ */
 function retryAt(replica: Replica, progress: Progress, live: boolean): number {
   const { state, nextIndex } = progress
   const { log, limits } = replica
   if (state.kind === 'snapshot') return Infinity
-  // The peer's snapshot is not wanted before the peer is heard again.
+  // The peer needs a snapshot, but the leader does not request it until the peer responds again.
   if (state.kind === 'probe' && nextIndex <= log.compactedIndex && !live) return Infinity
   if (state.kind === 'replicate' && state.inflight.appends.length === 0 && nextIndex > log.lastIndex) {
     return Infinity

@@ -1,10 +1,10 @@
-// Collects what one step has to say; at its end that becomes `Effects`.
+// Collects the output of one step, which is returned as `Effects` when the step ends.
 import type { ReplicaId } from './configuration.ts'
 import type { DropReason, Effects, ReadReady } from './effects.ts'
 import type { EntryMeta } from './entry.ts'
 import type { Envelope } from './message.ts'
 
-/** Lists are never changed in place: `added` makes a longer one. */
+/** The lists are never modified in place. Use `added` to get an extended copy. */
 export interface Outbox {
   send: readonly Envelope[]
   sendAfterPersist: readonly Envelope[]
@@ -18,14 +18,14 @@ export interface Outbox {
   snapshotWanted: readonly ReplicaId[]
 }
 
-/** Shared by all empty lists, so that a step allocates only for what it says. */
+/** A shared empty list, so that a step allocates only for the effects that it produces. */
 const nothing: readonly never[] = Object.freeze([])
 
 export function added<Item>(list: readonly Item[], item: Item): readonly Item[] {
   return list === nothing ? [item] : [...list, item]
 }
 
-/** What a step returns that has nothing to say and changed nothing that a host follows, as half of all steps do. */
+/** The shared result of every step that has no output and no change to report, which is about half of all steps. */
 export const noEffects: Effects = Object.freeze({
   send: nothing,
   persist: null,
@@ -39,7 +39,7 @@ export const noEffects: Effects = Object.freeze({
   status: null,
 })
 
-/** True if a step had nothing to say, so that the next one can have its outbox. */
+/** Returns true if the step produced no output, in which case the next step can reuse the outbox. */
 export function isEmpty(out: Outbox): boolean {
   return (
     out.send === nothing &&

@@ -5,37 +5,40 @@ import type { RaftLimits } from './limits.ts'
 export interface Progress {
   /** The highest index known to be durable at the peer. Only grows within a term; at most the leader's lastIndex. */
   matchIndex: number
-  /** The highest index that any append of this leadership named to the peer. An acknowledgement beyond it proves nothing (B3). */
+  /** The highest index that this leader has sent to the peer in this term. Acknowledgements beyond it are ignored (B3). */
   sentIndex: number
   /** The next entry to send. Always above matchIndex (B5). */
   nextIndex: number
   state: ProgressState
-  /** When the last message of this term came from the peer. It begins with the moment at which the leader began to watch the peer. */
+  /** When the peer's last message in this term arrived. Initially, the time at which the leader started tracking the peer. */
   heardAt: number
-  /** False until a message came. CheckQuorum trusts `heardAt` all the same; a promotion needs a real message. */
+  /**
+   * False until the peer's first message arrives. CheckQuorum accepts the initial `heardAt`, but promoting a learner requires real contact.
+   */
   heard: boolean
   /**
-   * The newest round that the peer confirmed in this term. Rounds are never reused: an old confirmation would count for a new read (D2).
+   * The newest heartbeat round that the peer confirmed in this term. Round numbers are never reused; otherwise an old confirmation could
+   * release a new read (D2).
    */
   confirmedRound: number
-  /** When the newest confirmed heartbeat left this host: a lease counts from then (docs/internals/time.md). */
+  /** The send time of the newest heartbeat that the peer confirmed. Leases are measured from this time (docs/internals/time.md). */
   confirmedSentAt: number
-  /** When the last append left, and below when the last answer to one came. Retries depend on both. */
+  /** When the last append was sent, and when the last response arrived. The retry timer runs from the later of the two. */
   appendSentAt: number
   appendAnsweredAt: number
-  /** No snapshot is wanted for the peer before this moment. */
+  /** The earliest time at which the leader may request a snapshot for the peer. */
   snapshotAllowedAt: number
 }
 
 export type ProgressState =
-  /** The leader does not know where the logs meet and sends one append at a time. `asked`: one is on its way. */
+  /** The leader does not know how far the logs match, so it sends one append at a time. `asked` is true while that append is in flight. */
   | { readonly kind: 'probe'; asked: boolean }
-  /** The logs meet: `nextIndex` runs ahead of the answers, as far as the window allows. */
+  /** The logs match, so the leader pipelines appends: `nextIndex` advances without waiting for responses, until the window is full. */
   | { readonly kind: 'replicate'; readonly inflight: Inflight }
-  /** The log that the peer needs is compacted; the host sends a snapshot. */
+  /** The entries that the peer needs have been compacted, so the host is sending a snapshot. */
   | { readonly kind: 'snapshot' }
 
-/** Appends on their way, oldest first. */
+/** The appends in flight to a peer, oldest first. */
 export interface Inflight {
   bytes: number
   readonly appends: { readonly lastIndex: number; readonly bytes: number }[]
@@ -78,7 +81,10 @@ export function setNextIndex(progress: Progress, nextIndex: number): void {
   }
 }
 
-/** True if no append may leave. The first one always may, whatever its size: otherwise one large entry would block a peer for ever. */
+/**
+ * Returns true if no more appends may be sent. The first append is allowed regardless of its size; otherwise one large entry would block
+ * the peer forever.
+ */
 export function windowIsFull(inflight: Inflight, limits: RaftLimits): boolean {
   return inflight.appends.length >= limits.inflightAppends || inflight.bytes >= limits.inflightBytes
 }

@@ -1,7 +1,7 @@
 // Implements quorums: majorities, and for joint configurations (dissertation 4.3) a majority of each half.
 import type { Configuration, ReplicaId } from './configuration.ts'
 
-/** Returns the smallest number of `count` voters of which any two sets overlap. */
+/** Returns the smallest quorum size for `count` voters such that any two quorums overlap. */
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1
 }
@@ -20,18 +20,18 @@ export function isQuorum(configuration: Configuration, holds: (voter: ReplicaId)
 
 export type VoteOutcome = 'won' | 'lost' | 'pending'
 
-/** Counts votes by voter, so that a duplicated reply counts once. Votes of other replicas count nothing. */
+/** Tallies the votes per voter, so that duplicate replies have no effect. Votes from non-voters are ignored. */
 export function voteOutcome(
   configuration: Configuration,
   votes: ReadonlyMap<ReplicaId, boolean>,
 ): VoteOutcome {
   if (isQuorum(configuration, (voter) => votes.get(voter) === true)) return 'won'
-  // An election is lost as soon as the voters that may still grant are no quorum.
+  // The election is lost as soon as the voters that have not refused can no longer form a quorum.
   return isQuorum(configuration, (voter) => votes.get(voter) !== false) ? 'pending' : 'lost'
 }
 
 function majorityValue(voters: readonly ReplicaId[], valueOf: (voter: ReplicaId) => number): number {
-  // Sorted by insertion, in falling order: there are few voters, and this runs at every acknowledgement.
+  // An insertion sort in descending order, which is fast for a few voters. This code runs on every acknowledgement.
   const values: number[] = []
   for (const voter of voters) {
     const value = valueOf(voter)

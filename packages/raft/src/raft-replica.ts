@@ -1,4 +1,4 @@
-// A replica as hosts see it.
+// Implements the `Raft` interface that hosts use.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { Effects, Role } from './effects.ts'
 import { imageOf, type RaftImage } from './image.ts'
@@ -13,8 +13,8 @@ import { handleInput, hasCapacityFor } from './step.ts'
 const never = (): number => -Infinity
 
 /**
- * A class for speed: each object literal with getters has a dictionary of its own instead of a common hidden class, and a host asks each
- * of its replicas many times for every entry.
+ * This is a class for performance. V8 puts object literals with getters in slow dictionary mode, and a host calls these getters many times
+ * for every entry.
  */
 export class RaftReplica implements Raft {
   readonly self: ReplicaId
@@ -118,7 +118,7 @@ export class RaftReplica implements Raft {
     const leaderBefore = leaderOf(replica)
     const committedBefore = replica.commitIndex
     const { out } = replica
-    // Time never goes back within a boot: two readings of the host's clock may come in the wrong order, and must not turn a timer back.
+    // Clock readings from the host may arrive out of order. Keep the time monotonic, so that timers never move backwards.
     replica.now = Math.max(replica.now, input.now)
     replica.draw = input.draw
     handleInput(replica, input)

@@ -9,8 +9,8 @@ export interface RaftOptions {
   readonly self: ReplicaId
   readonly recovered: Recovered
   /**
-   * Monotonic ms of the process start. For the longest election timeout after it this replica neither votes nor campaigns
-   * (docs/internals/time.md, "Leases"), unless it is the sole voter or target of a transfer.
+   * The monotonic time of the process start, in ms. The replica neither votes nor campaigns for the maximum election timeout after this
+   * time (docs/internals/time.md, "Leases"), unless it is the sole voter or the target of a transfer.
    */
   readonly startedAt: number
   readonly draw: number
@@ -18,8 +18,8 @@ export interface RaftOptions {
 }
 
 /**
- * The consensus of one replica. Deterministic: the same inputs give the same effects. `step` throws `InvariantViolation` if an invariant
- * breaks.
+ * The Raft core of one replica. It is deterministic: the same inputs produce the same effects. `step` throws `InvariantViolation` if an
+ * invariant is violated.
  */
 export interface Raft {
   readonly self: ReplicaId
@@ -30,50 +30,50 @@ export interface Raft {
   readonly lastIndex: number
   /** The newest configuration in the log, committed or not. */
   readonly configuration: Configuration
-  /** Index of that configuration's entry. */
+  /** The log index of the entry that holds `configuration`. */
   readonly configurationIndex: number
-  /** The configuration in force at `index`, which is not compacted, and the index of its entry. */
+  /** Returns the configuration in effect at `index`, with the index of its entry. `index` must not be compacted. */
   configurationAt(index: number): { readonly index: number; readonly configuration: Configuration }
   /** Term of the entry at `index`, null outside the log. */
   termAt(index: number): number | null
-  /** The last index durable here. */
+  /** The last index that is durable on this replica. */
   readonly durableIndex: number
-  /** The last term that is durable here; the answer to a heartbeat confirms only a durable term. */
+  /** The latest term that is durable on this replica. A heartbeat answer may confirm only a durable term. */
   readonly durableTerm: number
-  /** On a leader: the last index known to be durable at `peer`. Null on others, and for a replica that is no member. */
+  /** Returns the last index known to be durable at `peer`. Returns null if this replica is not the leader, or `peer` is not a member. */
   matchIndexOf(peer: ReplicaId): number | null
   /** On a leader: true once an entry of its term is committed. */
   readonly servesReads: boolean
   /**
-   * On a leader: the send time, in monotonic ms of this host, of the newest heartbeat that a quorum (of both halves of a joint
-   * configuration) has confirmed. `now` is the present, at which the leader confirms itself. `now` less the result is the `confirmedAge`
-   * of stale reads. Null on others, before an entry of the term is committed, and before any confirmation.
+   * Returns the send time (monotonic, in ms) of the newest heartbeat that a quorum has confirmed; a joint configuration needs both
+   * majorities. The leader's own confirmation is taken to be at `now`. `now` minus the result is the `confirmedAge` for stale reads.
+   * Returns null on a non-leader, before an entry of the term is committed, and before any confirmation.
    */
   confirmedSentAt(now: number): number | null
   /**
-   * On a leader: until when, in monotonic ms of this host, nobody else can be elected. That is `confirmedSentAt` and a quarter of the
-   * shortest election timeout (dissertation 6.4.1). 0 without a lease: on others, before an entry of the term is committed, once a
-   * transfer began in the term, and on a leader that is no voter. To be asked at the moment of the read, not remembered. The host has to
-   * take account of stalls and drifting clocks, and to wait for `applied`.
+   * Returns the time (monotonic, in ms) until which no other leader can be elected: `confirmedSentAt` plus a quarter of the minimum
+   * election timeout (dissertation 6.4.1). Returns 0 on a non-leader, before an entry of the term is committed, after a transfer has
+   * started in this term, and on a leader that is not a voter. Call it for each read and do not cache the result. The host must account for
+   * stalls and clock drift, and wait for `applied`.
    */
   leaseUntil(now: number): number
-  /** The number of reads that wait for a round to be confirmed. Without any, the input `confirmed` is not urgent. */
+  /** The number of reads that are waiting for a heartbeat round to be confirmed. While it is 0, the host may delay `confirmed` inputs. */
   readonly readsWaiting: number
   /**
-   * Monotonic ms of the earliest tick that can have an effect whatever is heard until then (an election, a retry, the end of a transfer);
-   * Infinity if none can. Valid until the next step; an earlier tick changes nothing. A host that steps `confirmed` late tells with
-   * `confirmedAt` when it last heard one from a peer, as a peer that answers is asked again sooner than a silent one.
+   * Returns the time (monotonic, in ms) of the next election, retry or transfer timeout that is due even if heartbeats keep arriving, or
+   * Infinity if there is none. Earlier ticks change nothing. The result is valid until the next step. A host that delays `confirmed` inputs
+   * passes each peer's latest arrival time through `confirmedAt`, because the leader retries sooner for a responsive peer.
    */
   nextTickAt(confirmedAt?: (peer: ReplicaId) => number): number
   /**
-   * Monotonic ms from which a tick gives up the known leader, or the own leadership, unless `heartbeat` or `confirmed` is heard
-   * meanwhile; Infinity without either. A host may step what it heard meanwhile late, if it does so before any other input and with the
-   * `now` at which each came: the result is the same.
+   * The time (monotonic, in ms) at which a follower gives up on its leader, or a leader steps down, unless a `heartbeat` or `confirmed`
+   * input arrives first. Infinity if there is no leader. The host may delay these two inputs without changing the result, provided that it
+   * delivers them before any other input, with their arrival times as `now`.
    */
   readonly silentAt: number
-  /** A copy of everything that later steps depend on: `raftFromImage` goes on from it. */
+  /** Returns a copy of all state that later steps depend on. `raftFromImage` resumes from it. */
   image(): RaftImage
-  /** On a leader: false if it would drop a proposal of so many bytes now, as too much waits to be committed. */
+  /** Returns false if the leader would drop a proposal of this size because too many bytes are uncommitted. */
   hasCapacityFor(bytes: number): boolean
   step(input: Input): Effects
 }

@@ -7,14 +7,17 @@ import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
 import { added } from './outbox.ts'
 
-/** Accepts reads. They need an index that covers every write acknowledged before them, and proof of leadership after their arrival. */
+/**
+ * Queues a batch of reads. They need a read index that covers every previously acknowledged write, and a leadership confirmation from after
+ * their arrival.
+ */
 export function handleReadIndex(replica: Replica, leader: LeaderState, tag: number, round: number): void {
   const index = servesReads(replica, leader) ? replica.commitIndex : null
   leader.reads.push({ tag, round, index })
   releaseReads(replica, leader)
 }
 
-/** Notes a confirmation. One of another term proves nothing about this one (rule 6). */
+/** Records a peer's confirmation of this leader. The caller must discard confirmations from other terms, which prove nothing (rule 6). */
 export function handleConfirmation(
   replica: Replica,
   leader: LeaderState,
@@ -26,15 +29,15 @@ export function handleConfirmation(
   if (progress === undefined) return
   recordContact(progress, replica.now)
   progress.confirmedRound = Math.max(progress.confirmedRound, round)
-  // Answers may overtake one another: the newest heartbeat counts (D12). A send time in the future is impossible, and is capped.
+  // Answers may arrive out of order, so keep the newest send time (D12). A send time cannot be in the future, so cap it at now.
   progress.confirmedSentAt = Math.max(progress.confirmedSentAt, Math.min(sentAt, replica.now))
   releaseReads(replica, leader)
 }
 
-/** Releases the reads that are confirmed. To be called when the commit index or the configuration changed: reads may wait for either. */
+/** Releases the confirmed reads. Also call it when the commit index or the configuration changes, because either can unblock reads. */
 export function releaseReads(replica: Replica, leader: LeaderState): void {
   const { reads } = leader
-  // Before an entry of this term is committed, the commit index may lie below what a predecessor acknowledged.
+  // Until an entry of this term is committed, the commit index may not cover writes that a previous leader acknowledged.
   if (reads.length === 0 || !servesReads(replica, leader)) return
   for (const read of reads) read.index ??= replica.commitIndex
   const confirmed = confirmedRound(replica, leader)

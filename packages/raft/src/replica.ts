@@ -1,4 +1,4 @@
-// One replica's consensus state, and the few changes to it that every section needs.
+// The consensus state of one replica, and the basic state transitions that the other modules share.
 import type { ReplicaId } from './configuration.ts'
 import type { Durability } from './durability.ts'
 import type { EntryMeta } from './entry.ts'
@@ -10,7 +10,7 @@ import { added, type Outbox } from './outbox.ts'
 import type { RaftLimits } from './limits.ts'
 import type { LeaderState, RoleState } from './role.ts'
 
-/** The number of voters that have their turn between the shortest and the longest election timeout. */
+/** The number of staggered campaign turns that fit between the minimum and maximum election timeout. */
 const STAGGER_STEPS = 3
 
 export interface Replica {
@@ -19,28 +19,28 @@ export interface Replica {
   readonly log: LogIndex
   readonly durability: Durability
   /**
-   * No vote, pre-vote or campaign before this moment: a restarted voter has forgotten which heartbeats it answered, and leases may count
-   * on them.
+   * The replica must not vote, pre-vote or campaign before this time. After a restart it no longer knows which heartbeats it answered, and
+   * a leader's lease may depend on those answers.
    */
   readonly silentUntil: number
   currentTerm: number
   votedFor: ReplicaId | null
   role: RoleState
-  /** Never goes back; at most lastIndex (B6). */
+  /** Never decreases, and never exceeds lastIndex (B6). */
   commitIndex: number
-  /** At most commitIndex. May lag behind what is applied, never behind an applied configuration. */
+  /** At most commitIndex. It may lag the host's real applied index, but always covers every applied configuration entry. */
   appliedIndex: number
-  /** When the replica campaigns, if it hears of no leader until then. */
+  /** The time at which the replica campaigns, unless a leader contacts it first. */
   electionDeadline: number
   /**
-   * When a leader of any term was last heard. The moment outlives the loss of that leader, whose lease may count on this replica not to
-   * vote for another one yet.
+   * The time of the last contact from a leader of any term. It is kept after that leader is lost, because its lease may rely on this
+   * replica not voting for another candidate yet.
    */
   leaderHeardAt: number
-  /** The time of the input in work. */
+  /** The time of the input that is being processed. */
   now: number
   draw: number
-  /** Blank between two steps. */
+  /** The output of the current step. It is empty between steps. */
   out: Outbox
 }
 
@@ -65,8 +65,8 @@ export function resetElectionTimer(replica: Replica): void {
 }
 
 /**
- * Sets the next campaign behind a leader that is gone: as soon as the others may vote, when what they promised its lease has passed. The
- * voters take turns, as their votes would be split otherwise.
+ * Schedules a campaign after the leader `gone` was lost. The campaign starts as soon as the other voters, which still honour that leader's
+ * lease, may vote again. Voters campaign in turn to avoid a split vote.
  */
 export function staggerElection(replica: Replica, gone: ReplicaId): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
@@ -74,12 +74,13 @@ export function staggerElection(replica: Replica, gone: ReplicaId): void {
   const candidates = votersOf(replica.log.configuration).filter((voter) => voter !== gone)
   const turn = Math.max(0, candidates.indexOf(replica.self))
   const mayVoteAt = Math.max(replica.now, replica.leaderHeardAt + electionTimeoutMsMin)
-  // Others may have heard the leader a little later.
+  // Add a small margin, because other voters may have had slightly later contact with the leader.
   replica.electionDeadline = mayVoteAt + turnMs * (turn + 0.25 + 0.25 * replica.draw)
 }
 
 /**
- * Begins a new term, in which no vote is given yet. The vote of the present term is never forgotten: this replica could vote twice (A3).
+ * Moves to a higher term and clears the vote. The term must increase, because clearing the vote within a term would allow voting twice
+ * (A3).
  */
 export function adoptTerm(replica: Replica, term: number): void {
   if (term <= replica.currentTerm) violated('HOST', `term ${term} is not above ${replica.currentTerm}`)
@@ -95,7 +96,10 @@ export function vote(replica: Replica, candidate: ReplicaId): void {
   replica.out.hardStateChanged = true
 }
 
-/** Steps down, also into a higher term; `leader` is null if unknown. Reads and transfers end with leadership. */
+/**
+ * Becomes a follower in `term`, which may be higher than the current term. `leader` is null if unknown. A leader that steps down drops its
+ * pending reads and any transfer.
+ */
 export function becomeFollower(replica: Replica, term: number, leader: ReplicaId | null): void {
   if (term !== replica.currentTerm) adoptTerm(replica, term)
   if (replica.role.name === 'leader') {
@@ -105,7 +109,7 @@ export function becomeFollower(replica: Replica, term: number, leader: ReplicaId
   resetElectionTimer(replica)
 }
 
-/** Notes a sign of life from the leader of the current term (Figure 3.2: at most one per term). */
+/** Records contact from the leader of the current term, and checks that the term has only one leader (Figure 3.2). */
 export function followLeader(replica: Replica, leader: ReplicaId): void {
   const known = leaderOf(replica)
   if (known !== null && known !== leader) {
@@ -120,7 +124,7 @@ export function followLeader(replica: Replica, leader: ReplicaId): void {
   replica.leaderHeardAt = replica.now
 }
 
-/** Writes entries at the end of the log or, at a proven conflict, in place of everything from the first of them on. */
+/** Appends entries to the log. If they overlap it (a proven conflict), first truncates the log at the first new entry. */
 export function writeEntries(replica: Replica, entries: readonly EntryMeta[]): void {
   const { log, durability, out } = replica
   const [first] = entries

@@ -1,4 +1,4 @@
-// Implements 3.5 and 10.2.1, log replication: what a leader sends, and when.
+// Implements 3.5 and 10.2.1, log replication: the leader's sending side.
 import type { ReplicaId } from './configuration.ts'
 import type { EntryMeta } from './entry.ts'
 import { PROBE_RETRY_MS, SNAPSHOT_RETRY_MS } from './limits.ts'
@@ -21,7 +21,7 @@ export function sendAppendsToAll(replica: Replica, leader: LeaderState): void {
   for (const [peer, progress] of leader.progress) sendAppends(replica, peer, progress)
 }
 
-/** Sends what the peer's state admits now. */
+/** Sends as many appends as the peer's progress state currently allows. */
 export function sendAppends(replica: Replica, peer: ReplicaId, progress: Progress): void {
   const { state } = progress
   switch (state.kind) {
@@ -35,29 +35,29 @@ export function sendAppends(replica: Replica, peer: ReplicaId, progress: Progres
   }
 }
 
-/** Asks again for appends that may have been lost. Called at every tick, as no message tells of a loss. */
+/** Retries appends that may have been lost. Called on every tick, because a loss can only be detected by timeout. */
 export function retryAppends(replica: Replica, leader: LeaderState): void {
   for (const [peer, progress] of leader.progress) {
     const { state } = progress
     const lastTraffic = Math.max(progress.appendSentAt, progress.appendAnsweredAt)
-    // A peer that does not even answer heartbeats is asked seldom: it may be gone for long.
+    // Retry less often if the peer does not even answer heartbeats, because it may be down for a long time.
     const live = isRecentlyActive(progress, replica.now, replica.limits)
     const timeoutMs = live ? PROBE_RETRY_MS : replica.limits.electionTimeoutMsMax
     if (state.kind === 'snapshot' || replica.now - lastTraffic < timeoutMs) continue
     if (state.kind === 'probe') {
-      // The first probe carried entries. Until an answer comes, an empty append asks the same question.
+      // Only the first probe carries entries. Retries send an empty append, which tests the same log position.
       probe(replica, peer, progress, !state.asked)
     } else if (state.inflight.appends.length === 0) {
       sendAppends(replica, peer, progress)
     } else {
-      // The peer's disk may just be slow. This question names the last entry that was sent, so nothing is sent again unless something is
-      // missing.
+      // The peer's disk may just be slow, so send an empty append that follows the last entry sent. Entries are resent only if the peer
+      // rejects it.
       sendAppend(replica, peer, progress, [])
     }
   }
 }
 
-/** The host found the payloads compacted between the core's decision and the sending. */
+/** Handles the host's report that an append's payloads were compacted before it could be sent. */
 export function appendUnavailable(replica: Replica, leader: LeaderState, peer: ReplicaId): void {
   const progress = leader.progress.get(peer)
   if (progress === undefined || progress.state.kind === 'snapshot') return
@@ -103,7 +103,7 @@ function fillWindow(replica: Replica, peer: ReplicaId, progress: Progress, infli
       requestSnapshot(replica, peer, progress)
       return
     }
-    // The rest of the window also bounds the append: otherwise the last one could exceed the window by its whole size.
+    // Limit the append to the free space in the window. Otherwise the last append could overshoot the window by its whole size.
     const bytesMax = Math.min(limits.appendBytes, limits.inflightBytes - inflight.bytes)
     const entries = log.entriesFrom(progress.nextIndex, bytesMax)
     sendAppend(replica, peer, progress, entries)
@@ -139,13 +139,17 @@ function sendAppend(
   })
 }
 
-/** Asks for a snapshot once for each time that the peer falls behind the log; not while the peer is silent, and not in a tight loop. */
+/**
+ * Requests one snapshot for a peer whose next entries have been compacted. Does nothing while the peer is unresponsive, or during the delay
+ * after a failed snapshot.
+ */
 function requestSnapshot(replica: Replica, peer: ReplicaId, progress: Progress): void {
   const { log } = replica
   if (replica.now < progress.snapshotAllowedAt || !isRecentlyActive(progress, replica.now, replica.limits))
     return
   becomeSnapshot(progress)
-  // After an installation the peer answers with what it knows as committed, and all of that was in this log when this leader was elected.
+  // After installing the snapshot, the peer acknowledges its own commit index, which can be anywhere in this leader's log. Raise
+  // `sentIndex` so that the acknowledgement is accepted.
   progress.sentIndex = log.lastIndex
   replica.out.snapshotWanted = added(replica.out.snapshotWanted, peer)
 }

@@ -1,4 +1,4 @@
-// What a replica is. Data of one role cannot exist in another (dissertation 3.3).
+// The state of each Raft role. It is a discriminated union, so one role's fields cannot exist in another (dissertation 3.3).
 import type { ReplicaId } from './configuration.ts'
 import type { Progress } from './progress.ts'
 
@@ -17,29 +17,29 @@ export interface PreCandidateState {
 
 export interface CandidateState {
   readonly name: 'candidate'
-  /** The own vote is added when it is durable. */
+  /** The candidate's own vote is added only once it is durable. */
   readonly votes: Map<ReplicaId, boolean>
 }
 
 export interface LeaderState {
   readonly name: 'leader'
-  /** Index of this term's no-op. When it is committed, reads may be served and members changed. */
+  /** The index of this term's no-op entry. Once it is committed, the leader may serve reads and change the membership. */
   readonly termStartIndex: number
-  /** All members of the newest configuration but the leader itself. */
+  /** The replication progress of each member of the newest configuration, except the leader. */
   readonly progress: Map<ReplicaId, Progress>
   /** Payload bytes in (commitIndex, lastIndex]. */
   uncommittedBytes: number
   transfer: Transfer | null
   /**
-   * True for the rest of the term once a transfer began, however it ended: there is no lease any more, since votes for the target may
-   * still be under way (D5).
+   * True for the rest of the term once a transfer has started, even if it failed. It disables the lease, because votes for the target may
+   * still be in flight (D5).
    */
   transferBegan: boolean
-  /** In order of arrival. */
+  /** The reads that await confirmation, in order of arrival. */
   readonly reads: PendingRead[]
 }
 
-/** A leadership transfer under way (dissertation 3.10): proposals are refused until it ends. */
+/** A leadership transfer in progress (dissertation 3.10). Proposals are refused until it ends. */
 export interface Transfer {
   readonly to: ReplicaId
   readonly endsAt: number
@@ -50,6 +50,8 @@ export interface PendingRead {
   readonly tag: number
   /** The first round that began after the read arrived. */
   readonly round: number
-  /** The commit index at the first moment when it covered every acknowledged write; null before. */
+  /**
+   * The read index. It is null until the commit index is known to cover every acknowledged write, and is then fixed at that commit index.
+   */
   index: number | null
 }

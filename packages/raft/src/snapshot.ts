@@ -1,4 +1,4 @@
-// Implements 5, log compaction, as far as the core is concerned: compacted logs and installed snapshots.
+// Implements the core's side of chapter 5, log compaction: it tracks compactions and installed snapshots.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import { commitTo } from './commit.ts'
 import { violated } from './invariant.ts'
@@ -10,7 +10,7 @@ export interface InstalledSnapshot {
   readonly index: number
   readonly term: number
   readonly configuration: Configuration
-  /** Index of the entry that made the configuration; default `index`. */
+  /** The log index of the configuration's entry. Defaults to `index`. */
   readonly configurationIndex?: number
 }
 
@@ -28,14 +28,14 @@ export function compact(replica: Replica, index: number): void {
 }
 
 /**
- * Takes over an installed snapshot, which holds only what is committed. A log that holds the snapshot's last entry agrees with it up to
- * there (log matching), and keeps what follows: that may have been acknowledged. Any other log is replaced.
+ * Adopts an installed snapshot, which contains only committed state. If the log has the snapshot's last entry, it matches up to that point
+ * (log matching) and keeps its later entries, which may have been acknowledged. Otherwise the snapshot replaces the log.
  */
 export function snapshotInstalled(replica: Replica, snapshot: InstalledSnapshot): void {
   const { from, index } = snapshot
   if (index > replica.commitIndex) install(replica, snapshot)
   if (from === null) return
-  // Committed entries are in the log of every later leader, so that no further proof is needed for them.
+  // Every later leader has all committed entries, so it is safe to acknowledge up to the commit index without a consistency check.
   sendAfterPersist(replica, from, {
     type: 'appendAccepted',
     term: replica.currentTerm,
@@ -46,7 +46,7 @@ export function snapshotInstalled(replica: Replica, snapshot: InstalledSnapshot)
 function install(replica: Replica, snapshot: InstalledSnapshot): void {
   const { log, durability } = replica
   const { index, term, configuration, configurationIndex = index } = snapshot
-  // An entry's term may be news (C17): the log never ends in a term above the current one.
+  // The snapshot may have a higher term (C17). Adopt it, because the log's last term must never exceed the current term.
   if (term > replica.currentTerm) becomeFollower(replica, term, null)
   const { role } = replica
   if (configurationIndex > index) {
@@ -58,7 +58,7 @@ function install(replica: Replica, snapshot: InstalledSnapshot): void {
   }
   if (!agrees) log.reset(index, term, configuration, configurationIndex)
   durability.covered(index, !agrees)
-  // This replica may have begun to receive the snapshot before it was elected.
+  // The replica can be the leader if it started receiving the snapshot before it was elected.
   if (role.name === 'leader') commitTo(replica, role, index)
   else setCommitIndex(replica, index)
   replica.appliedIndex = Math.max(replica.appliedIndex, index)

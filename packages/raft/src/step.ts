@@ -1,4 +1,5 @@
-// The table of inputs: which section of the dissertation handles which. The rules for terms (3.3) stand here, once for all messages.
+// Dispatches each input to the module that implements the relevant section of the dissertation. The term rules (3.3) are applied centrally
+// in this file, for all messages.
 import { handleAppendEntries } from './append.ts'
 import { handleAppendAccepted, handleAppendRejected } from './append-reply.ts'
 import { checkQuorum } from './check-quorum.ts'
@@ -63,7 +64,7 @@ type LeaderInput = InputOf<
   'confirmed' | 'read' | 'transferLeadership' | 'unavailable' | 'snapshotSent' | 'snapshotFailed'
 >
 
-/** Handles inputs that only a leader can act on; on other replicas they are late. */
+/** Handles the inputs that only a leader can act on. On any other replica they are stale, and are dropped. */
 function handleLeaderInput(replica: Replica, input: LeaderInput): void {
   const { role } = replica
   if (role.name !== 'leader') {
@@ -125,12 +126,12 @@ function receive(replica: Replica, from: ReplicaId, message: Message): void {
       if (message.term === replica.currentTerm) campaignForTransfer(replica)
       return
     case 'termNotice':
-      // The term is adopted above, or old.
+      // Nothing to do: a higher term was already adopted above.
       return
   }
 }
 
-/** True for a granted pre-vote, which names a term in which nobody has campaigned yet (9.6). */
+/** Returns true for a granted pre-vote. Its term must not be adopted, because no election has started in that term yet (9.6). */
 function isGrantedPreVote(message: Message): boolean {
   return message.type === 'voteReply' && message.preVote && message.granted
 }
@@ -153,7 +154,7 @@ function heartbeat(replica: Replica, { from, term, commitIndex }: InputOf<'heart
   }
   if (term > replica.currentTerm) becomeFollower(replica, term, null)
   followLeader(replica, from)
-  // The leader caps the commit index by what this replica has acknowledged in this term.
+  // The leader caps the commit index at the last entry that this replica acknowledged in this term, so a shorter log means data loss.
   if (commitIndex > replica.log.lastIndex) {
     violated(
       'LOST_ACKNOWLEDGED',
@@ -163,7 +164,7 @@ function heartbeat(replica: Replica, { from, term, commitIndex }: InputOf<'heart
   if (commitIndex > replica.commitIndex) setCommitIndex(replica, commitIndex)
 }
 
-/** Forgets the leader. Its lease, if there is one, is respected all the same (`leaderHeardAt`). */
+/** Forgets the current leader. The replica still honours that leader's lease, through `leaderHeardAt`. */
 function leaderLost(replica: Replica, from: ReplicaId): void {
   const { role } = replica
   if (role.name !== 'follower' || role.leader !== from) return
@@ -171,7 +172,7 @@ function leaderLost(replica: Replica, from: ReplicaId): void {
   staggerElection(replica, from)
 }
 
-/** One proposal is taken whatever its size. */
+/** When nothing is uncommitted, a proposal is accepted regardless of its size. */
 export const hasCapacityFor = (
   { uncommittedBytes }: Pick<LeaderState, 'uncommittedBytes'>,
   limits: RaftLimits,

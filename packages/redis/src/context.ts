@@ -1,4 +1,4 @@
-// The things that a command needs besides its arguments.
+// The context that a command handler receives in addition to its arguments.
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
@@ -11,19 +11,21 @@ import { TimeSlice } from './dispatch/time-slice.ts'
 import type { HeldBytes } from './multi/transaction-memory.ts'
 import type { KeyMutex } from './keyspace/key-mutex.ts'
 
-/** One client: it changes with some of its commands. */
+/** The state of one client connection, which some commands modify. */
 export interface ClientState extends KnownClient {
   version: RespVersion
   name: string
   library: string
   prefix: Buffer
-  /** `off`: the client wants no answers. `skip`: it wants none to its next command. */
+  /** The CLIENT REPLY mode: `off` suppresses all replies, and `skip` suppresses the reply to the next command. */
   replies: 'on' | 'off' | 'skip'
-  /** Null but between MULTI and EXEC. */
+  /** The commands queued since MULTI, or null outside a transaction. */
   queue: MultiQueue | null
-  /** Keys that the next transaction depends on. */
+  /** The keys under WATCH, on which the next transaction depends. */
   watched: Watched
-  /** A write has just failed, and may still be applied. The connection clears this when it has noticed. */
+  /**
+   * Set when a write has failed with an unknown outcome and may still be applied. The connection clears the flag once it has handled it.
+   */
   hasIndeterminateWrite: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
@@ -53,61 +55,76 @@ export const newClient = (
 
 export interface MultiQueue {
   readonly commands: (readonly Buffer[])[]
-  /** All arguments together have so many. */
+  /** The total size of all queued arguments. */
   bytes: number
-  /** One of the commands cannot be carried out: nothing of it will be. */
+  /** True if a command was rejected while queuing, so EXEC will discard the whole transaction. */
   isDirty: boolean
 }
 
 export interface Context {
   readonly cache: Store
-  /** A script has sent the command. */
+  /** Set if a Lua script issued the command. */
   readonly isInScript?: true
-  /** Only for a script that runs beside other commands of its pipeline. Resolves when the earlier ones are answered and sent. */
+  /**
+   * Resolves when the replies to all earlier commands have been sent. Present only for a script that runs concurrently with other commands
+   * in its pipeline.
+   */
   readonly earlierAnswered?: () => Promise<void>
   readonly client: ClientState
   readonly subscriber: Subscriber
-  /** Keeps the messages of a transaction or a script until it has committed. */
+  /** Buffers the messages that a transaction or script publishes, until it has committed. */
   readonly publishes?: PendingPublishes
-  /** For a command about all keys in MULTI: the keys whose transactions have passed the command already. Null: the key was missing there. */
+  /**
+   * For a database-wide command inside MULTI: the keys for which later commands have already committed, as they were at this command's
+   * position. Null means that the key did not exist then.
+   */
   readonly overlay?: ReadonlyMap<string, Buffer | null>
-  /** Only on the port for clients in cluster mode. */
+  /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
-  /** Lets the changes of one key that begin here wait for each other. */
+  /** Serializes this server's read-modify-write operations on the same key. */
   readonly keyMutex: KeyMutex
   readonly cursors: Cursors
-  /** Returns the addresses of the slots for clients in cluster mode, as far as this node knows. */
+  /** Returns this node's view of the slot map for cluster-mode clients. */
   readonly topology: () => Topology
-  /** Returns the addresses of this node and its peers for all other clients. */
+  /** Returns the addresses of this node and its peers for clients that are not in cluster mode. */
   readonly plainTopology: () => Topology
   readonly server: ServerInfo
-  /** Wall clock, ms. */
+  /** Returns the wall clock time, in ms. */
   readonly now: () => number
 }
 
-/** Scans that clients have begun and not ended. */
+/** Stores unfinished scans between SCAN calls. */
 export interface Cursors {
-  /** `owner`: those who may go on with it. */
+  /** Stores a scan and returns its cursor. Only the same `owner` can resume it. */
   keep(scan: AsyncIterator<Buffer>, owner: object, database: Buffer): string
-  /** Returns null for one that was never there, is of another owner or database, or long forgotten. */
+  /** Returns null if the cursor is unknown, has been evicted, or belongs to another owner or database. */
   take(cursor: string, owner: object, database: Buffer): AsyncIterator<Buffer> | null
 }
 
-/** The arguments behind the command's name. */
+/** `args` excludes the command name. */
 export type CommandHandler = (args: readonly Buffer[], context: Context) => Promise<Reply> | Reply
 
-/** `arguments`: how many there have to be behind the name, at least and at most. */
+/** The definition of a command. `arguments` is the minimum and maximum number of arguments, excluding the name. */
 export interface Command {
   readonly arguments: readonly [min: number, max: number]
-  /** Which argument is the one key that it is about. Others wait until everything in front of them has ended, and are waited for. */
+  /**
+   * For a single-key command, the index of the key argument. Commands without a single key act as barriers in the pipeline: they wait for
+   * earlier commands, and later commands wait for them.
+   */
   readonly keyAt?: number
-  /** Which arguments are keys, for commands about several. `counted`: the second one says how many of those behind it are. */
+  /**
+   * For a multi-key command, which arguments are keys. `counted` means that the second argument is the number of keys that follow, as in
+   * EVAL.
+   */
   readonly keys?: 'all' | 'all but the first' | 'every second' | 'first two' | 'counted'
-  /** For a command that MULTI splits by slot: whether it writes, and whether the parts' replies are counts, values for each key, or OK. */
+  /**
+   * For a command that MULTI splits by slot: whether it writes, and how to merge the per-slot replies (a total, one value per key, or OK).
+   */
   readonly split?: { readonly writes: boolean; readonly reply: 'count' | 'values' | 'ok' }
   /**
-   * For a command about all keys of a database. If it stands between two commands on one slot in MULTI, this function does its work for the
-   * keys that the slot's commands name, within their transaction. It resolves with the keys that exist afterwards.
+   * Set for database-wide commands such as KEYS. When such a command is queued in a MULTI between two commands on the same slot, this
+   * function runs inside that slot's transaction and handles the keys that the transaction uses. It resolves with the keys that exist
+   * afterwards.
    */
   readonly databaseWide?: (
     keys: readonly Buffer[],
@@ -116,54 +133,54 @@ export interface Command {
   ) => Promise<Buffer[]>
   /** Called before any command of a MULTI runs, because the commands of different slots run in any order. Must not throw. */
   readonly prepare?: (args: readonly Buffer[]) => void
-  /** Its part in pub/sub. Such a command takes effect in the order of its call, and then only waits for other nodes. */
+  /** The command's role in pub/sub. Such commands take effect in call order, and afterwards only wait for other nodes to acknowledge. */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
   /**
-   * Returns the one operation that does what `run` does, or null if these arguments need more. Outside of transactions and scripts, the
-   * port then sends that operation itself. May throw `Refused`, which counts as null.
+   * The fast path: returns a single cluster operation that is equivalent to `run`, or null if these arguments need more than one. Outside
+   * transactions and scripts, the dispatcher sends this operation instead of calling `run`. A thrown `CommandError` is treated as null.
    */
   readonly direct?: (args: readonly Buffer[], now: () => number) => Direct | null
   readonly run: CommandHandler
 }
 
-/** `read` answers with the key's text. */
+/** The single operation that implements a command: either a write, or `read`, which replies with the key's value. */
 export type Direct = 'read' | CommandBody
 
-/** The condition of a direct write. */
+/** Makes a direct write unconditional. */
 export const ALWAYS = { type: 'always' } as const
 
-/** A command as a client has sent it, looked up once. */
+/** A command received from a client, with its definition and keys already resolved. */
 export interface Request {
   /** The name and the arguments. */
   readonly argv: readonly Buffer[]
-  /** In lower case. */
+  /** The command name in lower case. */
   readonly name: string
-  /** Undefined for a command that is not there. */
+  /** Undefined if the command is unknown. */
   readonly definition: Command | undefined
-  /** The arguments behind the name. */
+  /** The arguments, excluding the command name. */
   readonly args: readonly Buffer[]
-  /** The names of its keys; none for a command about all keys. */
+  /** The command's key arguments; empty for a database-wide command. */
   readonly keys: readonly Buffer[]
-  /** The length of all words. */
+  /** The total size of `argv`. */
   readonly bytes: number
 }
 
 export type Commands = Readonly<Record<string, Command>>
 
-/** The functions that transactions and scripts need to run the commands in them. */
+/** The functions that transactions and scripts use to run their inner commands. */
 export interface CommandExecutor {
-  /** Runs a command, and answers with what went wrong. */
+  /** Runs a command. A failure is returned as an error reply. */
   readonly run: (command: readonly Buffer[], context: Context) => Promise<Reply>
   readonly keysOf: (command: readonly Buffer[]) => readonly Buffer[]
   readonly definitionOf: (command: readonly Buffer[]) => Command | undefined
 }
 
-/** Returns what stands in front of the keys of a database; nothing for the first one, which clients of Quorate share. */
+/** Returns the key prefix of a database. Database 0 has no prefix, so its keys are shared with native Quorate clients. */
 export const prefixOf = (database: number): Buffer => Buffer.from(database === 0 ? '' : `\0db${database}\0`)
 
-/** Tells keys of the first database from those of others. */
+/** Returns true if the stored key belongs to a database other than 0. */
 export const hasPrefix = (key: Buffer): boolean => /^\0db\d+\0/.test(key.toString('latin1', 0, 8))
 
-/** Returns the key as the cluster has it. */
+/** Returns the key as the cluster stores it, with the prefix of the selected database. */
 export const keyOf = ({ client: { prefix } }: Context, name: Buffer): Buffer =>
   prefix.length === 0 ? name : Buffer.concat([prefix, name])

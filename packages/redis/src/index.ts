@@ -1,4 +1,4 @@
-// The entry of the package: `openRedisServer` lets clients of Redis use a cluster.
+// The package's entry point. `openRedisServer` lets Redis clients use a cluster.
 export type { Connect } from './server/client-pool.ts'
 export { redisCodec } from './keyspace/codec.ts'
 export { openRedisServer, type RedisServer, type RedisServerOptions } from './server/server.ts'

@@ -1,5 +1,5 @@
 /**
- * What runs: `0.2.0-dev+02fa112`, with the commit that it was built from. `scripts/stamp.mjs` adds that to the package, so tests on the
- * sources see none.
+ * The version of this build, with the commit that it was built from, such as `0.2.0-dev+02fa112`. `scripts/stamp.mjs` appends the commit in
+ * the built package, so tests that run on the sources see only the version.
  */
 export const buildVersion = '0.4.0-dev'

@@ -1,7 +1,10 @@
-/** Reads time. Both readings are injected so that a whole cluster can run under virtual time. */
+/** The source of time. Both clocks are injected, so that a whole cluster can run under virtual time. */
 export interface Clock {
-  /** Milliseconds (fractional) since an arbitrary point of this process; never goes back. */
+  /** Fractional milliseconds since an arbitrary point in this process. The value never decreases. */
   monotonicMs(): number
-  /** Milliseconds since the Unix epoch as this machine believes it; may jump either way. No decision depends on it alone. */
+  /**
+   * Milliseconds since the Unix epoch according to this machine. The value may jump in either direction, so no decision depends on it
+   * alone.
+   */
   wallMs(): number
 }

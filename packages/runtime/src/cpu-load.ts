@@ -1,7 +1,7 @@
-/** Tells how much this process and its machine have to do. */
+/** Reports the CPU load of this process and its machine. */
 export interface CpuLoad {
-  /** Ms in which the event loop of this process had work, since an arbitrary point. */
+  /** The total time that this process's event loop has been busy since an arbitrary point, in ms. */
   busyMs(): number
-  /** CPUs of this machine that nobody needed over the last minute, as a fraction. Below 0 if processes wait for one. */
+  /** The number of idle CPUs on this machine, averaged over the last minute. Negative if processes are waiting for a CPU. */
   freeCpus(): number
 }

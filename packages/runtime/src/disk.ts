@@ -1,29 +1,32 @@
 /**
- * Files as the log needs them. A write goes to the page cache synchronously, but for zeros in advance; only `datasync` (and `syncDirectory`
- * for names) makes it durable. A caller never retries a failed write or sync: the node halts (docs/correctness.md, rule 11). Every method
- * throws, or rejects with, `DiskError`.
+ * The file operations that the log needs. Writes reach the page cache synchronously, except for preallocation with `writeZeros`. Only
+ * `datasync` (and `syncDirectory` for file names) makes them durable. Callers never retry a failed write or sync: the node halts instead
+ * (docs/correctness.md, rule 11). On failure, every method throws or rejects with `DiskError`.
  */
 export interface Disk {
-  /** Creates a file that must not exist, open for reading and writing. Its name is durable after `syncDirectory`. */
+  /** Creates a new file and opens it for reading and writing. Fails if the file exists. The name is durable only after `syncDirectory`. */
   create(path: string): DiskFile
   /** Opens an existing file for reading and writing. */
   open(path: string): DiskFile
   exists(path: string): boolean
-  /** Names (not paths) in a directory, sorted; a missing directory throws `ENOENT`. */
+  /** Returns the sorted names (not paths) in a directory. Throws `ENOENT` if the directory is missing. */
   list(directory: string): string[]
-  /** Makes a directory and its parents; no error if it exists. */
+  /** Creates a directory and its parents. Succeeds if the directory already exists. */
   makeDirectory(directory: string): void
-  /** Atomically replaces `to`. Durable after `syncDirectory` of the parent. It may wait for other writers of the file system. */
+  /**
+   * Atomically replaces `to`. The rename is durable after `syncDirectory` of the parent. The call may block while other writers use the
+   * file system.
+   */
   rename(from: string, to: string): void
-  /** As `rename`, while this thread goes on. */
+  /** Like `rename`, but does not block this thread. */
   replace(from: string, to: string): Promise<void>
   unlink(path: string): void
   syncDirectory(directory: string): Promise<void>
   /** Bytes that an unprivileged process may still write on the file system of `directory`. */
   freeBytes(directory: string): number
-  /** The size of that file system, used and free. */
+  /** The total size of the file system that contains `directory`. */
   totalBytes(directory: string): number
-  /** Takes an exclusive lock for the life of this process, or throws `DiskError` with code `LOCKED`. */
+  /** Takes an exclusive lock for the lifetime of this process, or throws `DiskError` with code `LOCKED`. */
   lock(path: string): DiskLock
 }
 
@@ -36,13 +39,13 @@ export interface DiskFile {
   /** Writes every byte of `buffers` at `position`, looping over short writes. The data is in the page cache afterwards. */
   write(buffers: readonly Uint8Array[], position: number): void
   /**
-   * Writes `length` zeros at `position`, as `write` does, while this thread goes on: the system lets nobody write much faster than its disk.
-   * A disk may lack it; then the caller writes them.
+   * Writes `length` zeros at `position` without blocking this thread, because the operating system throttles writers to about the speed of
+   * the disk. If an implementation omits this method, the caller writes the zeros with `write`.
    */
   writeZeros?(position: number, length: number): Promise<void>
   /**
-   * Fills and returns exactly `length` bytes, fewer only at the end of the file. They are a part of `memory`, if that is given and large
-   * enough: new memory for much that is only looked at costs more than the reading.
+   * Reads exactly `length` bytes, or fewer at the end of the file. The result is a view of `memory` if that buffer is given and large
+   * enough. When a lot of data is only scanned, allocating new buffers costs more than reading.
    */
   read(position: number, length: number, memory?: Uint8Array): Uint8Array
   /** `fdatasync`: when it resolves, everything written to this file before the call is durable. */
@@ -50,7 +53,7 @@ export interface DiskFile {
   close(): void
 }
 
-/** An operation of the disk failed. `code` is the system's (`ENOSPC`, `EIO`, `ENOENT`, ...) or `LOCKED`. */
+/** A failed disk operation. `code` is the system error code (`ENOSPC`, `EIO`, `ENOENT`, ...) or `LOCKED`. */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
   readonly code: string

@@ -1,5 +1,5 @@
-// Reads errors, also those of another realm. Jest gives each test file its own globals, so that an error from Node's modules is no
-// `instanceof Error` there.
+// Inspects errors, including errors from another realm. Jest gives each test file its own globals, so under Jest an error from a Node
+// module fails `instanceof Error`.
 import { types } from 'node:util'
 
 export const isError = (value: unknown): value is Error =>
@@ -10,8 +10,8 @@ export const asError = (value: unknown): Error => (isError(value) ? value : new 
 export const messageOf = (value: unknown): string => (isError(value) ? value.message : String(value))
 
 /**
- * Returns the code of a failed attempt to connect to `address`, for callers that print the address themselves: Node's message only
- * repeats both. Returns null if the message says more, for example the IP address of a name.
+ * Returns the error code of a failed attempt to connect to `address`, for callers that print the address themselves. Node's message usually
+ * contains only the code and the address. Returns null if the message contains more, such as the IP address of a host name.
  */
 export function connectCodeOf(error: unknown, address: string): string | null {
   const [, code = null, tried] = /^connect (E[A-Z]+) (\S+)/.exec(messageOf(error)) ?? []

@@ -1,45 +1,47 @@
 /**
- * Ordered streams of binary frames between processes. Delivery is not guaranteed: a connection may close at any time
- * with frames under way in both directions. Callbacks are never invoked from inside `send`, `dial` or `close`.
+ * Ordered streams of binary frames between processes. Delivery is not guaranteed: a connection may close at any time with frames in flight
+ * in both directions. Callbacks are never invoked from inside `send`, `dial` or `close`.
  */
 export interface Network {
-  /** Starts to connect. `handlers.closed` is called exactly once in the end, also when it never opened. */
+  /** Starts connecting. `handlers.closed` is eventually called exactly once, even if the connection never opens. */
   dial(address: string, handlers: ConnectionHandlers): Connection
   /** Accepts connections at `address` (`host:port`; port 0 picks one). Rejects with `NetworkError` (`EADDRINUSE`, ...). */
   listen(address: string, accept: (connection: Connection) => ConnectionHandlers): Promise<Listener>
 }
 
 export interface ConnectionHandlers {
-  /** A dialled connection is ready; frames sent earlier were queued. Not called for accepted ones. */
+  /** Called when an outgoing connection is ready. Frames sent before then were queued. Not called for accepted connections. */
   opened?(): void
-  /** One whole frame. The bytes are a view that the receiver may keep only until it returns: copy before keeping. */
+  /** Called with each complete frame. `bytes` is a view that is valid only during the call, so copy it to keep it. */
   frame(bytes: Uint8Array): void
   closed(reason: string): void
 }
 
 export interface Connection {
-  /** The `host:port` of the other side, for messages to people. */
+  /** The peer's `host:port`, for human-readable messages. */
   readonly remote: string
   /**
-   * On the accepting side: the one address, without a port, at which this machine was listening. Undefined if the port is open at several, and if
-   * the transport cannot tell.
+   * For an accepted connection, the local address (without the port) that the listener is bound to. Undefined if the listener is bound to
+   * several addresses, or if the transport does not know.
    */
   readonly listensAt?: string | undefined
-  /** Bytes accepted by `send` that have not left this process. The caller decides when there are too many. */
+  /** The number of bytes passed to `send` that are still buffered in this process. The caller is responsible for backpressure. */
   readonly bufferedBytes: number
-  /** The other side has begun to close: frames sent now reach nobody, and `closed` follows. Undefined if the transport cannot tell. */
+  /**
+   * True if the peer has started closing: frames sent now are lost, and `closed` will be called. Undefined if the transport does not know.
+   */
   readonly isEnding?: boolean
   /**
-   * The other machine has taken the connection, though its program may be too busy to look at it yet. Undefined if the transport cannot tell,
-   * and on the accepting side.
+   * True once the remote machine has accepted the connection, even if the remote process is too busy to handle it yet. Undefined on the
+   * accepting side, or if the transport does not know.
    */
   readonly isReached?: boolean
   /**
-   * Names of the nodes for which the other side has proved to speak, `*` for any. Undefined where the transport asks for no proof, and on the
-   * dialling side until `opened`.
+   * The node names that the peer has authenticated as, where `*` matches any node. Undefined if the transport requires no authentication,
+   * and on the dialling side until `opened` is called.
    */
   readonly nodeNames?: readonly string[] | undefined
-  /** The secret with which the dialling side asks for its rights. Undefined without one, and on the dialling side. */
+  /** The access token that the dialling side presented. Undefined if no token was presented, and on the dialling side itself. */
   readonly token?: string | undefined
   /** Queues one frame; the caller must not touch the bytes afterwards. After close it does nothing. */
   send(frame: Uint8Array): void
@@ -47,7 +49,7 @@ export interface Connection {
 }
 
 export interface Listener {
-  /** The address bound, with the real port. */
+  /** The bound address, with the actual port. */
   readonly address: string
   close(): Promise<void>
 }

@@ -1,15 +1,15 @@
-/** Tells how much memory this process takes, and how much there is for it. */
+/** Reports how much memory this process uses and how much is available to it. */
 export interface ProcessMemory {
-  /** The limit of the container, which is a cgroup or one of its parents; null without one that is lower than the memory of the machine. */
+  /** The container's memory limit, set by the process's cgroup or a parent cgroup. Null if there is no limit below the machine's memory. */
   readonly containerBytes: number | null
   readonly machineBytes: number
   /**
-   * False where glibc keeps memory for each thread that has asked for some (see MALLOC_ARENA_MAX in mallopt(3)). What LevelDB frees then stays with
-   * the process many times.
+   * False if glibc keeps a separate arena for each allocating thread (see MALLOC_ARENA_MAX in mallopt(3)). Each arena then retains memory
+   * that LevelDB has freed, which multiplies the overhead.
    */
   readonly isShared: boolean
-  /** Resident memory without pages of files, which the system takes back when it needs them. */
+  /** Resident memory, excluding file-backed pages, which the operating system can reclaim when needed. */
   usedBytes(): number
-  /** Has garbage collected soon, if that takes 20 ms at most. */
+  /** Schedules a garbage collection, provided that it is expected to take at most 20 ms. */
   collect(): void
 }

@@ -1,4 +1,4 @@
-/** Chance, injected so that one seed reproduces a run. */
+/** A source of randomness, injected so that a seed reproduces a run. */
 export interface Random {
   /** Uniform in [0, 1). */
   next(): number

@@ -6,16 +6,16 @@ import type { ProcessMemory } from './process-memory.ts'
 import type { Random } from './random.ts'
 import type { Timers } from './timers.ts'
 
-/** Everything outside the process's own memory. Product code reaches the world through this interface alone. */
+/** Everything outside the process's own memory. Production code accesses the outside world only through this interface. */
 export interface Runtime {
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
   readonly disk: Disk
   readonly network: Network
-  /** Default: nothing is known. */
+  /** If omitted, the CPU load is unknown. */
   readonly effort?: CpuLoad
-  /** Default: nothing is known, and nothing limits it. */
+  /** If omitted, memory usage is unknown and treated as unlimited. */
   readonly memory?: ProcessMemory
   /** Returns an id that all processes under one running kernel share; null if the system has none. */
   readonly machineBoot?: () => string | null

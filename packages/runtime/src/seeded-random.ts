@@ -4,14 +4,14 @@ import type { Random } from './random.ts'
 const UNIT = 2 ** -53
 
 /**
- * Chance from a seed: xoshiro128** 1.1 (Blackman and Vigna 2018), its state filled by splitmix32 as its authors advise.
- * Equal seeds give equal sequences on every machine; not for secrets. `seed` is a safe integer, all of whose bits count.
+ * A seeded random generator: xoshiro128** 1.1 (Blackman and Vigna 2018), initialized with splitmix32 as its authors recommend. The same
+ * seed gives the same sequence on every machine. Not suitable for secrets. `seed` must be a safe integer, and all of its bits are used.
  */
 export function createSeededRandom(seed: number): Random {
   if (!Number.isSafeInteger(seed)) throw new RangeError(`seed must be a safe integer, got ${seed}`)
   const fill = splitmix32(seed | 0, Math.floor(seed / 2 ** 32) | 0)
   let [a, b, c, d] = [fill(), fill(), fill(), fill()]
-  // The generator never leaves the state of zeros.
+  // Avoid the all-zero state, in which the generator would produce only zeros.
   if ((a | b | c | d) === 0) a = 1
 
   const word = (): number => {
@@ -42,7 +42,7 @@ function rotateLeft(word: number, by: number): number {
   return (word << by) | (word >>> (32 - by))
 }
 
-/** The halves of the seed enter the state one after the other, so that no two seeds start alike. */
+/** Mixes the low half of the seed into the state, then the high half, so that both halves affect the sequence. */
 function splitmix32(low: number, high: number): () => number {
   let state = low
   const next = (): number => {

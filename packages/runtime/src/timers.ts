@@ -1,12 +1,12 @@
-/** A timer that was armed; `cancel` is idempotent and safe after it fired. */
+/** A scheduled timer. `cancel` is idempotent, and safe to call after the timer has fired. */
 export interface Timer {
   cancel(): void
 }
 
-/** Arms callbacks. There is no promise form: product code never sleeps, but waits for events with a deadline. */
+/** Schedules callbacks. There is no promise-based variant because production code never sleeps: it waits for events with a deadline. */
 export interface Timers {
   /** Runs `callback` once, not before `delayMs` from now. */
   after(delayMs: number, callback: () => void): Timer
-  /** Runs `callback` after the I/O that is ready now has been handled (`setImmediate`): the end of an event-loop turn. */
+  /** Runs `callback` at the end of the event loop turn (`setImmediate`), after all ready I/O has been handled. */
   endOfTurn(callback: () => void): void
 }

@@ -1,12 +1,12 @@
-/** PEM text, or the path of a file that holds it. The file may be replaced at any time: it is read again. */
+/** PEM text, or the path of a PEM file. The file may be replaced at any time and is then reloaded. */
 export type PemSource = string | Uint8Array
 
-/** How one side proves who it is, and whom it believes. */
+/** An endpoint's TLS identity and trusted authorities. */
 export interface TlsOptions {
-  /** The own certificate, and behind it those between it and its authority. */
+  /** This side's certificate, followed by any intermediate certificates. */
   readonly cert?: PemSource
-  /** Its private key. */
+  /** The private key of `cert`. */
   readonly key?: PemSource
-  /** Certificates of the authorities that are trusted. Default: those that Node trusts, which sign for public names. */
+  /** Certificates of the trusted authorities. Default: the public authorities that Node trusts. */
   readonly ca?: PemSource
 }

@@ -1,11 +1,11 @@
-/** An invariant of this package is broken. That is a programming mistake, never bad data, and it stops this replica. */
+/** Thrown when an invariant of this package is violated. The cause is always a bug, never bad data, and the replica stops. */
 export class BrokenInvariantError extends Error {
   override readonly name = 'BrokenInvariantError'
 }
 
 /**
- * Throws if the condition is false, also in production: a wrong replica is worse than a stopped one. Callers build the message on every
- * call, so hot code uses `if (...) broken(...)`.
+ * Throws if the condition is false, even in production, because an incorrect replica is worse than a stopped replica. The message is built
+ * on every call, so hot paths use `if (...) failInvariant(...)` instead.
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) failInvariant(message)
@@ -15,7 +15,7 @@ export function failInvariant(message: string): never {
   throw new BrokenInvariantError(message)
 }
 
-/** Ends a switch over a closed union: the compiler reports a missing member. */
+/** The default case of an exhaustive switch. It makes the compiler report any unhandled member of the union. */
 export function unreachable(value: never): never {
   throw new BrokenInvariantError(`unreachable: unexpected value ${JSON.stringify(value)}`)
 }

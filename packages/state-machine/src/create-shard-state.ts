@@ -7,7 +7,7 @@ export function createShardState(group: number, options: ShardStateOptions = {})
   return new ShardMachine(group, options)
 }
 
-/** Restores a shard from a checkpoint. Throws `BadStateError` if head and rows are not what a freeze returned. */
+/** Restores a shard from a checkpoint. Throws `BadStateError` if the checkpoint's head and rows are corrupt or inconsistent. */
 export function restoreShardState(
   group: number,
   checkpoint: ShardCheckpoint,

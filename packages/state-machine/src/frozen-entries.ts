@@ -1,4 +1,5 @@
-// Takes the entries out of one frozen generation of a shard's rows, for backups. A checkpoint is atomic, so they are the shard at one moment.
+// Extracts the entries from a frozen view of a shard's rows, for backups. Checkpoints are atomic, so the entries form a point-in-time copy
+// of the shard.
 import { type CopiedEntry, limits } from '@quorate/protocol'
 import { viewEntryRow } from './entries/entry.ts'
 import { decodeMachineHeader } from './machine-header.ts'
@@ -14,23 +15,23 @@ const noKey = new Uint8Array(0)
 
 const has = (slots: Uint8Array, slot: number): boolean => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
 
-/** Takes the rows of one view in their order. Throws `BadStateError` for an invalid one. */
+/** Consumes the rows of one store view, in order. Throws `BadStateError` on an invalid row. */
 export class FrozenEntries {
-  /** The log clock of the checkpoint, ms. */
+  /** The log clock of the checkpoint, in ms. */
   readonly clock: number
   readonly lastVersion: number
-  /** A bit for each slot that is wanted and served here. Complete, as the next two are, once `hasMetadata`. */
+  /** A bitmap of the requested slots that this shard serves. This field, `count` and `bytes` are final once `hasMetadata` is true. */
   readonly slots: Uint8Array = new Uint8Array(limits.slots / 8)
-  /** How many entries these slots have, with expired ones that are not swept yet. */
+  /** The number of entries in these slots, including expired entries that have not been swept yet. */
   count = 0
   bytes = 0
-  /** All rows have passed that come ahead of entries and say something about them. */
+  /** True once all ownership and slot rows, which precede the entry rows, have been read. */
   hasMetadata = false
-  /** No more entries follow. */
+  /** True once there are no more entries to read. */
   isDone = false
   readonly #wanted: Uint8Array
 
-  /** `machine` is `Frozen.machine` of the checkpoint that the view shows; `wanted` has a bit for each slot. */
+  /** `machine` is `Frozen.machine` of the checkpoint being read. `wanted` is a bitmap of the slots to copy. */
   constructor(machine: Uint8Array, wanted: Uint8Array) {
     const { clock, lastVersion } = decodeMachineHeader(machine)
     this.clock = clock
@@ -38,7 +39,9 @@ export class FrozenEntries {
     this.#wanted = wanted
   }
 
-  /** Takes the next rows; none at the end of the view. Returns the entries among them that belong to the copy, as views of their rows. */
+  /**
+   * Consumes the next batch of rows. An empty batch marks the end. Returns the entries to be copied, whose values are views of the rows.
+   */
   take(rows: readonly CheckpointRow[]): CopiedEntry[] {
     const entries: CopiedEntry[] = []
     for (const row of rows) {
@@ -54,8 +57,8 @@ export class FrozenEntries {
   }
 
   /**
-   * Returns where the view should go on behind this row, the last one that was taken: sessions, and slots that are not copied, need not be
-   * read. Null if it just goes on. Ends the copy if no slot is left.
+   * Given the last row consumed, returns the position to seek to in order to skip sessions and slots that are not being copied. Returns
+   * null if no seek is needed. Sets `isDone` if no slots remain.
    */
   nextSeek({ kind, slot }: RowPosition): RowPosition | null {
     if (this.isDone || !this.hasMetadata || (kind === rowKind.entry && has(this.slots, slot))) return null
@@ -82,7 +85,7 @@ export class FrozenEntries {
 
   #add({ key, value: row }: CheckpointRow, entries: CopiedEntry[]): void {
     const { value, version, deadline, pinned } = viewEntryRow(row)
-    // It is absent for everybody at this clock, whether it has been swept or not.
+    // Skip entries that had expired at the time of the checkpoint, even if they were not swept yet.
     if (deadline !== 0 && deadline <= this.clock) return
     entries.push({ key, value, version, expiresAt: deadline, pinned })
   }

@@ -1,6 +1,6 @@
 /**
- * Hashes to compare replicas, not to withstand attackers: two independent 32-bit lanes of MurmurHash3 (Appleby, public domain). They are
- * combined by sums, so that the order in which a state was built makes no difference (rule 21).
+ * A non-cryptographic hash for comparing replicas: two independent 32-bit lanes of MurmurHash3 (Appleby, public domain). Hashes are
+ * combined by addition, so the result does not depend on the order in which the state was built (rule 21).
  */
 export interface Hash {
   readonly low: number
@@ -46,22 +46,22 @@ export function hashBytes(hash: number, bytes: Uint8Array): number {
   }
   let tail = 0
   for (let at = bytes.length - 1; at >= words << 2; at--) tail = (tail << 8) | (bytes[at] ?? 0)
-  // With the length [1] and [1, 0] have different hashes.
+  // Mix in the length, so that the inputs [1] and [1, 0] hash differently.
   return mixWord(mixWord(lane, tail), bytes.length)
 }
 
-/** Two lanes under way; callers that hash much use the object again. */
+/** The running state of both hash lanes. Callers on hot paths reuse the object. */
 export interface Lanes {
   low: number
   high: number
 }
 
-/** Adds bytes to both lanes in one pass; the result is that of `hashBytes`. */
+/** Adds bytes to both lanes in one pass. Equivalent to calling `hashBytes` on each lane. */
 export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
   hashRangeInto(lanes, bytes, 0, bytes.length)
 }
 
-/** As `hashBytesInto`, for bytes[at..at + length). */
+/** Like `hashBytesInto`, but for bytes[at..at + length). */
 export function hashRangeInto(lanes: Lanes, bytes: Uint8Array, at: number, length: number): void {
   let { low, high } = lanes
   const end = at + length
@@ -83,7 +83,7 @@ export function hashRangeInto(lanes: Lanes, bytes: Uint8Array, at: number, lengt
   lanes.high = mix(mix(high, last), size)
 }
 
-/** As `hashRangeInto`, and copies the bytes in the same pass. */
+/** Like `hashRangeInto`, but also copies the bytes in the same pass. */
 export function copyAndHashInto(
   lanes: Lanes,
   from: DataView,
@@ -126,7 +126,7 @@ export function hashNumber(hash: number, value: number): number {
   return mixWord(mixWord(hash, value >>> 0), Math.floor(value / 0x1_0000_0000) | 0)
 }
 
-/** Ends a lane: every input bit influences every output bit. */
+/** Finalizes a lane, so that every input bit affects every output bit. */
 export function finishHash(hash: number): number {
   let lane = hash
   lane = Math.imul(lane ^ (lane >>> 16), 0x85ebca6b)
@@ -154,7 +154,7 @@ function mixWord(hash: number, word: number): number {
   return mix(hash, scramble(word))
 }
 
-/** Returns the part of mixing in a word that does not depend on the lane. */
+/** The first step of mixing in a word. The result is the same for both lanes. */
 function scramble(word: number): number {
   const product = Math.imul(word, 0xcc9e2d51)
   return Math.imul((product << 15) | (product >>> 17), 0x1b873593)

@@ -1,4 +1,4 @@
-// What a checkpoint keeps of a shard besides its rows. It repeats the totals of the rows, so that a missing row is noticed.
+// The header that a checkpoint stores alongside a shard's rows. It repeats the totals of the rows, so that a missing row is detected.
 import { BadStateError } from './rows/bad-state-error.ts'
 import type { Hash } from './hash.ts'
 import { rowReader } from './rows/row-reader.ts'
@@ -6,7 +6,7 @@ import { rowWriter } from './rows/row-writer.ts'
 
 export interface MachineHeader {
   readonly group: number
-  /** The log clock, ms. */
+  /** The log clock, in ms. */
   readonly clock: number
   readonly lastVersion: number
   readonly sessions: number
@@ -15,14 +15,14 @@ export interface MachineHeader {
   readonly entryBytes: number
   readonly slotHash: Hash
   readonly sessionHash: Hash
-  /** The mark of near caches (`ShardState.isTracked`). */
+  /** Whether near caches may hold keys of this shard (`ShardState.isTracked`). */
   readonly isTracked: boolean
   readonly isWatched: boolean
 }
 
 /**
- * All formats have the same fields, and say which of the shard's two bits are set: none (the format that every release reads), the mark,
- * `isWatched`, both. No flipped bit turns one of them into another.
+ * All formats have the same fields. The format number encodes which of the shard's two flags are set: neither (readable by every release),
+ * `isTracked`, `isWatched`, or both. The numbers are chosen so that a single bit flip never yields another valid format.
  */
 const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7]
 const TRACKED = 1

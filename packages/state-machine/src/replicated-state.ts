@@ -1,6 +1,6 @@
 import type { Answer, MoveStep } from '@quorate/protocol'
 
-/** A committed log entry as apply sees it. */
+/** A committed log entry, as passed to `apply`. */
 export interface AppliedEntry {
   readonly index: number
   readonly term: number
@@ -9,109 +9,115 @@ export interface AppliedEntry {
   readonly payload: Uint8Array
 }
 
-/** A row as the store sees it; the state machine owns kinds and encodings. */
+/** Identifies a row in the store. The state machine defines the row kinds and their encodings. */
 export interface RowKey {
   readonly kind: number
   readonly slot: number
   readonly key: Uint8Array
 }
 
-/** Rows that have to be read in order, as their keys are not known. */
+/** A range scan of the store, for rows whose keys are not known in advance. */
 export interface RowScan extends RowKey {
-  /** Rows of `kind` and `slot` at or above `key`, the first `limit` of them. */
+  /** The maximum number of rows to read. The scan covers the rows of `kind` and `slot`, starting at `key`. */
   readonly limit: number
   /**
-   * Takes the rows: all that there are, or `limit`. Ignores them if something happened meanwhile that could have changed them; the caller
-   * then asks again. Throws `BadStateError` for an invalid row.
+   * Receives the scanned rows: `limit` rows, or fewer at the end of the range. The rows are ignored if they may have become stale during
+   * the scan, in which case the caller must request a new scan. Throws `BadStateError` on an invalid row.
    */
   complete(rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): void
 }
 
-/** An entry that the system removed, not a client: the reason for a later miss (docs/internals/time.md, "Eviction"). */
+/** Records that the system, rather than a client, removed an entry, which explains a later miss (docs/internals/time.md, "Eviction"). */
 export interface Removal {
-  /** `expired`: its deadline had come. `evicted`: the shard's leader chose it to make room. */
+  /** `expired`: the entry reached its deadline. `evicted`: the shard's leader removed it to free space. */
   readonly cause: 'expired' | 'evicted'
   /** The epoch of the key's slot. */
   readonly slotEpoch: number
-  /** The version of the removal. */
+  /** The version assigned to the removal itself. */
   readonly version: number
-  /** The version of the removed entry, and below its deadline in ms of the log clock; 0 = none. */
+  /** The version that the removed entry had. `deadline` is that entry's expiry time on the log clock in ms, or 0 for no expiry. */
   readonly removedVersion: number
   readonly deadline: number
   readonly key: Uint8Array
 }
 
-/** What a key holds. A placeholder of `getOrSet` is an entry, but users see a miss. */
+/** The kind of content stored under a key. A `getOrSet` placeholder is stored as an entry, but appears to users as a miss. */
 export type EntryContent = 'nothing' | 'placeholder' | 'value'
 
-/** A change of one entry. Rows that a move copies or purges are no changes. `key` and `value` may be views of the log entry. */
+/**
+ * A change to one entry. Rows that a slot move copies or purges are not reported as changes. `key` and `value` may be views of the log
+ * entry's payload.
+ */
 export interface EntryChange {
-  /** `counted`: by `incr`. `redated`: only the deadline has changed. */
+  /** `counted`: the value was changed by `incr`. `redated`: only the deadline changed. */
   readonly kind: 'set' | 'counted' | 'redated' | 'deleted' | 'expired' | 'evicted'
   readonly key: Uint8Array
   readonly slot: number
   readonly version: number
   /** The tagged value that the key has now; null if it has none. */
   readonly value: Uint8Array | null
-  /** Log time, ms; 0 = none. */
+  /** The expiry time on the log clock in ms, or 0 for no expiry. */
   readonly deadline: number
-  /** An entry that had expired counts until it is removed: a write that replaces it is the last that is heard of it. */
+  /**
+   * The key's previous content, even if it had expired but was not swept yet. If a write replaces such an entry, no separate expiry is
+   * reported.
+   */
   readonly before: EntryContent
   readonly after: EntryContent
   readonly deadlineBefore: number
-  /** The change before this one belongs to the same `transact`. */
+  /** True if this change belongs to the same `transact` as the previous change. */
   readonly joinsPrevious: boolean
 }
 
-/** A step of a move, or the founding of the shard. */
+/** A change of slot ownership: a step of a slot move, or the shard's bootstrap (`found`). */
 export interface SlotChange {
   readonly step: MoveStep | 'found'
   readonly move: number
-  /** Slots that the step has made the shard serve, and stop serving. Both are empty for `found`. */
+  /** The slots that the shard started serving (`opened`) and stopped serving (`closed`) in this step. Both are empty for `found`. */
   readonly opened: readonly number[]
   readonly closed: readonly number[]
-  /** For `accept`: the source's version counter when it had frozen the slots. */
+  /** For an `accept` step, the source shard's version counter at the time it froze the slots. */
   readonly sourceVersion: number
 }
 
 export interface RowChange extends RowKey {
-  /** null deletes. */
+  /** Null deletes the row. */
   readonly value: Uint8Array | null
 }
 
-/** What a checkpoint writes: the rows changed since the last one, and the head that belongs to them. */
+/** The data that a checkpoint writes: the rows changed since the previous checkpoint, and the matching header. */
 export interface Frozen {
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** Clock, lastVersion, hashes and counters: encoded, with a format number. */
+  /** The encoded header: a format number, the clock, `lastVersion`, hashes and counters. */
   readonly machine: Uint8Array
   readonly changes: Iterable<RowChange>
   readonly changeCount: number
 }
 
 /**
- * The replicated state of one group: deterministic, synchronous, without a disk. For each log entry the host calls `prefetch`, reads the
- * rows that it names from the store, and calls `apply`. If `scan` is set after `prefetch`, the host carries out that scan and calls
- * `prefetch` once more. Shards and the meta group implement this interface.
+ * The replicated state of one Raft group. It is deterministic and synchronous, and does no disk I/O. For each log entry, the host calls
+ * `prefetch`, reads the requested rows from the store, and calls `apply`. If `scan` is set after `prefetch`, the host runs that scan and
+ * calls `prefetch` again. Shards and the meta group implement this interface.
  */
 export interface ReplicatedState {
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** The log clock, ms (docs/internals/time.md). */
+  /** The log clock, in ms (docs/internals/time.md). */
   readonly clock: number
   readonly lastVersion: number
   /**
-   * Returns the rows that `apply` of this log entry needs and memory does not hold, each once. Changes no state. The payload must stay
-   * unchanged until `apply`.
+   * Returns the keys of the rows that must be fetched before this log entry can be applied, without duplicates. Does not change the state.
+   * The payload must stay unmodified until `apply`.
    */
   prefetch(entry: AppliedEntry): readonly RowKey[]
-  /** The scan that the newest `prefetch` needs before it can name its rows; null almost always. */
+  /** A scan that must run before the latest `prefetch` can determine which rows it needs. Almost always null. */
   readonly scan: RowScan | null
   /**
-   * Applies the log entry after `appliedIndex`. `rows` are the values of `prefetch`'s keys in order (undefined = no row). Returns, for
-   * each section of the payload in order, the answers to its commands in order. A bad command is no error, but gets a verdict. If `apply`
-   * throws, an invariant is broken: that stops this replica, never the node. With `needsAnswers` false (default true) the answers are not
-   * read, and need not be made. With `reportsChanges` (default false) a shard lists its `changes`.
+   * Applies the log entry that follows `appliedIndex`. `rows` holds the value for each key that `prefetch` returned, in order (undefined =
+   * no row). Returns one array of answers per payload section, in command order. An invalid command is refused and does not throw. An
+   * exception means that an invariant is broken, and stops this replica but never the node. If `needsAnswers` is false (default true), the
+   * caller ignores the answers, so they need not be built. If `reportsChanges` is true (default false), a shard fills in its `changes`.
    */
   apply(
     entry: AppliedEntry,
@@ -119,9 +125,9 @@ export interface ReplicatedState {
     needsAnswers?: boolean,
     reportsChanges?: boolean,
   ): readonly (readonly Answer[])[]
-  /** Bytes of changed entries in memory, active and frozen. The host pauses apply at its limit. */
+  /** The total size of the active and frozen overlays. The host pauses applying log entries when this size reaches its limit. */
   readonly overlayBytes: number
-  /** Freezes the overlay for a checkpoint. At most one is frozen; it stays readable until `release`. */
+  /** Freezes the overlay for a checkpoint. Only one overlay can be frozen at a time, and it stays readable until `release`. */
   freeze(): Frozen
   /** Drops the frozen overlay, which is durable in the store now. Its rows may stay in memory as hot entries. */
   release(): void

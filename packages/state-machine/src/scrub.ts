@@ -1,5 +1,6 @@
-// Checks one frozen generation of a shard's rows against itself, page by page, as LevelDB is not trusted (docs/internals/storage.md). A
-// checkpoint writes head, slot rows, sessions and entries in one atomic batch, so they must agree at any moment.
+// Checks a frozen view of a shard's rows for internal consistency, page by page, because LevelDB is not trusted
+// (docs/internals/storage.md). A checkpoint writes the header, slot rows, sessions and entries in one atomic batch, so they must always
+// agree.
 import { slotOf } from '@quorate/protocol'
 import { assert } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
@@ -15,20 +16,21 @@ import type { CheckpointRow } from './shard-state.ts'
 import { decodeContentRow, hashContent, noContent, type SlotContent } from './slots/slot-content.ts'
 import { SlotOwnership } from './slots/slot-ownership.ts'
 
-/** Takes every row of one snapshot of one generation. Its memory grows with the slots, not with the entries. */
+/** Consumes all rows of one store snapshot. Its memory use grows with the number of slots, not the number of entries. */
 export interface Scrub {
   /**
-   * Takes the next rows in (kind, slot, key) order. Returns in words what differs so far, or null; after a difference further rows change
-   * nothing.
+   * Checks the next rows, in (kind, slot, key) order. Returns a description of the first inconsistency found so far, or null. Rows after an
+   * inconsistency are ignored.
    */
   rows(page: Iterable<CheckpointRow>): string | null
-  /** Returns after the last row what differs; null if everything agrees. */
+  /** Call after the last row. Returns a description of the first inconsistency, or null if the rows are consistent. */
   finish(): string | null
 }
 
 /**
- * Creates a scrub. `machine` is `Frozen.machine` of exactly the checkpoint that the snapshot shows. It also shows the lack of rows that
- * no other row counts (a session, a slot without entries); with null the rows are only compared with each other.
+ * Creates a scrub. `machine` must be `Frozen.machine` of the exact checkpoint that the snapshot contains. This header reveals missing rows
+ * that no other row accounts for, such as a session or a slot without entries. If `machine` is null, the rows are only compared with each
+ * other.
  */
 export function createScrub(group: number, machine: Uint8Array | null = null): Scrub {
   return new ShardScrub(group, machine)
@@ -37,11 +39,11 @@ export function createScrub(group: number, machine: Uint8Array | null = null): S
 class ShardScrub implements Scrub {
   readonly #group: number
   readonly #machine: Uint8Array | null
-  /** The ownership row comes first, so that ownership is known when the slots pass. */
+  /** The ownership row sorts first, so ownership is known by the time the slot rows are checked. */
   readonly #ownership: SlotOwnership = new SlotOwnership()
-  /** Contents of slot rows that were not compared with entries yet. */
+  /** The totals declared by slot rows that have not been compared with their entries yet. */
   readonly #declared = new Map<number, SlotContent>()
-  /** Totals of the rows, as a head has them. */
+  /** Running totals of the rows, for comparison with the checkpoint header. */
   readonly #totals = {
     sessions: 0,
     answerBytes: 0,
@@ -50,9 +52,9 @@ class ShardScrub implements Scrub {
     slotHash: emptySum(),
     sessionHash: emptySum(),
   }
-  /** Sums over keys and their deadlines: from the entries, and from the index. */
+  /** Hash sums of all (deadline, key) pairs, computed separately from the entries and from the deadline index. The two sums must match. */
   readonly #deadlines = { ofEntries: emptySum(), ofIndex: emptySum() }
-  /** The slot whose entries are passing, with their totals so far. */
+  /** The running totals of the slot whose entries are being read. */
   #counted: SlotContent | null = null
   #previous: CheckpointRow | null = null
   #found: string | null = null
@@ -159,7 +161,7 @@ class ShardScrub implements Scrub {
     addHash(this.#deadlines.ofIndex, hashOf([], [key]))
   }
 
-  /** Ends the slot that was passing: entries come in the order of their slots. */
+  /** Compares the current slot's totals with its slot row. Entries are sorted by slot, so the totals are final once another slot begins. */
   #endSlot(): void {
     const counted = this.#counted
     this.#counted = null
@@ -173,7 +175,7 @@ class ShardScrub implements Scrub {
 
   #compareHead(machine: Uint8Array): void {
     const { clock, lastVersion, isTracked, isWatched } = decodeMachineHeader(machine)
-    // Each head has one encoding, so equal bytes are equal heads.
+    // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader({
       group: this.#group,
       clock,

@@ -2,7 +2,10 @@
 
 /** Each counter appears in the node's status and needs a metric. */
 export interface ShardCounts {
-  /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
+  /**
+   * Keys that reads found on this replica. Like `misses`, `evictions` and `expiries`, it restarts when state is loaded or a snapshot
+   * installed.
+   */
   hits: number
   /** Keys that reads did not find. */
   misses: number

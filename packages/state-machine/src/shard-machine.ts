@@ -1,4 +1,4 @@
-// The replicated state machine of a shard: `ReplicatedState` and reads, over the tables in the folders beside this file.
+// The replicated state machine of a shard. It implements `ReplicatedState` and reads on top of the tables in this package's subfolders.
 import type { Answer, ScanSection, SlotDigest, Victim } from '@quorate/protocol'
 import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
@@ -43,7 +43,7 @@ import { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import { SlotTable } from './slots/slot-table.ts'
 
-/** 64 MiB: the memory for clean entries of a shard, if its host says nothing else. */
+/** 64 MiB, the default size of a shard's in-memory cache of clean entries. */
 export const HOT_BYTES_MAX = 67_108_864
 
 const noSeed = { low: 0, high: 0 }
@@ -68,17 +68,17 @@ export class ShardMachine implements ShardState {
   #isWatched = false
   readonly #cursor: CommandCursor = new CommandCursor()
   readonly #keys: LookedUpKeys = new LookedUpKeys()
-  /** The newest prefetch, and the applied index at that moment. */
+  /** The result of the latest `prefetch`, and the applied index at which it was computed. */
   #prepared: { readonly entry: PreparedEntry; readonly at: number } | null = null
   #scan: RowScan | null = null
   #removals: readonly Removal[] = []
   #lockChanges: readonly LockChange[] = []
   #changes = noChanges
   #slotChange: SlotChange | null = null
-  /** The number of freezes, and below of releases; they differ by one while something is frozen. */
+  /** `#freezes` is one more than `#releases` while a checkpoint is in progress. Otherwise the two counters are equal. */
   #freezes = 0
   #releases = 0
-  /** An apply did not finish: the state in memory is between two log entries and must not get into a checkpoint (E8). */
+  /** True if an `apply` did not finish. The in-memory state then contains a partly applied log entry and must not be checkpointed (E8). */
   #broken = false
 
   constructor(group: number, options: ShardStateOptions) {
@@ -214,13 +214,13 @@ export class ShardMachine implements ShardState {
   }
 
   prefetch(entry: AppliedEntry): readonly RowKey[] {
-    // The result of an older prefetch is not needed any more, and its entries may be evicted.
+    // Discard the result of any earlier prefetch, and allow its entries to be evicted from memory again.
     this.#prepared = null
     this.#known.hot.unpin()
     const prepared = this.#prepare(entry)
     this.#scan = prepared.scan
     this.#prepared = { entry: prepared, at: this.#appliedIndex }
-    // Apply must find everything that this prefetch has found.
+    // Suspend cache eviction, because `apply` relies on every entry that this prefetch found in memory.
     this.#known.hot.pin()
     return missingRows(prepared)
   }
@@ -307,12 +307,12 @@ export class ShardMachine implements ShardState {
     const wanted = prepared.missing.length
     if (prepared.scan !== null) failInvariant(`entry ${entry.index}: applied without its scan`)
     if (rowCount !== wanted) failInvariant(`entry ${entry.index}: expected ${wanted} rows, got ${rowCount}`)
-    // The rows of an older prefetch may have the right number, but other keys.
+    // Rows from a different prefetch could match in number but belong to other keys.
     if (!matches && wanted > 0) failInvariant(`entry ${entry.index}: applied without its prefetch`)
     return prepared
   }
 
-  /** Drops references, so that a log entry keeps no payload and no table alive. */
+  /** Drops the references used while applying a log entry, so that its payload and old tables can be garbage collected. */
   #dropReferences(): void {
     this.#cursor.attach()
     this.#keys.end()
@@ -403,7 +403,7 @@ export class ShardMachine implements ShardState {
   stateHash(): string {
     const slots = this.#slots.hash()
     const sessions = this.#sessions.hash()
-    // Without the mark the hash is that of releases that know no mark.
+    // The flags are hashed only when set, so that the hash otherwise matches that of older releases without the flags.
     const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isTracked ? [1] : [])]
     if (this.#isWatched) numbers.push(2)
     return hashToHex(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
@@ -426,7 +426,7 @@ export class ShardMachine implements ShardState {
     }
   }
 
-  /** Takes over a checkpoint. Only for a new machine. */
+  /** Loads the state from a checkpoint. Must be called only on a new instance. */
   restore(checkpoint: ShardCheckpoint): void {
     const head = decodeMachineHeader(checkpoint.machine)
     const sessionRows: CheckpointRow[] = []
@@ -447,7 +447,7 @@ export class ShardMachine implements ShardState {
     this.#lastVersion = head.lastVersion
     this.#isTracked = head.isTracked
     this.#isWatched = head.isWatched
-    // Each head has one encoding, so equal bytes are equal heads.
+    // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {
       throw new BadStateError(

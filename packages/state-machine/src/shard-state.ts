@@ -13,108 +13,115 @@ import type { ShardCounts } from './shard-counts.ts'
 export interface ShardState extends ReplicatedState {
   readonly group: number
   readonly stats: ShardStats
-  /** The version of the newest change. Each change of an entry takes the next one; a slot that comes from another shard may raise it. */
-  readonly lastVersion: number
-  /** Encoded bytes of all stored answers: at `limits.storedAnswersBytesPerShard` the leader admits no more writes. */
-  readonly storedAnswerBytes: number
-  /** When the first entry expires, ms; null if none does; `unknown` until `lookAhead` is carried out. */
-  readonly earliestDeadline: number | null | 'unknown'
-  /** Returns the scan that reveals `earliestDeadline`; null if that is known. */
-  lookAhead(): RowScan | null
-  /** Entries that the newest `apply` removed by itself, in order. */
-  readonly removals: readonly Removal[]
-  /** Locks that the newest `apply` made, changed or removed, in order, also in slots that are not served. */
-  readonly lockChanges: readonly LockChange[]
-  /** Grows whenever slots begin or cease to be served here. No part of the replicated state. */
-  readonly slotSteps: number
-  /** Returns the slots that hold pinned entries, whatever their state, ascending. */
-  pinnedSlots(): readonly number[]
-  /** All changes of the newest `apply`, in the order of versions, if it was asked to report them. Copy what you keep. */
-  readonly changes: readonly EntryChange[]
-  /** What the newest `apply` did to the slots; null if it had no such section. */
-  readonly slotChange: SlotChange | null
   /**
-   * Counts since this object was made, which are no part of the replicated state: keys that reads found and did not find, entries that
-   * `evict` and `sweep` removed.
+   * The version of the latest change. Each change to an entry increments it, and a slot arriving from another shard may raise it further.
    */
+  readonly lastVersion: number
+  /**
+   * The total encoded size of all stored answers. The leader stops admitting writes when it reaches `limits.storedAnswersBytesPerShard`.
+   */
+  readonly storedAnswerBytes: number
+  /** When the next entry expires, in ms. Null if no entry has a deadline, or `unknown` until the scan from `lookAhead` has run. */
+  readonly earliestDeadline: number | null | 'unknown'
+  /** Returns the store scan needed to determine `earliestDeadline`, or null if the deadline is already known. */
+  lookAhead(): RowScan | null
+  /** The entries that the latest `apply` expired or evicted, in order. */
+  readonly removals: readonly Removal[]
+  /** The locks that the latest `apply` created, changed or removed, in order. Includes locks in slots that are not served. */
+  readonly lockChanges: readonly LockChange[]
+  /** Increases whenever this shard starts or stops serving slots. Not part of the replicated state. */
+  readonly slotSteps: number
+  /** Returns the slots that hold pinned entries, in ascending order, whether or not they are served. */
+  pinnedSlots(): readonly number[]
+  /** All changes made by the latest `apply`, in version order, if `reportsChanges` was set. Copy any keys or values that you keep. */
+  readonly changes: readonly EntryChange[]
+  /** The change of slot ownership made by the latest `apply`, or null if there was no such change. */
+  readonly slotChange: SlotChange | null
+  /** Counters of read hits, read misses, evictions and expiries since this object was created. Not part of the replicated state. */
   readonly counts: Readonly<ShardCounts>
   /**
-   * Returns entries in memory to evict, worth about `bytes`, at most `count`. Each call looks at a limited number of entries, so it may
-   * return fewer, or none many times. Null if it has looked at all of them, and none can go.
+   * Chooses up to `count` in-memory entries to evict, totalling about `bytes`. Each call examines a limited number of entries, so it may
+   * return fewer, and many calls in a row may return an empty list. Returns null once all entries have been examined and none is evictable.
    */
   chooseVictims(bytes: number, count: number): readonly Victim[] | null
-  /** Bytes of clean entries in memory, which the store holds, too. */
+  /** The total size of the clean entries cached in memory. Clean entries are also in the store. */
   readonly hotBytes: number
   /**
-   * Drops clean entries from memory for a millisecond, as `hotBytesMax` has become lower. Returns true if it did: there may be more.
+   * Spends about 1 ms dropping clean entries from memory after `hotBytesMax` has been lowered. Returns true if it dropped any, in which
+   * case it should be called again.
    */
   shrinkCache(): boolean
-  /** Returns a scan of the store that finds victims unknown to memory: the next ones in (slot, key) order, round and round. */
+  /**
+   * Returns a store scan that finds eviction victims that are not in memory. Successive scans cycle through the store in (slot, key) order.
+   */
   scanCold(): ColdScan | null
   /**
-   * Reads up to 1,000 keys at log time `t` (ms), in order. Returns the answers, the rows that the store must provide, or that the log
-   * clock has to reach `t` first. An answer is a hit, a miss (`entry`, `absent`) or refused `MOVED`, with its position (slot epoch,
-   * lastVersion, t). That `t` is never below the log clock: the answer shows what has not expired at `t`.
+   * Starts reading up to 1,000 keys at log time `t` (in ms). Returns the answers in the order of `keys`, a request for rows from the store,
+   * or a request to advance the log clock to `t` first. Each answer is a hit (`entry`), a miss (`absent`) or a `MOVED` refusal, and has a
+   * position (slot epoch, lastVersion, t). The position's `t` is never below the log clock, and is the time at which expiry was evaluated.
    */
   beginRead(keys: readonly Uint8Array[], t: number): ReadStep
   /**
-   * Continues with the values of the step's rows in order (undefined = no row). Returns the answers, or asks again if something happened
-   * meanwhile that could change them (rule 27). Throws `BadStateError` for an invalid row.
+   * Continues a read with the fetched rows, in request order (undefined = no row). Returns the answers, or requests the rows again if they
+   * may have become stale (rule 27). Throws `BadStateError` on an invalid row.
    */
   completeRead(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep
   /**
-   * Begins the next page of a scan at log time `t` (ms): `page`, or refused `MOVED` if the first of its slots is not served here. A page
-   * ends before any other slot that is not.
+   * Starts reading the next page of a scan at log time `t` (in ms). The answer is a `page`, or a `MOVED` refusal if this shard does not
+   * serve the first slot. If a later slot is not served, the page ends before that slot.
    */
   beginScan(section: ScanSection, t: number): ScanStep
-  /** Returns the page, or asks again (rule 27). Throws `BadStateError` for an invalid row. */
+  /** Returns the page, or requests the rows again if they may have become stale (rule 27). Throws `BadStateError` on an invalid row. */
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep
-  /** Returns who owns a slot, as this shard's log has it up to `appliedIndex`. */
+  /** Returns the slot's ownership state according to this shard's log, as of `appliedIndex`. */
   slotOwner(slot: number): SlotOwner
-  /** What a slot holds, whatever its state: its seal, and `bytes` as in `stats`. */
+  /** Returns the digest and size of a slot's entries, whether or not the slot is served. `bytes` is computed as in `stats`. */
   slotContent(slot: number): SlotDigest & { readonly bytes: number }
-  /** The mark of near caches: a leader up to `appliedIndex` may have let clients remember keys (docs/internals/near-cache.md). */
+  /** True if, as of `appliedIndex`, a leader may have allowed clients to keep keys in their near caches (docs/internals/near-cache.md). */
   readonly isTracked: boolean
-  /** Somebody watches the shard, or did lately, so its replicas keep their recent changes (docs/internals/watch.md). */
+  /**
+   * True if a client is watching the shard or did so recently, in which case the replicas retain their recent changes
+   * (docs/internals/watch.md).
+   */
   readonly isWatched: boolean
-  /** How many slots are `gone`: other shards have them, or are about to, and their rows are still here. */
+  /** The number of slots in state `gone`. Other shards own these slots or soon will, but this shard has not purged their rows yet. */
   readonly goneSlots: number
-  /** Returns all slots that have left, or come, together with this one, ascending. */
+  /** Returns all slots that left or arrived together with `slot`, in ascending order. */
   slotsWithSameOwner(slot: number): readonly number[]
-  /** Returns all slots in this state, ascending. */
+  /** Returns all slots in the given state, in ascending order. */
   slotsIn(state: SlotState): readonly number[]
-  /** Begins the next page of a copy of slots, whatever their state. */
+  /** Starts reading the next page of a slot copy, whether or not the slots are served. */
   beginCopy(request: CopyRequest): CopyStep
-  /** Returns the page, or asks again (rule 27). Throws `BadStateError` for an invalid row. */
+  /** Returns the page, or requests the rows again if they may have become stale (rule 27). Throws `BadStateError` on an invalid row. */
   completeCopy(ticket: CopyTicket, walked: WalkedEntries): CopyStep
 }
 
 export interface ShardStats {
-  /** Slots in state `owned`. */
+  /** The number of slots in state `owned`. */
   readonly slots: number
-  /** Entries in slots that are served. */
+  /** The number of entries in served slots. */
   readonly keys: number
-  /** Key + value + ENTRY_OVERHEAD_BYTES, summed over these entries. */
+  /** The total size of the entries in served slots, each counted as key + value + ENTRY_OVERHEAD_BYTES. */
   readonly bytes: number
   /** The part of `bytes` that was written with `evict: false`. */
   readonly pinnedBytes: number
-  /** As `bytes`, in slots that are not served: on their way to this shard, or away from it. */
+  /** Like `bytes`, but for slots that are not served because they are moving to or from this shard. */
   readonly unservedBytes: number
   readonly sessions: number
 }
 
 export interface ShardStateOptions {
   /**
-   * Bytes of clean entries kept in memory. Default 64 MiB. A function is asked each time; `shrinkCache` follows where it says less than before. No
-   * influence on replicated state.
+   * The size limit of the in-memory cache of clean entries. Default: 64 MiB. A function is called on every use, and the host calls
+   * `shrinkCache` when its result decreases. Does not affect the replicated state.
    */
   readonly hotBytesMax?: number | (() => number)
   /**
-   * A secret of the process, which places keys in memory. Default 0 and 0; a host that lets others choose keys passes a random one. No
-   * influence on replicated state.
+   * The process's secret seed for the in-memory hash tables. Default: all zeros. A host that accepts keys from clients should pass a random
+   * seed. Does not affect the replicated state.
    */
   readonly keySeed?: KeySeed
-  /** Deadlines kept in memory. Default 4096. No influence on replicated state. */
+  /** The number of deadlines kept in memory. Default: 4096. Does not affect the replicated state. */
   readonly deadlineWindow?: number
 }
 

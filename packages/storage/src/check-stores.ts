@@ -1,8 +1,8 @@
-// Compares what the log and the state store say of each other (docs/internals/storage.md, "Recovery" and "The state store").
+// Cross-checks the log against the state store (docs/internals/storage.md, "Recovery" and "The state store").
 import type { RecoveredLog } from './log/recover.ts'
 import type { ReplicaHead, StateStore } from './state/state-store.ts'
 
-/** Condemns every replica that lost something in one of the two stores. */
+/** Quarantines every replica that has lost data in either the log or the state store. */
 export function checkAgainstStore(
   { table }: RecoveredLog,
   store: StateStore,
@@ -22,7 +22,8 @@ export function checkAgainstStore(
     const replica = table.get(group)
     if (replica !== undefined) table.quarantine(replica, 'rows of the state store fail their checksum')
   }
-  // A head is written only after the synced record that creates its replica, and tombstones outlive heads.
+  // The log must know every replica that has a checkpoint head: a head is written only after the record that creates its replica is synced,
+  // and a removed replica's tombstone outlives its head.
   for (const head of heads) {
     const known = table.get(head.group)
     if (known === undefined || known.incarnation < head.incarnation) {

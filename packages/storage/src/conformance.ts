@@ -1,3 +1,3 @@
-// Conformance suites of this package's ports; imported by tests only.
+// Conformance test suites for this package's interfaces. Only tests import this file.
 export { stateStoreConformance } from './state/conformance/suite.ts'
 export type { CreateStateStoreWorld, StateStoreWorld } from './state/conformance/world.ts'

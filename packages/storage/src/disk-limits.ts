@@ -1,35 +1,43 @@
-// Limits that follow the size of the file system. What is written once no more data is taken (a checkpoint, the merging of LevelDB's tables,
-// segments of the log, the first files of a restart) has to fit into what is kept free, also on a small disk.
+// Limits that scale with the size of the file system. A node that has stopped accepting data still writes checkpoints, LevelDB compactions,
+// log segments and the first files after a restart. These writes must fit into the reserved free space, even on a small disk.
 import { LOW_SPACE_BYTES, SEGMENT_BYTES } from './log/limits.ts'
 
 export interface DiskLimits {
-  /** Less than 4 GiB. */
+  /** True if the file system is smaller than 4 GiB. */
   readonly isSmall: boolean
-  /** With less free space a node refuses what needs space: 1 GiB, or of a smaller disk a quarter and up to 32 MiB. */
+  /**
+   * Below this much free space, a node refuses work that needs space. It is 1 GiB, or on a small disk a quarter of the disk plus up to 32
+   * MiB.
+   */
   readonly lowBytes: number
-  /** Most bytes of a segment of the log. No limit from 4 GiB on, as for the next two. */
+  /** The maximum size of a log segment. This limit and the next two are infinite on disks of 4 GiB or more. */
   readonly segmentBytesMax: number
-  /** Most bytes of log that are kept behind checkpoints for slow followers. */
+  /** The maximum amount of already checkpointed log that is retained for slow followers. */
   readonly retainBytesMax: number
-  /** A checkpoint begins after so many bytes of log at the latest, as the log is not deleted before. */
+  /** A checkpoint is forced after this many bytes of log, because the log cannot be deleted until it is checkpointed. */
   readonly checkpointLogBytesMax: number
-  /** Most bytes of changed entries that wait for a checkpoint. It writes them twice: to LevelDB's log, and to a table. */
+  /**
+   * The maximum size of the changed entries awaiting a checkpoint. A checkpoint writes them twice: to LevelDB's log and to a table file.
+   */
   readonly dirtyBytesMax: number
-  /** The size of LevelDB's files, as a part of the usual one: merging tables takes the space of a dozen. */
+  /** Scales LevelDB's file size relative to the default, because a compaction needs space for about a dozen files. */
   readonly tableScale: number
 }
 
-/** Four gibibytes. */
+/** 4 GiB, the size from which a disk is considered large. */
 const LARGE_BYTES = 4 * LOW_SPACE_BYTES
 const SEGMENTS = LARGE_BYTES / SEGMENT_BYTES
 const RETAINED_SEGMENTS = 2
-/** A small disk has less to spare: LevelDB merges at least 10 MiB at once, however small its tables are. */
+/**
+ * The limit on changed entries, in log segments. A small disk has less space to spare, because LevelDB compacts at least 10 MiB at once,
+ * however small its tables are.
+ */
 const DIRTY_SEGMENTS = { large: 4, small: 3 }
-/** What views hold of tables that were replaced: a snapshot that is sent, a pass of the scrubber. */
+/** An allowance for obsolete LevelDB tables that open views keep alive, such as an outgoing snapshot or a scrubber pass. */
 const PINNED_TABLE_BYTES = 32 * 1024 * 1024
-/** A value of the greatest length is longer than a smaller segment. */
+/** A smaller segment could not hold a value of the maximum size. */
 const SMALL_DISK_SEGMENT_BYTES_MIN = 2 * 1024 * 1024
-/** The least size of a file system for a new node: 128 MiB. */
+/** The minimum file system size for a new node: 128 MiB. */
 export const DISK_BYTES_MIN: number = SEGMENTS * SMALL_DISK_SEGMENT_BYTES_MIN
 
 export function diskLimitsFor(totalBytes: number): DiskLimits {

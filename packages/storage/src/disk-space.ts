@@ -1,4 +1,5 @@
-// Refuses work that needs space before the space is missing (rule 15): knows how much is left, and frees the ballast when little is.
+// Monitors free disk space, so that the node can refuse work before the disk is full (rule 15). When space runs very low, deletes the
+// ballast, a file that exists only to reserve space.
 import { createCipheriv } from 'node:crypto'
 import path from 'node:path'
 import type { Clock, Disk, DiskFile } from '@quorate/runtime'
@@ -10,17 +11,17 @@ export interface DiskSpaceMonitorOptions {
   readonly clock: Clock
   readonly directory: string
   readonly ballastBytes: number
-  /** With less free space, work that needs space is refused. */
+  /** Below this much free space, work that needs space is refused. */
   readonly lowBytes: number
 }
 
 const BALLAST = 'ballast'
-/** The ballast while it is being made. If a crash leaves it behind, it is ballast too. */
+/** The ballast file's name while it is being written. A leftover from a crash is also treated as ballast. */
 const UNFINISHED = 'ballast.new'
-/** Enough bytes to recognise a ballast of zeros. */
+/** The number of bytes read to detect a ballast file that contains only zeros. */
 const SAMPLE_BYTES = 4096
 
-/** Deletes the ballast; false if there was none. */
+/** Deletes the ballast file. Returns false if it did not exist. */
 export function releaseBallast(disk: Disk, directory: string): boolean {
   const files = [BALLAST, UNFINISHED]
     .map((name) => path.join(directory, name))
@@ -38,34 +39,34 @@ export class DiskSpaceMonitor {
     this.#options = options
   }
 
-  /** True if space is low. Asks the file system at most once a second. */
+  /** True if free space is low. Queries the file system at most once per second. */
   get isLow(): boolean {
     const now = this.#options.clock.monotonicMs()
     if (now - this.#checkedAt < SPACE_CHECK_MS) return this.#low
     this.#checkedAt = now
     const free = this.#options.disk.freeBytes(this.#options.directory)
     this.#low = free < this.#options.lowBytes
-    // The next checkpoint needs space to free log: the ballast goes while that still helps.
+    // Delete the ballast file before the disk is completely full, because the next checkpoint needs space before any log can be freed.
     if (free < this.#options.ballastBytes) this.release()
     return this.#low
   }
 
-  /** Lets the next `isLow` ask the file system again: there is less space than expected. */
+  /** Makes the next `isLow` query the file system again. Called when there is less space than expected. */
   recheck(): void {
     this.#checkedAt = Number.NEGATIVE_INFINITY
   }
 
-  /** Returns false if a task that has written `bytes` took more than a third of the space that it found. */
+  /** Returns false if a task that has written `bytes` has used more than a third of the space that was free when it started. */
   hasHeadroomAfter(bytes: number): boolean {
     return 2 * bytes <= this.#options.disk.freeBytes(this.#options.directory)
   }
 
-  /** Deletes the ballast at a start if space is short, before anything is written. */
+  /** Deletes the ballast file if space is short. Called at startup, before anything is written. */
   releaseBallastIfLow(): void {
     if (this.#options.disk.freeBytes(this.#options.directory) < this.#options.ballastBytes) this.release()
   }
 
-  /** Deletes the ballast; false if there was none. */
+  /** Marks space as low and deletes the ballast file. Returns false if the file did not exist. */
   release(): boolean {
     this.#low = true
     this.#checkedAt = this.#options.clock.monotonicMs()
@@ -73,8 +74,8 @@ export class DiskSpaceMonitor {
   }
 
   /**
-   * Makes the ballast if there is room for it. Its bytes are zeros encrypted with the directory's id: plain zeros, or the same bytes in
-   * many directories, take no space on file systems that compress (btrfs, ZFS) or share equal blocks.
+   * Creates the ballast file if there is enough space. It is filled with zeros encrypted with the directory's id, because plain zeros or
+   * identical files would take no space on file systems that compress (btrfs, ZFS) or deduplicate blocks.
    */
   async ensureBallast(dirId: Uint8Array): Promise<void> {
     const { disk, directory, lowBytes } = this.#options
@@ -90,7 +91,7 @@ export class DiskSpaceMonitor {
         file.close()
       }
     } catch (error) {
-      // A quota leaves no room for the ballast. Existing files stay.
+      // A disk quota can make the write fail despite free space. Continue without a new ballast file, and keep the existing files.
       if (!isDiskFullError(error)) throw error
       if (disk.exists(unfinished)) disk.unlink(unfinished)
       return
@@ -110,7 +111,7 @@ export class DiskSpaceMonitor {
     await file.datasync()
   }
 
-  /** False for a ballast that was cut short, and for one of zeros, as earlier releases made it. */
+  /** Returns false if the ballast file is truncated, or is filled with zeros as in earlier releases. */
   #isValidBallast(ballast: string): boolean {
     const file = this.#options.disk.open(ballast)
     try {

@@ -1,8 +1,11 @@
-// Names each failure of the disk. A failure that passes, or that is the system's, is never reported as damage, as another process's lock
-// or as a read-only disk: nobody shall delete a good directory because of a message.
+// Classifies disk errors. A transient or system-level failure is never reported as corruption, as another process's lock or as a read-only
+// disk, because a misleading message could make an operator delete a healthy directory.
 import { DiskError, isError, messageOf, systemErrorCode } from '@quorate/runtime'
 
-/** The directory cannot be used as it is: other ids, a newer format, in use, or two parts that disagree. */
+/**
+ * The data directory cannot be used, for example because it has different ids, has a newer format, is in use, or is internally
+ * inconsistent.
+ */
 export class StorageRefusedError extends Error {
   override readonly name = 'StorageRefusedError'
   readonly code:
@@ -20,7 +23,7 @@ export class StorageRefusedError extends Error {
   }
 }
 
-/** Texts of the system's errors in C libraries (glibc, musl, macOS), since LevelDB passes on the text alone. */
+/** Maps the error messages of C libraries (glibc, musl, macOS) to error codes, because LevelDB reports only the message. */
 const CODES: ReadonlyMap<string, string> = new Map([
   ['no space left on device', 'ENOSPC'],
   ['disk quota exceeded', 'EDQUOT'],
@@ -51,7 +54,7 @@ const CODES: ReadonlyMap<string, string> = new Map([
   ['is a directory', 'EISDIR'],
 ])
 
-/** Errors after which a directory cannot be used until somebody changes something around it. */
+/** Errors that make the directory unusable until an operator fixes its environment. */
 const REFUSALS: ReadonlyMap<string, StorageRefusedError['code']> = new Map([
   ['LOCKED', 'IN_USE'],
   ['ENOSPC', 'NO_SPACE'],
@@ -62,13 +65,13 @@ const REFUSALS: ReadonlyMap<string, StorageRefusedError['code']> = new Map([
   ['ENOLCK', 'NO_LOCKS'],
 ])
 
-/** Errors that already carry their advice. */
+/** Errors whose message already includes advice for the operator. */
 const advised = new WeakSet<DiskError>()
 
-/** Errors about the names in a directory, which do not mean that the system cannot serve them. */
+/** Errors caused by a missing or conflicting path, rather than by a failure of the system. */
 const PATH_ERROR_CODES: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EISDIR', 'EEXIST'])
 
-/** Root may have been there: commands of earlier releases left files of root in the directory of a service. */
+/** Commands of earlier releases, when run as root, left root-owned files in the service's data directory. */
 const OWNERSHIP_ADVICE =
   'This user cannot access the file. If root created it, make the service user the owner of the whole data directory (chown -R)'
 
@@ -88,30 +91,34 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['ELOOP', 'The path contains a loop of symbolic links'],
 ])
 
-/** True if the disk is full. A used-up quota counts as well. */
+/** Returns true if the error means that the disk is full or the disk quota is exhausted. */
 export function isDiskFullError(error: unknown): boolean {
   if (error instanceof StorageRefusedError) return isDiskFullError(error.cause)
   const code = failureCode(error)
   return code === 'ENOSPC' || code === 'EDQUOT'
 }
 
-/** Returns the system's code for the failure, also if LevelDB reports it; null if the system did not fail. */
+/** Returns the system error code, including for errors reported through LevelDB. Returns null if this is not a system error. */
 function failureCode(error: unknown): string | null {
   const code = systemErrorCode(error)
   if (!isError(error) || code === null || !code.startsWith('LEVEL_')) return code
-  // The text stands behind the last colon; before it there are paths, which may hold anything.
+  // The system's message follows the last colon. The text before it contains paths, which could contain anything.
   const errno = CODES.get(error.message.slice(error.message.lastIndexOf(': ') + 2).toLowerCase())
   if (code === 'LEVEL_IO_ERROR') return errno ?? code
   if (code !== 'LEVEL_LOCKED') return null
-  // "Already held by process" is LevelDB's own text; the other two are the answers of fcntl(2) when another process has the lock.
+  // An unrecognized message is LevelDB's own "Already held by process". fcntl(2) returns EAGAIN or EACCES if another process holds the
+  // lock.
   if (errno === undefined || errno === 'EAGAIN' || errno === 'EACCES') return 'LOCKED'
   return errno === 'ENOSYS' || errno === 'ENOTSUP' || errno === 'EINVAL' ? 'ENOLCK' : errno
 }
 
-/** Returns the error for the person who starts a node: a refusal, or the system's code with advice. Other errors come back unchanged. */
+/**
+ * Converts a system error into an error for the operator: a `StorageRefusedError`, or a `DiskError` with advice. Other errors are returned
+ * unchanged.
+ */
 export function classifyDiskError(error: unknown, message: string = messageOf(error)): unknown {
   if (error instanceof StorageRefusedError || (error instanceof DiskError && advised.has(error))) return error
-  // A failed sync is an error without a code, so that it is not tried again; people learn why it failed.
+  // A failed sync is wrapped in an error without a code, to prevent retries. Use its cause, so that the operator still sees the reason.
   const code = failureCode(error) ?? (isError(error) ? failureCode(error.cause) : null)
   if (code === null) return error
   const advice = ADVICE.get(code)

@@ -1,5 +1,5 @@
-// `node.json`, the identity of a data directory. It is the first file in the directory, and without it no other file counts: they could
-// belong to another node (A8).
+// `node.json`, the identity of a data directory. It is the first file created in the directory. Without it, no other file is trusted,
+// because the files could belong to another node (A8).
 import zlib from 'node:zlib'
 import type { Disk } from '@quorate/runtime'
 import type { LogPosition } from './log/log.ts'
@@ -7,20 +7,26 @@ import { StorageRefusedError } from './failure.ts'
 import { readSmallFile, replaceFile } from './small-file.ts'
 import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 
-/** The newest format that this program knows. Its fields are those of the first one. */
+/** The newest directory format that this release supports. `node.json` has the same fields in all formats. */
 const FORMAT = Math.max(...directoryFormats)
-/** A new directory stays open to the release before, until its node uses something that needs a higher format. */
+/** A new directory stays readable by the previous release until its node uses a feature that requires a higher format. */
 export const NEW_DIRECTORY_FORMAT = 2
 
-/** The identity, and what else the file holds. */
+/** The contents of `node.json`: the directory's identity and two log positions. */
 export interface NodeFile extends DirectoryIdentity {
-  /** The log was synced up to here when the file was written. A log that cannot be read this far is damaged. 0 if there was none yet. */
+  /** How far the log was synced when this file was written, or 0 if there was no log yet. A log that cannot be read this far is damaged. */
   readonly logPosition: LogPosition
-  /** How far the log could be read at the first start since a process last spoke to peers; null if the last process did. */
+  /**
+   * How far the log was readable at the first startup after the node last communicated with peers. Null if the most recent process
+   * communicated with peers.
+   */
   readonly silentSince: LogPosition | null
 }
 
-/** Reads the file; null if there is none. Throws `StorageRefusedError` `DAMAGED` or `NEWER_FORMAT`: a guess would forget votes. */
+/**
+ * Reads `node.json`, or returns null if it does not exist. Throws `StorageRefusedError` with code `DAMAGED` or `NEWER_FORMAT` instead of
+ * guessing, because a wrong guess could lose Raft votes.
+ */
 export function readNodeFile(disk: Disk, file: string): NodeFile | null {
   const bytes = readSmallFile(disk, file)
   if (bytes === null) return null
@@ -37,13 +43,13 @@ export function readNodeFile(disk: Disk, file: string): NodeFile | null {
   return node
 }
 
-/** Throws a `StorageRefusedError` if the directory is another node's. */
+/** Throws a `StorageRefusedError` if the directory belongs to another node. */
 export function checkNodeName({ name: found }: NodeFile, name: string, directory: string): void {
   if (found !== name)
     throw new StorageRefusedError('WRONG_IDS', `${directory} belongs to node ${found}, not ${name}`)
 }
 
-/** Changes the file, one change after another: two at once would share a temporary file. */
+/** Serializes updates to `node.json`, because concurrent updates would use the same temporary file. */
 export class NodeFileWriter {
   /** The durable content. */
   content: NodeFile
@@ -57,7 +63,7 @@ export class NodeFileWriter {
     this.content = content
   }
 
-  /** Changes a part of the file. The change is durable when the promise resolves. */
+  /** Updates some fields of the file. The update is durable when the promise resolves. */
   change(
     patch: Partial<Pick<NodeFile, 'format' | 'boot' | 'clusterId' | 'logPosition' | 'silentSince'>>,
   ): Promise<void> {

@@ -1,4 +1,4 @@
-// Reads the data directory of a stopped node as a start would find it, and changes no byte in it.
+// Reads a stopped node's data directory the way startup would, but without modifying it.
 import path from 'node:path'
 import { checkAgainstStore } from './check-stores.ts'
 import { classifyDiskError, StorageRefusedError } from './failure.ts'
@@ -17,7 +17,9 @@ export interface InspectedStorage {
 
 type InspectOptions = Pick<StorageOptions, 'disk' | 'directory' | 'name' | 'openStateStore'>
 
-/** Resolves with null for a directory that no node has used. Rejects as `openStorage` does. Nothing stays open. */
+/**
+ * Resolves with null if no node has used the directory. Rejects with the same errors as `openStorage`. Closes all files before it settles.
+ */
 export async function inspectStorage(options: InspectOptions): Promise<InspectedStorage | null> {
   const { disk, directory, name } = options
   try {

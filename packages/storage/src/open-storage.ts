@@ -1,4 +1,4 @@
-// Opens a data directory: docs/internals/storage.md, "Recovery". Data that cannot be trusted is refused or condemned, never shortened.
+// Opens a data directory: docs/internals/storage.md, "Recovery". Data that cannot be trusted is refused or quarantined, never truncated.
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
 import { checkAgainstStore } from './check-stores.ts'
@@ -25,9 +25,9 @@ import type { Storage, StorageOptions } from './storage.ts'
 const DIR_ID_BYTES = 16
 
 /**
- * Locks and opens a data directory, or makes a new one. Everything in the result is durable, so that the node may act on it at once.
- * Rejects with `StorageRefusedError` (or the error of the disk) and leaves nothing open. Smaller losses of the log or the store show as
- * condemned replicas and in `damage`.
+ * Locks and opens a data directory, creating it if necessary. All returned state is durable, so the node may act on it immediately. On
+ * failure, closes everything and rejects with `StorageRefusedError` or the disk's error. A partial loss of the log or the store is reported
+ * through quarantined replicas and `damage` instead.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const segmentBytes = options.segmentBytes ?? SEGMENT_BYTES
@@ -39,7 +39,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   try {
     return await tryToOpen(options, segmentBytes)
   } catch (error) {
-    // The end of a quota shows in no number of free bytes: only the failure tells that the ballast is needed.
+    // If the disk is full, delete the ballast file and retry. An exhausted quota does not show in the free space, so this failure is the
+    // only sign of it.
     if (!isDiskFullError(error) || !releaseBallast(options.disk, options.directory))
       throw classifyDiskError(error)
   }
@@ -48,7 +49,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   })
 }
 
-/** What has to be closed if opening fails half-way. */
+/** The resources to close if opening fails partway. */
 interface Opened {
   guard: DirectoryLock | null
   lock: DiskLock | null
@@ -74,15 +75,15 @@ async function tryToOpen(options: StorageOptions, segmentBytes: number): Promise
 async function open(options: StorageOptions, wantedBytes: number, opened: Opened): Promise<Storage> {
   const { disk, clock, timers, directory } = options
   disk.makeDirectory(directory)
-  // The lock comes before anything in the directory is written or deleted.
+  // Take the lock before writing or deleting anything in the directory.
   const guard = (await options.openStateStore.lockDirectory?.(directory)) ?? null
   opened.guard = guard
-  // The size of the disk counts, and not what is free: a large disk that is full is no small one.
+  // Use the disk's total size rather than its free space, so that a large but full disk does not get the limits of a small disk.
   const sizes = diskLimitsFor(disk.totalBytes(directory))
   const segmentBytes = Math.min(wantedBytes, sizes.segmentBytesMax)
   const { retainBytes = 2 * segmentBytes } = options
   checkDiskSize(options, wantedBytes)
-  // What a start writes on a full disk does not shrink with the segments.
+  // Do not scale the ballast down on a small disk, because startup writes the same amount even with smaller segments.
   const ballastBytes = Math.min(BALLAST_BYTES, wantedBytes)
   const space = new DiskSpaceMonitor({ disk, clock, directory, ballastBytes, lowBytes: sizes.lowBytes })
   space.releaseBallastIfLow()
@@ -102,7 +103,8 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   const heads = await store.heads()
   checkAgainstStore(recovered, store, heads)
 
-  // This is noted before the log grows by a segment: otherwise an old copy would seem longer to peers with every start in silence.
+  // Record the position before startup adds a segment. Otherwise an old copy of the directory would appear newer to peers after each
+  // restart without peer contact.
   if (before.silentSince === null) await nodeFile.change({ silentSince: recovered.readUpTo })
 
   const log = await startLog(recovered, {
@@ -117,7 +119,7 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
     onSegment: (logPosition) => {
       space.recheck()
       nodeFile.change({ logPosition }).catch((error: unknown) => {
-        // An older position stays in the file, which promises less. The log may be about to free the missing space.
+        // A full disk is not fatal at this point: the file keeps an older position, which is safe, and the log may be about to free space.
         if (!isDiskFullError(error)) log.fail(asError(error))
       })
     },
@@ -130,7 +132,7 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   return openedStorage({ disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes })
 }
 
-/** A directory that is in use goes on, and tests with tiny segments need no more. */
+/** Refuses to create a node on a disk that is too small. Existing directories are exempt, as are tests with tiny segments. */
 function checkDiskSize({ disk, directory }: StorageOptions, segmentBytes: number): void {
   const totalBytes = disk.totalBytes(directory)
   if (totalBytes >= DISK_BYTES_MIN || segmentBytes < SEGMENT_BYTES) return
@@ -142,20 +144,20 @@ function checkDiskSize({ disk, directory }: StorageOptions, segmentBytes: number
   )
 }
 
-/** Reads or makes the directory's identity, takes the next boot number, and opens the state store. */
+/** Reads or creates the directory's identity, increments the boot number, and opens the state store. */
 async function openIdentity(
   options: StorageOptions,
   opened: Opened,
 ): Promise<{ lock: DiskLock; nodeFile: NodeFileWriter; store: StateStore }> {
   const { disk, directory } = options
   const before = identityOf(options, path.join(directory, 'log'))
-  // A node of an earlier release does not know the guard, and in another container only its state store shows that it runs. So the store
-  // is opened before that node's lock and boot number are touched.
+  // A node of an earlier release does not take the guard lock. If such a node runs in another container, only the state store's lock
+  // reveals it, so open the store before touching that node's lock file and boot number.
   if (before.logPosition > 0) opened.store = await openStore(options, before)
   const lock = disk.lock(path.join(directory, 'lock'))
   opened.lock = lock
   const nodeFile = new NodeFileWriter(disk, path.join(directory, 'node.json'), before)
-  // The boot number is durable before anything is said under it, and the store is made after the identity that it belongs to.
+  // The boot number must be durable before any message carries it, and a new store must be created only after its identity is on disk.
   await nodeFile.change({ boot: before.boot + 1 })
   const store = opened.store ?? (await openStore(options, before))
   opened.store = store
@@ -166,7 +168,7 @@ async function openStore(
   { openStateStore, directory }: StorageOptions,
   { dirId, logPosition }: NodeFile,
 ): Promise<StateStore> {
-  // `logPosition` is noted before anything may act on an opened directory. While it is 0, this is still the first start.
+  // `logPosition` is recorded before an opened directory is used, so 0 means that the first startup has not completed yet.
   const store = await openStateStore(path.join(directory, 'state'), dirId, logPosition === 0)
   if (store.dirId === dirId) return store
   await store.close()
@@ -176,7 +178,10 @@ async function openStore(
   )
 }
 
-/** Returns the identity found, or a new one. A directory with data but without an identity may be another node's, and is refused (A8). */
+/**
+ * Returns the stored identity, or creates a new identity. A directory that has data but no identity is refused, because it may belong to
+ * another node (A8).
+ */
 function identityOf({ disk, directory, name, random }: StorageOptions, logDirectory: string): NodeFile {
   const found = readNodeFile(disk, path.join(directory, 'node.json'))
   if (found !== null) {

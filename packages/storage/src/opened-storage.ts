@@ -1,4 +1,4 @@
-// An open data directory, as the node holds it until it closes it.
+// The node's handle to its open data directory.
 import type { Disk, DiskLock } from '@quorate/runtime'
 import type { NodeFile, NodeFileWriter } from './identity.ts'
 import type { RecoveredReplica } from './log/log.ts'
@@ -37,7 +37,7 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
   let wantedFormat = nodeFile.content.format
   let formatWritten = Promise.resolve()
   let lastWrite: Promise<void> = Promise.resolve()
-  // The file is read for every message, and seldom changes.
+  // Cache the identity, because it is read for every message and rarely changes.
   let content = nodeFile.content
   let identity = identityOf(content)
   return {
@@ -61,7 +61,8 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
       if (known === null) await nodeFile.change({ clusterId })
     },
     raiseFormat: async (format) => {
-      // Compared with what was asked for, not with what is durable: a lower format must not be written after a higher one.
+      // Compare with the highest requested format rather than the durable format, so that a lower format is never written after a higher
+      // format.
       if (format > wantedFormat) {
         wantedFormat = format
         formatWritten = nodeFile.change({ format })
@@ -71,7 +72,7 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
     writeFile: (name, bytes) => {
       const file = smallFilePath(directory, name)
       const sealed = addFileChecksum(bytes, dirId)
-      // Writes come one after another: two at once would share a temporary file.
+      // Serialize the writes, because concurrent writes would use the same temporary file.
       const done = lastWrite.then(() => replaceFile(disk, file, sealed))
       lastWrite = done.catch(() => {})
       return done

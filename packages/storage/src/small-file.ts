@@ -1,21 +1,21 @@
-// Small files that are replaced as a whole: temporary file, sync, rename, sync of the directory (G8).
+// Replaces small files atomically: write a temporary file, sync it, rename it, and sync the directory (G8).
 import path from 'node:path'
 import zlib from 'node:zlib'
 import type { Disk } from '@quorate/runtime'
 import { DamageError } from './log/log.ts'
 
 const TEMPORARY = '.new'
-/** Names in a data directory with another use. */
+/** File names in the data directory that are reserved for other purposes. */
 const RESERVED: readonly string[] = ['node.json', 'lock', 'guard', 'log', 'state', 'ballast']
 const CHECKSUM_BYTES = 4
 
 /**
- * Replaces a file. When the promise resolves, the new content is durable; after a crash the file is the old or the new one, never a
- * mixture. One writer per file.
+ * Replaces a file atomically: after a crash, it has either the old or the new content. The new content is durable when the promise
+ * resolves. Calls for the same file must not overlap.
  */
 export async function replaceFile(disk: Disk, file: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${file}${TEMPORARY}`
-  // A crash left this file, which was never visible under its real name.
+  // Delete any temporary file left by a crash. Its content was never visible under the real name.
   if (disk.exists(temporary)) disk.unlink(temporary)
   const handle = disk.create(temporary)
   try {
@@ -40,7 +40,7 @@ export function readSmallFile(disk: Disk, file: string): Uint8Array | null {
 }
 
 /**
- * Returns the path for a small file. Throws `RangeError` for a name in use, or one with other characters than lower case letters, digits,
+ * Returns the path for a small file. Throws `RangeError` if the name is reserved or contains anything other than lowercase letters, digits,
  * `.` and `-`.
  */
 export function smallFilePath(directory: string, name: string): string {
@@ -50,7 +50,7 @@ export function smallFilePath(directory: string, name: string): string {
   return path.join(directory, name)
 }
 
-/** Returns the content, preceded by a checksum that starts from the directory's id. */
+/** Prefixes the content with a checksum that is seeded with the directory's id. */
 export function addFileChecksum(bytes: Uint8Array, dirId: string): Buffer {
   const sealed = Buffer.alloc(CHECKSUM_BYTES + bytes.byteLength)
   sealed.set(bytes, CHECKSUM_BYTES)
@@ -58,7 +58,7 @@ export function addFileChecksum(bytes: Uint8Array, dirId: string): Buffer {
   return sealed
 }
 
-/** Returns the content; throws `DamageError` if it is not what was written. */
+/** Verifies and strips the checksum. Throws `DamageError` if it does not match. */
 export function verifyFileChecksum(
   sealed: Uint8Array | null,
   name: string,

@@ -7,15 +7,18 @@ import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-stor
 export const directoryFormats = [1, 2, 3, 4] as const
 export type DirectoryFormat = (typeof directoryFormats)[number]
 
-/** The identity of a data directory, in `node.json`. It is written atomically, as the first of all files. */
+/** The identity of a data directory, stored in `node.json`. The file is written atomically, before any other file. */
 export interface DirectoryIdentity {
-  /** Says which releases may open the directory (see `raiseFormat`). Only 507e88b wrote 1. A release refuses a number that it does not know. */
+  /**
+   * Determines which releases may open the directory (see `raiseFormat`). Only 0.1.0 wrote format 1. A release refuses any format that it
+   * does not know.
+   */
   readonly format: DirectoryFormat
   readonly dirId: string
-  /** Null for a blank node. */
+  /** Null until the node has joined a cluster. */
   readonly clusterId: string | null
   readonly name: string
-  /** The number of the present boot, from 1. */
+  /** The number of the current boot, starting at 1. */
   readonly boot: number
 }
 
@@ -29,47 +32,57 @@ export interface StorageOptions {
   readonly openStateStore: OpenStateStore
   /** Default 64 MiB; at least 64 KiB. */
   readonly segmentBytes?: number
-  /** Log bytes kept behind checkpoints for slow followers before `compactionWanted` names groups. Default 2 segments. */
+  /**
+   * How many bytes of already checkpointed log are retained for slow followers before `compactionWanted` requests compaction. Default: 2
+   * segments.
+   */
   readonly retainBytes?: number
   readonly onSynced: (ticket: number, position: LogPosition) => void
-  /** A write or sync failed: nothing more is written, and the node halts. Called at most once. */
+  /** Called at most once, when a write or sync fails. Nothing more is written, and the node halts. */
   readonly onFailure: (error: Error) => void
 }
 
-/** Both stores, opened and checked against each other. */
+/** The write-ahead log and the state store, opened and checked against each other. */
 export interface Storage {
   readonly identity: DirectoryIdentity
   readonly log: WriteAheadLog
   readonly store: StateStore
-  /** One per replica in the log, with removed ones (tombstones); `head` is null before the replica's first checkpoint. */
+  /** All replicas in the log, including tombstones of removed replicas. `head` is null before a replica's first checkpoint. */
   readonly replicas: readonly { readonly log: RecoveredReplica; readonly head: ReplicaHead | null }[]
   /**
-   * Why nothing in this directory is certain (a lost segment, an unreadable header); null if all is well. Then every replica is
-   * condemned, and others may have existed: no replica may be made under an incarnation that was minted before.
+   * Describes damage that affects the whole directory, such as a lost segment or an unreadable header. Null if there is no such damage. If
+   * set, all replicas are quarantined and others may have been lost entirely, so no replica may be created under a previously issued
+   * incarnation.
    */
   readonly damage: string | null
   /**
-   * How far the log could be read at the first start since a process last spoke to peers. Peers compare it with what they were told, to
-   * detect an old copy (RESTORED).
+   * How far the log was readable at the first startup after the node last communicated with peers. Peers compare it with the position that
+   * the node reported earlier, to detect an old copy of the directory (RESTORED).
    */
   readonly recoveredPosition: LogPosition
-  /** Notes that this process is about to speak to peers. Durable when the promise resolves. */
+  /** Records that this process is about to communicate with peers. The record is durable when the promise resolves. */
   markPeerContact(): Promise<void>
   /** Joins a cluster: writes `clusterId` into the identity and syncs it. */
   adoptCluster(clusterId: string): Promise<void>
   /**
-   * Keeps older releases from opening the directory from now on: format 2 keeps 507e88b out, format 3 also 02fa112, and format 4 every release
-   * without locks and watches. Never lowers it.
+   * Raises the directory's format, so that older releases refuse to open it. Format 2 excludes 0.1.0, format 3 also excludes 0.2.0, and
+   * format 4 excludes every release without locks and watches. The format is never lowered.
    */
   raiseFormat(format: DirectoryFormat): Promise<void>
-  /** Replaces a small file atomically (temporary file, sync, rename, sync of the directory), such as the cached map. */
+  /**
+   * Atomically and durably replaces a small file, such as the cached shard map, by syncing and renaming a temporary file and then syncing
+   * the directory.
+   */
   writeFile(name: string, bytes: Uint8Array): Promise<void>
   readFile(name: string): Uint8Array | null
-  /** True with less than 1 GiB free (or a part of a file system of less than 4 GiB). Checked about once a second. */
+  /** True if less than 1 GiB is free. The threshold is scaled down on file systems under 4 GiB. Checked about once per second. */
   readonly lowOnSpace: boolean
-  /** Limits that follow from the size of the disk. */
+  /** The limits derived from the size of the disk. */
   readonly sizes: DiskLimits
-  /** Returns whether a task that has written `bytes` may go on: it must leave two thirds of the space that it found to others. */
+  /**
+   * Returns whether a task that has written `bytes` may continue. A task may use at most a third of the space that was free when it
+   * started.
+   */
   hasHeadroomAfter(bytes: number): boolean
   close(): Promise<void>
 }

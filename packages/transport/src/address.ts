@@ -23,8 +23,8 @@ export function formatAddress(host: string, port: number): string {
 }
 
 /**
- * Returns the one form in which an address is compared and told to others, however people wrote it: letter case and white space around it
- * mean nothing, IPv6 has a short form, and `:7400` is every address of this machine. Throws as `parseAddress`.
+ * Returns the canonical form of an address, which is used for comparing and advertising it. Normalization trims whitespace, lowercases the
+ * host, shortens IPv6 addresses, and expands a bare `:7400` to the wildcard address. Throws the same errors as `parseAddress`.
  */
 export function normalizeAddress(text: string): string {
   const { host, port } = parseAddress(text.trim().replace(/^(?=:\d+$)/, '[::]'))
@@ -34,13 +34,13 @@ export function normalizeAddress(text: string): string {
   return `${known || written.toLowerCase()}:${port}`
 }
 
-/** True for an address that only processes of this machine reach. */
+/** Returns true if the address is reachable only from this machine. */
 export function isLoopback(address: string): boolean {
   const host = address.slice(0, address.lastIndexOf(':'))
   return host === 'localhost' || host === '[::1]' || /^127(?:\.\d{1,3}){3}$/.test(host)
 }
 
-/** True for an address, as `normalizeAddress` returns it, that means all of a machine. Another machine cannot reach such an address. */
+/** Returns true if a normalized address means all local interfaces. Other machines cannot connect to such an address. */
 export function isWildcard(address: string): boolean {
   return /^(?:0\.0\.0\.0|\[::(?:ffff:0:0)?\]):/.test(address)
 }

@@ -1,24 +1,24 @@
-// The promises of every implementation of the network port, as tests: `networkConformance('name', open)`.
+// The conformance suite that every `Network` implementation must pass: `networkConformance('name', open)`.
 import type { Connection, ConnectionHandlers, Listener, Network } from '@quorate/runtime'
 import { NetworkError } from '@quorate/runtime'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 
-/** A network under test, and a way to let its time pass. */
+/** A network under test, with a way to advance its time. */
 export interface NetworkUnderTest {
   readonly dialler: Network
   readonly acceptor: Network
-  /** An address to listen at, with port 0. */
+  /** An address to listen on, with port 0. */
   readonly freeAddress: string
-  /** An address at which nobody listens. */
+  /** An address that has no listener. */
   readonly deadAddress: string
-  /** Lets about a millisecond of the network's time pass. */
+  /** Advances the network's time by about 1 ms. */
   turn(): Promise<void>
   dispose(): Promise<void>
 }
 
 const SETTLE_TURNS = 50
 
-/** One side of a connection, with everything that its handlers heard. */
+/** One side of a connection, with a record of all events that its handlers received. */
 interface Side {
   connection: Connection
   readonly frames: Uint8Array[]
@@ -245,7 +245,7 @@ function dial(network: Network, address: string): Side {
   return side
 }
 
-/** Copies frames, as they are views that end with the handler. */
+/** Returns handlers that record all events. Frames are copied, because they are valid only during the callback. */
 function recording(side: Side): ConnectionHandlers {
   return {
     opened: () => void (side.opened += 1),
@@ -270,12 +270,12 @@ async function outcomeOf(promise: Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** Lets turns of the event loop pass until something holds; the test's own timeout is the bound. */
+/** Advances time until `holds` returns true. Only the test's own timeout limits the wait. */
 async function until(under: NetworkUnderTest, holds: () => boolean): Promise<void> {
   while (!holds()) await under.turn()
 }
 
-/** Waits long enough for anything that wrongly comes a second time. */
+/** Waits long enough for any erroneous duplicate event to arrive. */
 async function settled(under: NetworkUnderTest): Promise<void> {
   for (let turns = 0; turns < SETTLE_TURNS; turns += 1) await under.turn()
 }

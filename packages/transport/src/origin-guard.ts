@@ -1,16 +1,17 @@
-// Decides which web pages may talk to a port. A browser lets any page connect to any address, loopback included, and names the page's
-// origin in the header `Origin`. A page can neither change nor leave out that header, and Quorate's own programs never send it.
+// Controls which web pages may connect to a port. Browsers let any page connect to any address, including loopback, but send the page's
+// origin in the `Origin` header. A page cannot change or omit that header, and Quorate's own programs never send it.
 import type { IncomingHttpHeaders } from 'node:http'
 
-/** A refused page can make up new names as fast as it can ask. */
+/** Limits how many distinct names are reported, because a refused page could use a new name for every request. */
 const REPORTED_MAX = 100
-/** No real name is longer, but a header may hold anything. */
+/** Reported names are truncated to this length. Real names are never longer, but a header may contain anything. */
 const SANITIZED_LENGTH_MAX = 255
 
 /**
- * Returns the origin as browsers write it: `https://host`, with the port only if it is not the scheme's own. Accepts what people copy:
- * capitals, `:443`, a slash at the end.
- * @throws RangeError for text that names no single origin. `null` is such a text: it stands for every file and sandboxed frame.
+ * Normalizes an origin to the form that browsers send: `https://host`, with the port only if it is not the scheme's default. Tolerates
+ * uppercase letters, an explicit `:443` and a trailing slash.
+ * @throws RangeError if the text does not identify a single origin. This includes `null`, which browsers send for every local file and
+ * sandboxed frame.
  */
 export function parseOrigin(text: string): string {
   const url = /^[a-z][\w+.-]*:\/\/[^/\\?#@*]+\/?$/i.test(text) && URL.canParse(text) ? new URL(text) : null
@@ -18,7 +19,7 @@ export function parseOrigin(text: string): string {
     throw new RangeError(
       `${JSON.stringify(text)} is not the origin of a web page: expected https://host:port`,
     )
-  // Pages of extensions and applications have schemes of their own, for which the parser returns no origin.
+  // Browser extensions and apps use custom schemes, for which the URL parser returns no origin.
   return url.origin === 'null' ? `${url.protocol}//${url.host.toLowerCase()}` : url.origin
 }
 
@@ -27,7 +28,7 @@ export class OriginGuard {
   readonly #allowed: ReadonlySet<string>
   readonly #refused: (origin: string) => void
 
-  /** @throws RangeError as `parseOrigin`. */
+  /** @throws RangeError if an allowed origin is invalid (see `parseOrigin`). */
   constructor(allowed: readonly string[], refused: (origin: string) => void) {
     this.#allowed = new Set(allowed.map(parseOrigin))
     this.#refused = onceForEach(refused)
@@ -38,7 +39,7 @@ export class OriginGuard {
     return origin !== undefined && this.#allowed.has(origin) ? origin : null
   }
 
-  /** Returns the text of an answer with status 403; null if the request may pass. */
+  /** Returns the body of a 403 response if the request is refused, or null if it is allowed. */
   refusalOf(headers: IncomingHttpHeaders): string | null {
     const origin = originOf(headers)
     if (origin === null || this.#allowed.has(origin)) return null
@@ -48,19 +49,20 @@ export class OriginGuard {
   }
 }
 
-/** Returns null for a request that no web page sent. */
+/** Returns the origin of the web page that sent the request, or null if the request did not come from a page. */
 function originOf(headers: IncomingHttpHeaders): string | null {
-  // Drafts of the protocol had the second name, and `ws` still speaks them.
+  // Drafts of the WebSocket protocol used `Sec-WebSocket-Origin`, and `ws` still supports those drafts.
   const named = headers.origin ?? headers['sec-websocket-origin']
   if (named !== undefined) return String(named)
-  // A page's pictures, scripts and frames are fetched without an origin. A followed link or a typed address is no request of a page.
+  // Browsers fetch images, scripts and frames without an `Origin` header, so detect those requests by their `Sec-Fetch-*` headers.
+  // Following a link or typing an address is allowed.
   const site = headers['sec-fetch-site']
   const isEmbedded =
     (site === 'cross-site' || site === 'same-site') && headers['sec-fetch-dest'] !== 'document'
   return isEmbedded ? 'unnamed' : null
 }
 
-/** Returns a function that calls `report` once for each name, up to a number of names. */
+/** Returns a function that calls `report` once per distinct name, for at most `REPORTED_MAX` names. */
 export function onceForEach(report: (name: string) => void): (name: string) => void {
   const reported = new Set<string>()
   return (name) => {
@@ -70,10 +72,10 @@ export function onceForEach(report: (name: string) => void): (name: string) => v
   }
 }
 
-/** Makes a name that a stranger gave fit for a log and a terminal. */
+/** Makes a name from an untrusted peer safe to print in logs and terminals. */
 export const sanitizeName = (name: string): string =>
   name.slice(0, SANITIZED_LENGTH_MAX).replaceAll(/[^\x21-\x7E]/g, '?')
 
-/** Does the same for words, which have spaces. */
+/** Like `sanitizeName`, but keeps spaces. */
 export const sanitizeText = (text: string): string =>
   text.slice(0, SANITIZED_LENGTH_MAX).replaceAll(/[^\x20-\x7E]/g, '?')

@@ -11,9 +11,9 @@ export interface QuorateDriverOptions {
   readonly ttl?: number
 }
 
-/** How many keys `clear` deletes together. */
+/** The number of keys that `clear` deletes per batch. */
 const CLEAR_BATCH_SIZE = 1_000
-/** How many items `setItems` writes together. A client allows only 100,000 operations under way. */
+/** The number of items that `setItems` writes concurrently. A client allows only 100,000 operations in flight. */
 const WRITE_BATCH_SIZE = 2_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
 
@@ -37,7 +37,7 @@ export function quorateDriver(
     try {
       await items.set(key, asStored(value), { ttl: ttlMs })
     } catch (error) {
-      // What is there is older than the value that was refused. The program hears of the refusal, whatever becomes of the deletion.
+      // If the write was refused, delete the old value, which is now stale. The caller gets the original error even if the deletion fails.
       if (isWriteRefused(error)) await items.del(key).catch(() => false)
       throw error
     }
@@ -69,7 +69,7 @@ export function quorateDriver(
       await items.del(key)
     },
     getMeta: async (key) => metaOf(await items.getEntry(key)),
-    // The types require a prefix, but a storage gives none for the keys of a whole mount.
+    // The types declare the prefix as required, but unstorage omits it when listing a whole mount.
     getKeys: async (prefix?: string) => {
       const keys: string[] = []
       for await (const key of keysBelow(items, prefix)) keys.push(key)
@@ -88,33 +88,39 @@ export function quorateDriver(
   }
 }
 
-/** Leaves out held locks: if one were cleared, the next waiter would begin while the holder still works. */
+/**
+ * Yields the keys under a prefix, except held locks. If `clear` deleted a lock, the next waiter would start while the holder is still
+ * working.
+ */
 async function* keysBelow(items: Keyspace<StorageValue>, prefix?: string): AsyncGenerator<string> {
   for await (const { key, value } of items.scan(baseOf(prefix)))
     if (typeof value !== 'object' || value === null || !('quorateLock' in value)) yield key
 }
 
-/** Returns the value as the cache takes it: an `ArrayBuffer` as bytes, anything else as it is. */
+/** Converts an `ArrayBuffer` to a `Uint8Array`, which the cache can store. Other values are returned unchanged. */
 const asStored = (value: unknown): StorageValue =>
   (types.isArrayBuffer(value) ? new Uint8Array(value) : value) as StorageValue
 
-/** Adds a missing colon: the base `a` holds `a:b` and not `ab`. A storage gives the colon, direct callers of the driver may not. */
+/**
+ * Appends a colon if it is missing, so that the prefix `a` matches `a:b` but not `ab`. unstorage includes the colon, but direct callers of
+ * the driver may not.
+ */
 const baseOf = (prefix = ''): string => (prefix === '' || prefix.endsWith(':') ? prefix : `${prefix}:`)
 
 /**
- * Turns seconds into ms, rounded up; undefined for no end; 0 if the item is over already. As with other drivers, a ttl of 0 and one that
- * is no number mean no end. Nitro gives -1 for items that are not to be kept.
+ * Converts a TTL from seconds to ms, rounding up. Returns undefined for no expiry, and 0 if the item has already expired. As with other
+ * drivers, a TTL of 0 or `NaN` means no expiry. Nitro passes -1 for items that should not be kept.
  */
 function toTtlMs(ttl: unknown): number | undefined {
   const ms = Number(ttl ?? 0) * 1000
   if (ms === 0 || Object.is(ttl, Number.NaN) || ms > TEN_YEARS_MS) return undefined
-  // Text that is no number becomes `NaN`, which the cache refuses.
+  // A non-numeric string becomes `NaN`, which the cache rejects.
   return Math.max(0, Math.ceil(ms))
 }
 
 /**
- * Returns the meta data. `version` grows with every change of the item. `expires` is by the cluster's clock. `ttl` is in seconds,
- * rounded, as unstorage's server makes `cache-control` of it.
+ * Returns an item's metadata. `version` increases with every change to the item, and `expires` uses the cluster's clock. `ttl` is rounded
+ * to whole seconds, because unstorage's server puts it in the `cache-control` header.
  */
 function metaOf(entry: Entry<StorageValue> | undefined): StorageMeta | null {
   if (entry === undefined) return null
@@ -127,7 +133,7 @@ async function deleteAll(items: Keyspace<StorageValue>, keys: readonly string[])
   for (const result of (await items.delMany(keys)).values()) if (result instanceof QuorateError) throw result
 }
 
-/** Throws the first failure. It comes after all have ended, so that none is left running. */
+/** Throws the first failure, if any. It takes settled results so that no operation is still running when the error is thrown. */
 function throwFirst(results: readonly PromiseSettledResult<unknown>[]): void {
   for (const result of results) if (result.status === 'rejected') throw result.reason
 }

@@ -1,4 +1,4 @@
-// A file that grows by one write and one sync at a time. Bytes that come meanwhile share the next write.
+// An append-only file with at most one write and sync in flight. Bytes appended in the meantime are batched into the next write.
 import { fdatasync, openSync, writev } from 'node:fs'
 
 interface PendingWrite {

@@ -1,10 +1,10 @@
-// The messages between the processes of the ceiling. These trust each other, so nothing is checked.
+// The wire format of the ceiling, a reference system without consensus. Its processes trust each other, so messages are not validated.
 import { Packr, unpack } from 'msgpackr'
 import type { ClientOptions, ServerOptions } from 'ws'
 
 const packr = new Packr({ useRecords: false })
 
-/** The identity of an operation, its key, and for a write its value. */
+/** An operation's id, its key and, for a write, its value. */
 export type CeilingOperation = readonly [number, string, Uint8Array?]
 
 export const socketOptions: ClientOptions & ServerOptions = {
@@ -20,17 +20,20 @@ export function unpackOperations(data: Uint8Array): CeilingOperation[] {
   return unpack(data) as CeilingOperation[]
 }
 
-/** Reads an answer: the identities of the operations that are done. */
+/** Decodes a response, which lists the ids of the completed operations. */
 export function unpackIds(data: Uint8Array): number[] {
   return unpack(data) as number[]
 }
 
-/** Reads a batch on its way to a follower: its number, and its operations, packed once for the leader's log and the followers. */
+/**
+ * Decodes a batch sent to a follower: its number and its operations. The operations are packed only once, for both the leader's log and the
+ * followers.
+ */
 export function unpackBatch(data: Uint8Array): readonly [number, Uint8Array] {
   return unpack(data) as [number, Uint8Array]
 }
 
-/** Reads a follower's answer: the number of a batch that is in its file, synced. */
+/** Decodes a follower's acknowledgement: the number of a batch that it has written and synced. */
 export function unpackNumber(data: Uint8Array): number {
   return unpack(data) as number
 }

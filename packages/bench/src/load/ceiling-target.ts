@@ -1,4 +1,5 @@
-// Loads the ceiling. Each answer is followed by a batch of as many operations, so that the client costs as little as a client can.
+// Generates load for the ceiling, the reference system without consensus. To keep client overhead minimal, each response triggers one batch
+// that replaces the completed operations.
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { type CeilingOperation, pack, socketOptions, unpackIds } from '../ceiling/wire.ts'
@@ -20,7 +21,7 @@ export async function connectCeiling(address: string): Promise<Target> {
 
 function runBatches(socket: WebSocket, work: TargetLoad, outstanding: number): Promise<void> {
   const value = valueOf(work.valueBytes)
-  /** When each operation in flight began, by its identity on this connection. */
+  /** The start time of each operation in flight, keyed by its id on this connection. */
   const startedAtMs = new Map<number, number>()
   let next = 0
   const operations = (count: number): CeilingOperation[] => {

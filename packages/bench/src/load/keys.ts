@@ -1,15 +1,17 @@
-// Chooses the keys of operations: each one once, to fill a store, or drawn by a seeded generator, evenly or skewed.
+// Key generators: sequential for filling a store, or seeded random with a uniform or skewed distribution.
 
 /** Returns the next key, or null after the last one. */
 export type NextKey = () => string | null
 
-/** Up to this many keys are made beforehand, so that making them costs the measurement nothing. */
+/** Up to this many key names are precomputed, so that formatting them does not affect the measurement. */
 const NAMES_MAX = 100_000
 
-/** The exponent of YCSB's workloads. Of 10,000 keys, the first gets a tenth of the operations, and the first hundred get half. */
+/**
+ * The exponent that YCSB's workloads use. With 10,000 keys, the hottest key gets a tenth of the operations and the top hundred get half.
+ */
 const ZIPF_EXPONENT = 0.99
 
-/** All keys have this length, so that user bytes are a plain multiplication. */
+/** All keys have the same length, so the size of the user data is a simple multiplication. */
 export const KEY_BYTES = 12
 
 export function keyName(number: number): string {
@@ -63,7 +65,7 @@ function firstNames(count: number): string[] {
 
 /** The generator of Marsaglia, "Xorshift RNGs" (2003), with the shifts 13, 17 and 5. */
 function xorshift32(seed: number): () => number {
-  // Zero is the one state that the generator never leaves.
+  // The state must not be zero, or the generator would return zero forever.
   let state = seed >>> 0 || 0x9e3779b9
   return () => {
     state ^= state << 13

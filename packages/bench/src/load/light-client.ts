@@ -1,4 +1,4 @@
-// The light client reads ten times a second, as a health check or a quiet service does. Every cluster in use has such a client.
+// The light client reads ten times a second, like a health check or a low-traffic service. Every production cluster has such a client.
 import { eachOnce, keyName } from './keys.ts'
 import type { Target } from './target.ts'
 
@@ -13,7 +13,7 @@ export class LightClient {
   #started = 0
   #succeeded = 0
 
-  /** `target` has a connection of its own. The reads go through all keys, so that they reach every shard. */
+  /** `target` must have its own connection. The reads cycle through all keys, so that they reach every shard. */
   constructor(target: Target, keys: number) {
     this.#target = target
     this.#keys = keys

@@ -1,5 +1,5 @@
-// The client under measurement, in a process of its own. A load has three steps: `warm`, `measure`, `drain`. Between them the
-// benchmark looks at the servers.
+// The measured client, which runs in its own process. A load has three steps: `warm`, `measure` and `drain`. The benchmark samples the
+// servers between the steps.
 import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import process from 'node:process'
@@ -19,9 +19,9 @@ import {
 } from './target.ts'
 
 const FILL_OUTSTANDING = 512
-/** 4 MiB. More bytes in flight would only wait at the servers until they time out, and be sent again. */
+/** 4 MiB. With more bytes in flight, writes would only queue at the servers, time out and be retried. */
 const FILL_BYTES_MAX = 4_194_304
-/** Some writes fail on a crowded computer, where leaders change and deadlines pass. */
+/** Failed writes are retried, because an overloaded machine causes leader changes and timeouts. */
 const FILL_ATTEMPTS_MAX = 10
 const POLL_MS = 20
 const NS_PER_MS = 1_000_000
@@ -32,20 +32,20 @@ export type Destination =
 
 export interface ClientMeasurement {
   readonly result: LoadResult
-  /** The share of one core that this process took. */
+  /** The CPU usage of this process, as a fraction of one core. */
   readonly cpu: number
   readonly loopUtilization: number
 }
 
 export class LoadGenerator {
   #connect: () => Promise<Target> = () => Promise.reject(new Error('call `connect` first'))
-  /** The clients by their names. Each connects at its first use, and stays connected. */
+  /** The clients, keyed by name. Each one connects on first use and stays connected. */
   readonly #targets = new Map<string, Promise<Target>>()
   #lightClient: LightClient | null = null
-  /** In ns. Its memory and the cost of a record stay the same for any number of operations. */
+  /** Latencies in ns. A histogram keeps memory use and recording cost constant for any number of operations. */
   readonly #latencies = createHistogram()
   #failed = 0
-  /** Counts from `warm` on; the other figures count only in the measured time. */
+  /** Successful operations since `warm` was called. The other statistics cover only the measured interval. */
   #succeeded = 0
   #isLoading = false
   #drained: Promise<unknown> = Promise.resolve()
@@ -57,7 +57,7 @@ export class LoadGenerator {
     await this.#target('0')
   }
 
-  /** Writes every key once. All have to be there, as reads of missing keys are cheaper than others. */
+  /** Writes every key once. No key may be left out, because reads of missing keys are cheaper and would skew the results. */
   async fill(keys: number, valueBytes: number): Promise<void> {
     const outstanding = Math.min(FILL_OUTSTANDING, Math.ceil(FILL_BYTES_MAX / valueBytes))
     const target = await this.#target('0')
@@ -82,12 +82,12 @@ export class LoadGenerator {
     this.#lightClient = new LightClient(await this.#target('light'), keys)
   }
 
-  /** Resolves with the number of its reads that succeeded. */
+  /** Resolves with the number of the light client's successful reads. */
   async stopLightClient(): Promise<number> {
     return (await this.#lightClient?.stop()) ?? 0
   }
 
-  /** Begins the load, and resolves after the warm-up. The load goes on. A `redis-pipeline` goes to `redisAddress`. */
+  /** Starts the load and resolves after the warm-up, with the load still running. A `redis-pipeline` load connects to `redisAddress`. */
   async warm(task: LoadTask, redisAddress: string | null): Promise<void> {
     const targets = await Promise.all(
       Array.from({ length: clientsOf(task) }, (_, client) =>
@@ -115,7 +115,7 @@ export class LoadGenerator {
     await sleep(task.warmMs)
   }
 
-  /** Measures the load that is under way, and begins no operation afterwards. `profile` names a file for a CPU profile. */
+  /** Measures the running load, then stops issuing operations. `profile` is the file to write a CPU profile to. */
   async measure(measuredMs: number, profile: string | null): Promise<ClientMeasurement> {
     const latencies = this.#latencies
     if (profile !== null) await beginProfile()
@@ -123,7 +123,7 @@ export class LoadGenerator {
     this.#failed = 0
     const [beginMs, cpu, loop] = [performance.now(), process.cpuUsage(), performance.eventLoopUtilization()]
     await sleep(measuredMs)
-    // There is no latency before an operation has ended, so the measured time goes on until one has.
+    // Extend the measurement until at least one operation has finished. Otherwise there would be no latency to report.
     while (latencies.count + this.#failed === 0) await sleep(POLL_MS)
     this.#isLoading = false
     const elapsedMs = performance.now() - beginMs
@@ -143,7 +143,7 @@ export class LoadGenerator {
     return measured
   }
 
-  /** Resolves when nothing is in flight any more, with the number of operations that succeeded in the whole load. */
+  /** Waits for all operations in flight, then resolves with the number of successful operations in the whole load. */
   async drain(): Promise<number> {
     await this.#drained
     return this.#succeeded

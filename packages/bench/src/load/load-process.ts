@@ -1,4 +1,5 @@
-// The benchmark's side of a load process, which runs `main-load`. Each order is a call of its `LoadGenerator`, and is answered once.
+// The parent's handle on a load process, which runs `main-load`. Each request calls a method of the child's `LoadGenerator` and gets one
+// response.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -7,7 +8,7 @@ import type { Destination, LoadGenerator, ClientMeasurement } from './load-gener
 
 const program = fileURLToPath(new URL('../main-load.js', import.meta.url))
 
-/** The longest time without an answer, beyond what an order is told to take. It is far above what any needs. */
+/** How long to wait for a response, on top of the request's expected duration. This is far more than any request needs. */
 const RESPONSE_TIMEOUT_MS = 60_000
 
 export interface LoaderRequest {
@@ -16,7 +17,7 @@ export interface LoaderRequest {
 }
 export type LoaderResponse = { readonly value?: unknown; readonly error?: string }
 
-/** The steps of a load. Between them, the benchmark can look at the servers. */
+/** The steps of a load. The benchmark can sample the servers between them. */
 export interface LoadSteps {
   /** `redisAddress` is the port for Redis clients, if the system has one. */
   warm(task: LoadTask, redisAddress: string | null): Promise<void>
@@ -26,7 +27,7 @@ export interface LoadSteps {
 }
 
 export class LoadProcess implements LoadSteps {
-  /** It ends when its channel closes, so it never outlives the benchmark. */
+  /** The child exits when its IPC channel closes, so it never outlives the benchmark. */
   readonly #child: ChildProcess = fork(program)
   readonly #exited = once(this.#child, 'exit')
 
@@ -37,12 +38,12 @@ export class LoadProcess implements LoadSteps {
   ): Promise<LoadProcess> {
     const client = new LoadProcess()
     await client.#call(0, 'connect', destination)
-    // Each key gets a millisecond, and another for each 10 KB, as many keys take their time.
+    // Filling many keys takes time, so extend the timeout by 1 ms per key plus 1 ms per 10 KB of values.
     await client.#call(Math.ceil(keys * (1 + valueBytes / 10_000)), 'fill', keys, valueBytes)
     return client
   }
 
-  /** Does the three steps of a load, for a system of which nothing else is measured between them. */
+  /** Runs the three steps of a load back to back, for systems whose servers are not sampled between the steps. */
   load(
     task: LoadTask,
     redisAddress: string | null = null,
@@ -55,7 +56,7 @@ export class LoadProcess implements LoadSteps {
     })
   }
 
-  /** Runs `load` beside the light client if the task asks for that, and adds the number of its reads to the outcome. */
+  /** Runs `load`, with the light client in the background if the task enables it. Adds the light client's read count to the result. */
   async withLightClient<Outcome>(
     { lightClient, keys }: LoadTask,
     load: () => Promise<Outcome>,

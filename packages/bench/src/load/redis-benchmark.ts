@@ -1,4 +1,4 @@
-// Loads a port for Redis clients with `redis-benchmark`, in the same three steps as a load process.
+// Runs `redis-benchmark` against a Redis port, in the same three steps as `LoadProcess`.
 import { outputOf } from '@quorate/harness'
 import { Redis } from 'ioredis'
 import { clientsOf, lineName, redisBenchmarkTests } from '../lines.ts'
@@ -7,20 +7,23 @@ import type { LoadSteps } from './load-process.ts'
 import type { ClientMeasurement } from './load-generator.ts'
 import { valueOf } from './target.ts'
 
-/** The requests for each operation in flight, in the short run that finds the rate. */
+/** The length of the short calibration run that estimates throughput, as a multiple of the number of operations in flight. */
 const FIRST_REQUESTS = 20
 const FILL_OUTSTANDING = 64
 
 export const redisBenchmarkPackages: Readonly<Record<string, string>> = { 'redis-tools': 'redis-benchmark' }
 
 export class RedisBenchmark implements LoadSteps {
-  /** The last rate of each line. The program takes a number of requests and no time, so the rate says how many fit. */
+  /**
+   * The last measured throughput of each workload. It converts a duration into a request count, because `redis-benchmark` only accepts a
+   * count.
+   */
   readonly #rates = new Map<string, number>()
   #address = ''
-  /** Counts from `warm` on. */
+  /** The number of requests since `warm` was called. */
   #requests = 0
 
-  /** Writes the keys that `redis-benchmark -r` draws from, as reads of missing keys are cheaper than others. */
+  /** Writes all keys that `redis-benchmark -r` can pick, because reads of missing keys are cheaper and would skew the results. */
   static async fill(
     address: string,
     { keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>,
@@ -57,11 +60,11 @@ export class RedisBenchmark implements LoadSteps {
 
   #runFor(task: LoadTask, ms: number): Promise<LoadResult> {
     const requests = ((this.#rates.get(lineName(task)) ?? 0) * ms) / 1_000
-    // A connection always sends a whole pipeline, so any other number would count fewer requests than the server answers.
+    // A connection always sends a full pipeline, so round up. Otherwise the server would handle more requests than are counted.
     return this.#run(task, Math.max(1, Math.ceil(requests / task.outstanding)) * task.outstanding)
   }
 
-  /** The program ends with a failure at the first error that a server answers, so `failed` is always 0. */
+  /** `redis-benchmark` exits with a failure on the first error reply, so `failed` is always 0. */
   async #run(task: LoadTask, requests: number): Promise<LoadResult> {
     const { hostname, port } = new URL(`redis://${this.#address}`)
     const flags = {
@@ -83,7 +86,7 @@ export class RedisBenchmark implements LoadSteps {
   }
 }
 
-/** Reads what `redis-benchmark --csv` prints: a line of names, and one of figures. Throws for a table without these columns. */
+/** Parses the output of `redis-benchmark --csv`: a header line and a line of values. Throws if an expected column is missing. */
 function readTable(text: string, requests: number): LoadResult {
   const [names = [], figures = []] = text
     .trim()
@@ -96,7 +99,7 @@ function readTable(text: string, requests: number): LoadResult {
     return value
   }
   return {
-    // The program counts whole milliseconds, and divides by zero after a shorter run.
+    // `redis-benchmark` measures time in whole ms, so it divides by zero and prints `inf` if a run takes less than 1 ms.
     perSecond: cell('rps') === 'inf' ? requests * 1_000 : Math.round(figure('rps')),
     p50Ms: figure('p50_latency_ms'),
     p99Ms: figure('p99_latency_ms'),

@@ -1,5 +1,5 @@
-// How a load process keeps operations in flight on Quorate and on Redis: with one promise for each, as a program would.
-// The global `performance` is a getter, with which each look at the clock would cost a third more.
+// Keeps operations in flight against Quorate or Redis, with one promise per operation as in a real application. `performance` is imported
+// because the global is a getter, which makes each clock read a third more expensive.
 import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
@@ -8,7 +8,7 @@ import type { LoadSpec } from '../measurement.ts'
 import type { Access } from '../quorate/credentials.ts'
 import type { NextKey } from './keys.ts'
 
-/** In a `mix`, one of so many operations is a write. */
+/** A `mix` load issues one write per this many operations. */
 const MIX_PERIOD = 10
 
 type Operation = (key: string) => Promise<unknown>
@@ -16,24 +16,24 @@ type Operation = (key: string) => Promise<unknown>
 export interface TargetLoad extends LoadSpec {
   readonly valueBytes: number
   readonly nextKey: NextKey
-  /** Is called for every operation that succeeded. */
+  /** Called for each successful operation. */
   readonly completed: (latencyMs: number) => void
   readonly failed: (error: unknown, key: string) => void
 }
 
-/** Keeps operations in flight until there is no next key. Resolves when none is in flight any more. */
+/** Keeps operations in flight until the keys run out. Resolves when all operations have finished. */
 export type Target = (work: TargetLoad) => Promise<void>
 
 export interface QuorateDestination {
   readonly endpoints: readonly string[]
-  /** The file of the client: each build is loaded by its own. */
+  /** The path of the client module. Each build is benchmarked with its own client. */
   readonly module: string
   readonly access: Access
 }
 
 export async function connectQuorate({ endpoints, module, access }: QuorateDestination): Promise<Target> {
   const { connect } = (await import(pathToFileURL(module).href)) as typeof Client
-  // The codec is `raw`, as the other systems encode no values either.
+  // Use the `raw` codec, because the other systems do not encode values either.
   const cache = await connect(endpoints, { ...access, codec: 'raw' })
   return (work) => {
     const value = valueOf(work.valueBytes)
@@ -49,7 +49,8 @@ export async function connectQuorate({ endpoints, module, access }: QuorateDesti
 /** Uses ioredis with its defaults. With `enableAutoPipelining`, it sends the commands of one turn of the event loop together. */
 export async function connectRedis(address: string, enableAutoPipelining: boolean = false): Promise<Target> {
   const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining })
-  // Operations report their own errors. An idle client would print one at each attempt to reach a node that the benchmark has killed.
+  // Operations report their own errors. Without this listener, an idle client would print an error on every attempt to reconnect to a
+  // killed node.
   redis.on('error', () => {})
   await redis.connect()
   return (work) => {
@@ -65,7 +66,7 @@ export async function connectRedis(address: string, enableAutoPipelining: boolea
   }
 }
 
-/** Makes a value whose bytes differ, in case anything on the way compresses. */
+/** Returns a value with varying bytes, in case any layer compresses the data. */
 export function valueOf(bytes: number): Uint8Array {
   return Uint8Array.from({ length: bytes }, (_, index) => (index * 167 + 13) & 0xff)
 }

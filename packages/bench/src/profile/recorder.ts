@@ -1,4 +1,4 @@
-// Records a CPU profile of the process it runs in, over the measured time alone, without start-up and warm-up.
+// Records a CPU profile of the current process. It covers only the measured interval, not start-up or warm-up.
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 

@@ -1,17 +1,17 @@
-// Shows a CPU profile as two lists: the functions in which time was spent, and those on whose behalf.
+// Summarises a CPU profile as two lists of functions, one by self time and one by inclusive time.
 import { readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { formatTable } from '@quorate/harness'
 import { PROFILE_EXTENSION } from './recorder.ts'
 
-/** The part of V8's format (.cpuprofile) that is read here. */
+/** The subset of V8's .cpuprofile format that this file uses. */
 interface Profile {
   readonly nodes: readonly {
     readonly id: number
     readonly callFrame: { readonly functionName: string; readonly url: string; readonly lineNumber: number }
     readonly children?: readonly number[]
   }[]
-  /** The id of the node that ran, for each sample. */
+  /** For each sample, the id of the call tree node that was running. */
   readonly samples: readonly number[]
 }
 
@@ -21,10 +21,10 @@ interface Cost {
 }
 
 const IDLE = new Set(['(idle)', '(root)'])
-/** Callers that everything has in common. The second list leaves them out, as they would hide on whose behalf time is spent. */
+/** Matches frames that are common to all stacks. The inclusive list omits them, because they would crowd out the interesting callers. */
 const COMMON = /^\(| node:| ws\/|^\w+$/
 
-/** Lists, for every profile in the directory, the functions with the most time of their own and those with the most time below them. */
+/** Lists the top functions by self time and by inclusive time, for every profile in the directory. */
 export function summariseProfiles(directory: string, lines: number): string {
   return readdirSync(directory)
     .filter((file) => file.endsWith(PROFILE_EXTENSION))
@@ -52,8 +52,8 @@ export function summarise(profile: Profile, lines: number): string {
 }
 
 /**
- * Counts the samples of each function. They are not weighed by the time since the sample before, as that is long where other
- * processes kept this one from running. A function that calls itself counts once in what is inclusive.
+ * Counts the samples of each function. Samples are not weighted by the time since the previous sample, because that interval is inflated
+ * whenever the process was descheduled. Recursive calls add to the inclusive cost only once.
  */
 function costsOf({ nodes, samples }: Profile): Map<string, Cost> {
   const selfById = new Map<number, number>()

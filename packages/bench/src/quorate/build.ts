@@ -1,4 +1,4 @@
-// A built checkout of this repository: this one, or the one that `--against` names.
+// Locates a built checkout of this repository: either the current checkout or the baseline given by `--against`.
 import { spawnSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -8,15 +8,15 @@ import { buildCommit, lastRelease } from '@quorate/harness'
 
 export interface Build {
   readonly directory: string
-  /** What starts its nodes. */
+  /** The path of the script that starts a node. */
   readonly launcher: string
-  /** The module of its client. */
+  /** The path of the client module. */
   readonly client: string
 }
 
 const LAUNCHER = 'packages/cli/bin/quorate.js'
 const CLIENT = 'packages/client/dist/index.js'
-/** What `npm run setup` leaves, and a node or a client needs. */
+/** The outputs of `npm run setup` that a node or a client needs. */
 const BUILT = ['node_modules', 'dist/cli.js', CLIENT]
 
 const root = path.resolve(import.meta.dirname, '../../../..')
@@ -24,11 +24,11 @@ const root = path.resolve(import.meta.dirname, '../../../..')
 export const thisBuild = (): Build => buildIn(root)
 
 /**
- * Finds what `--against` names: a directory, the last release, or a commit of this repository, in this order.
- * @throws if it is none of them, or a directory that is not built.
+ * Resolves the value of `--against` as a directory, the last release or a commit of this repository, in that order.
+ * @throws if the value is none of these, or is a directory that has not been built.
  */
 export function findBaseline(given: string): { build: Build } | { commit: string } {
-  // `npm run release` leaves a directory with this name, which is no checkout.
+  // `npm run release` creates a directory named `release`, which must not be mistaken for a checkout.
   const isRelease = given === 'release' && !existsSync(path.join(given, LAUNCHER))
   if (!isRelease && existsSync(given)) return { build: buildIn(given) }
   const revision = isRelease ? lastRelease : given
@@ -41,11 +41,14 @@ export function findBaseline(given: string): { build: Build } | { commit: string
   return { commit: stdout.trim() }
 }
 
-/** Builds a commit in the user's cache directory, unless an earlier run has done that. The packed releases of the tests have no client. */
+/**
+ * Builds a commit in the user's cache directory, or reuses an earlier build. The packed releases that the tests use are not enough, because
+ * they lack the client.
+ */
 export function cachedBuildOf(commit: string): Build {
   const cache = process.env['XDG_CACHE_HOME'] || path.join(homedir(), '.cache')
   const directory = path.resolve(cache, 'quorate-bench', commit)
-  // This file is written last, so that an interrupted build is made again.
+  // This marker file is written last, so that an interrupted build is redone.
   const finished = path.join(directory, '.built')
   if (!existsSync(finished)) {
     rmSync(directory, { recursive: true, force: true })
@@ -55,7 +58,7 @@ export function cachedBuildOf(commit: string): Build {
   return buildIn(directory)
 }
 
-/** @throws if the directory is no checkout, or is not built. */
+/** @throws if the directory is not a checkout or has not been built. */
 function buildIn(given: string): Build {
   const directory = path.resolve(given)
   const lacks = (file: string): boolean => !existsSync(path.join(directory, file))

@@ -1,27 +1,27 @@
-// Three nodes with a user's defaults and a probe in each, and what a benchmark asks of them.
+// Starts and queries the benchmark cluster: three nodes with default settings, each with a measurement probe loaded.
 import { type Machine, QuorateCluster } from '@quorate/harness'
 import type { ProbeAnswers } from './probe.ts'
 import type { BenchCredentials } from './credentials.ts'
 
 const NODES = 3
-/** Long enough to found a thousand shards on a busy computer. */
+/** Long enough to bootstrap a thousand shards on a busy machine. */
 export const READY_TIMEOUT_MS = 180_000
 const STATUS_TIMEOUT_MS = 5_000
-/** A profile may take a while. */
+/** The timeout is generous because collecting a CPU profile can be slow. */
 const PROBE_TIMEOUT_MS = 30_000
 
 interface ClusterPlan {
   readonly directory: string
   readonly shards: number
-  /** Default: that of this build. */
+  /** Defaults to the launcher of this build. */
   readonly launcher?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly credentials?: BenchCredentials | undefined
-  /** Whether each node listens for Redis clients, on its port `redis`. */
+  /** Whether each node listens for Redis clients, on the extra port named `redis`. */
   readonly redis?: boolean
 }
 
-/** Resolves when every shard is served. */
+/** Resolves when every shard is available. */
 export async function startCluster({
   credentials,
   redis = false,
@@ -65,12 +65,12 @@ export function sampleAll({ machines }: QuorateCluster): Promise<ProbeAnswers['s
   return Promise.all(machines.map((machine) => queryProbe(machine, 'sample')))
 }
 
-/** Returns the resident memory of the node that has the most. */
+/** Returns the highest resident memory of any node. */
 export async function residentBytesMax(cluster: QuorateCluster): Promise<number> {
   return Math.max(...(await sampleAll(cluster)).map(({ residentBytes }) => residentBytes))
 }
 
-/** Returns the shards that each machine leads, in the order of the machines. Group 0, the meta group, is no shard. */
+/** Returns the shards that each machine leads, in machine order. Group 0 is excluded because it is the meta group, not a shard. */
 export async function shardsLed(cluster: QuorateCluster): Promise<number[][]> {
   const statuses = await cluster.statuses()
   return cluster.machines.map(({ name }) => {

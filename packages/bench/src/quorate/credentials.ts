@@ -1,4 +1,4 @@
-// Certificates and tokens for a cluster under measurement, made by the commands that a user has.
+// Certificates and tokens for a benchmark cluster, created with the same commands that users run.
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -18,16 +18,16 @@ export class BenchCredentials {
     this.#certify('authority')
   }
 
-  /** The access of an operator. */
+  /** The connection options for admin access. */
   get admin(): Access {
     return { tls: { ca: this.#file('ca') }, token: this.#secret }
   }
 
-  /** Gives a machine its certificate and the operator's token. Returns the flags with which its node uses them. */
+  /** Creates a machine's certificate and installs the admin token. Returns the flags that make its node use them. */
   provisionNode(machine: Machine): Flags {
     const { name } = machine
     this.#certify('node', name)
-    // Nodes keep a token that is there. With the same one for all, it does not matter which node answers.
+    // A node keeps an existing token file. All nodes get the same token, so it does not matter which one handles a request.
     mkdirSync(dataDirectoryOf(machine))
     writeFileSync(path.join(dataDirectoryOf(machine), 'admin-token'), this.#secret)
     return {
@@ -38,7 +38,7 @@ export class BenchCredentials {
     }
   }
 
-  /** Resolves with the access of the client under measurement: a token that reads and writes. */
+  /** Resolves with the connection options for the measured client, including a token with read and write rights. */
   async createClientAccess(endpoints: readonly string[]): Promise<Access> {
     const cache = await connect(endpoints, this.admin)
     const token = await cache.admin.createToken('bench', { rights: ['read', 'write'] })

@@ -1,5 +1,5 @@
-// The probe, which `node --import probe.js?listen=HOST:PORT` loads into a server before its own code. It answers over HTTP what only
-// the server's process knows of its event loop, its memory, its sockets and its garbage collector. The server's code knows nothing of it.
+// A measurement probe that `node --import probe.js?listen=HOST:PORT` preloads into a server. It serves in-process statistics over HTTP:
+// event loop, memory, sockets and garbage collection. The server's own code is unaware of the probe.
 import { subscribe } from 'node:diagnostics_channel'
 import { createServer } from 'node:http'
 import type { Profiler } from 'node:inspector'
@@ -8,7 +8,9 @@ import { PerformanceObserver, performance } from 'node:perf_hooks'
 import process from 'node:process'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
 
-/** Sums since the start of the process. Only `gcMaxMs` is since the last sample, and `residentBytes` is of this moment. */
+/**
+ * Totals since the process started, except that `gcMaxMs` covers the time since the last sample and `residentBytes` is the current value.
+ */
 export interface ProbeSample {
   readonly atMs: number
   readonly cpuMs: number
@@ -16,11 +18,11 @@ export interface ProbeSample {
   readonly gcMs: number
   readonly gcMaxMs: number
   readonly residentBytes: number
-  /** Both directions of the connections that this server accepted. The sum over all servers therefore has each byte once. */
+  /** Bytes sent and received on the connections that this server accepted, so that a sum over all servers includes each byte once. */
   readonly networkBytes: number
 }
 
-/** The answer to each question. A question is the path of a request. */
+/** The response type of each HTTP route, keyed by its path. */
 export interface ProbeAnswers {
   readonly sample: ProbeSample
   readonly beginProfile: null
@@ -69,7 +71,7 @@ async function answerTo(url: string | undefined): Promise<unknown> {
 }
 
 createServer((request, response) => {
-  // A connection that stayed open would have timers in the server under measurement.
+  // A keep-alive connection would leave timers running in the server being measured.
   response.setHeader('connection', 'close')
   answerTo(request.url).then(
     (answer) => response.end(JSON.stringify(answer ?? null)),
@@ -80,5 +82,5 @@ createServer((request, response) => {
   )
 })
   .listen(Number(port), hostname)
-  // The probe must not keep a server alive that has ended.
+  // The probe must not prevent the process from exiting after the server stops.
   .unref()

@@ -1,4 +1,4 @@
-// Figures from inside the servers: what they wrote between two moments of rest, and how busy they were over the measured time.
+// Server-side statistics: how much the servers wrote during a whole load, and how busy they were during the measured interval.
 import type { QuorateCluster } from '@quorate/harness'
 import { writtenToDisk } from '../host.ts'
 import type { UtilizationStats, WriteStats } from '../measurement.ts'
@@ -6,14 +6,17 @@ import type { ProbeSample } from './probe.ts'
 
 const MIB = 1_048_576
 
-/** What all servers together have written so far. It is read at rest, so that it fits the count of operations exactly. */
+/**
+ * Cumulative write counters, summed over all servers. They are read while the cluster is idle, so that they match the operation count
+ * exactly.
+ */
 export interface WriteCounters {
   readonly nodes: number
   readonly syncs: number
   readonly batches: number
   readonly entries: number
   readonly logBytes: number
-  /** Null where Linux does not tell. */
+  /** Null if Linux does not report it. */
   readonly diskBytes: number | null
 }
 
@@ -26,12 +29,12 @@ export async function readWriteCounters(cluster: QuorateCluster): Promise<WriteC
     batches: sum(statuses.map(({ log }) => log.batches)),
     entries: sum(statuses.flatMap(({ shards }) => shards.map(({ lastIndex }) => lastIndex))),
     logBytes: sum(statuses.map(({ log }) => log.bytesWritten)),
-    // All machines have their folders on one disk.
+    // All machines keep their directories on the same disk.
     diskBytes: writtenToDisk(cluster.machine('n1').disk.directory),
   }
 }
 
-/** The figures of reads, which write nothing. */
+/** The write statistics reported for read workloads, which write nothing. */
 export const emptyWriteStats: WriteStats = {
   operationsPerSync: null,
   operationsPerEntry: null,

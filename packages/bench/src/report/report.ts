@@ -43,13 +43,13 @@ const comparedMetrics: Readonly<Record<string, (measurement: Measurement) => num
   'operations/s': rate,
 }
 
-/** Compares this build with the baseline: the medians of both, and the median and the spread of their ratios, run by run. */
+/** Compares this build with the baseline. Shows the median of each, and the median and spread of the per-run ratios. */
 export function baselineTable(results: Results, loadSpecs: readonly LoadSpec[]): string {
   const rows = loadSpecs.flatMap((work) =>
     Object.entries(comparedMetrics).flatMap(([figure, read]) => {
       const [ours, theirs] = [results.of('quorate', work), results.of('baseline', work)]
       const ratios = pairedRatios(ours, theirs, read)
-      // For example, reads make no log entries.
+      // Skip metrics that do not apply to the workload. For example, reads create no log entries.
       if (ratios.every(Number.isNaN)) return []
       const medians = [ours, theirs].map((runs) => formatNumber(median(runs.map(read))))
       return [[nameOf(work), figure, ...medians, ...spreadOf(ratios)]]
@@ -58,7 +58,7 @@ export function baselineTable(results: Results, loadSpecs: readonly LoadSpec[]):
   return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)
 }
 
-/** Compares the rate beside the light client with the rate alone, run by run. */
+/** Compares throughput with and without the light client, run by run. */
 export function aloneTable(
   results: Results,
   loadSpecs: readonly LoadSpec[],
@@ -82,7 +82,7 @@ function spreadOf(ratios: readonly number[]): string[] {
   return [median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)]
 }
 
-/** Compares Quorate at several sizes under the same load, each with the first size. */
+/** Shows Quorate's results for one workload at several sizes, relative to the first size. */
 export function sizeTable(results: Results, work: LoadSpec, sizes: readonly Required<Size>[]): string {
   const [smallest] = sizes
   const base = smallest === undefined ? [] : results.of('quorate', work, smallest)
@@ -104,7 +104,7 @@ export function sizeTable(results: Results, work: LoadSpec, sizes: readonly Requ
   )
 }
 
-/** Shows the figures from inside Quorate's servers. */
+/** Shows the statistics collected inside Quorate's servers. */
 export function serverTable(results: Results, loadSpecs: readonly LoadSpec[]): string {
   const rows = loadSpecs.flatMap((work) => {
     const runs = results.of('quorate', work)
@@ -164,7 +164,10 @@ export function nameOf(work: LoadSpec): string {
   return `${titles[kind]}, ${formatNumber(outstanding)} outstanding${clients > 1 ? `, ${clients} clients` : ''}`
 }
 
-/** Shows three significant digits, or every digit before the point, with commas for thousands; `-` where there is no number. */
+/**
+ * Formats a number with three significant digits, or as a whole number with thousands separators if it is 100 or more. Returns `-` for a
+ * missing value.
+ */
 export function formatNumber(number: number | null | undefined): string {
   if (number === null || number === undefined || Number.isNaN(number)) return '-'
   if (!Number.isFinite(number)) return String(number)
@@ -190,8 +193,8 @@ function medianServerStat(
 }
 
 /**
- * Returns how many shards each server led in the last run. The JSON has these numbers for every run, so elections between two
- * runs show there.
+ * Returns how many shards each server led in the last run. The JSON output has these numbers for every run, so it reveals elections between
+ * runs.
  */
 function leaders(runs: readonly Measurement[]): string {
   return (runs.at(-1)?.leaders ?? []).join('/')

@@ -1,4 +1,4 @@
-// All measurements of one benchmark, and the figures that tables and targets take from them.
+// Collects all measurements of a benchmark, and derives the values that the tables and targets need.
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { lineName } from '../lines.ts'
 import {
@@ -9,7 +9,7 @@ import {
   median,
 } from '../measurement.ts'
 
-/** The size of the cluster that a figure is from, where several sizes were measured. */
+/** Selects measurements by cluster size, when several sizes were measured. */
 export interface Size {
   readonly shards?: number
   readonly keys?: number
@@ -21,7 +21,7 @@ export class Results {
   readonly #file: string | undefined
   readonly #settings: Readonly<Record<string, unknown>>
 
-  /** Each measurement goes to `file` as soon as it is made, with the settings that all have in common. */
+  /** Each measurement is appended to `file` as soon as it is added, merged with the common `settings`. */
   constructor(file: string | undefined, settings: Readonly<Record<string, unknown>>) {
     this.#file = file
     this.#settings = settings
@@ -38,7 +38,7 @@ export class Results {
     this.#write(measurement)
   }
 
-  /** Returns the runs of a line beside the light client, or the runs alone if there are no others. */
+  /** Returns a workload's runs with the light client. If there are none, returns its runs without the light client. */
   of(system: SystemName, work: LoadSpec, size: Size = {}): Measurement[] {
     const beside = this.runs(system, work, true, size)
     return beside.length > 0 ? beside : this.runs(system, work, false, size)
@@ -55,7 +55,7 @@ export class Results {
     )
   }
 
-  /** Returns the numbers that all scalars of one kind have under a name. Lists are joined. */
+  /** Collects the field `name` from all scalar measurements of one kind. Arrays are flattened. */
   numbers(kind: ScalarMeasurement['kind'], name: string): number[] {
     return this.scalars
       .filter((one) => one.kind === kind)
@@ -69,12 +69,12 @@ export class Results {
   }
 }
 
-/** Keeps four digits, as more would only pretend to be exact. */
+/** Rounds to four significant digits, because more would be false precision. */
 function rounded(_: string, value: unknown): unknown {
   return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(4)) : value
 }
 
-/** Returns the ratios of runs with the same number. Such runs were made one after the other, so what else the computer did is in both. */
+/** Returns the ratios between runs with the same run number. Such runs were made back to back, so they had similar background load. */
 export function pairedRatios(
   over: readonly Measurement[],
   under: readonly Measurement[],
@@ -86,7 +86,7 @@ export function pairedRatios(
   })
 }
 
-/** Returns the median of `pairedRatios`; null without a pair. */
+/** Returns the median of `pairedRatios`, or null if there are no pairs. */
 export function pairedRatio(...pairs: Parameters<typeof pairedRatios>): number | null {
   const ratios = pairedRatios(...pairs)
   return ratios.length === 0 ? null : median(ratios)

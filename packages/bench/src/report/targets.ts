@@ -1,11 +1,11 @@
-// The targets, and whether the measurements meet them (docs/contributing/performance.md).
+// Defines the performance targets and checks measurements against them (docs/contributing/performance.md).
 import { percentile } from '@quorate/harness'
 import { type LoadKind, type Measurement, type LoadSpec, median } from '../measurement.ts'
 import { type Results, type Size, pairedRatio } from './results.ts'
 
 export interface Goal {
   readonly bound: number
-  /** Returns what was measured, or null if it was not. */
+  /** Returns the measured value, or null if there is no such measurement. */
   readonly figure: (results: Results) => number | null
 }
 

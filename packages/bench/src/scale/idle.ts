@@ -1,4 +1,4 @@
-// Measures what shards cost that nobody uses: CPU and memory of a node with many of them.
+// Measures the CPU and memory usage of a node with many idle shards.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
@@ -7,15 +7,15 @@ import { residentBytesMax, shardsLed, startCluster } from '../quorate/cluster.ts
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 
-/** Leaders may come together for this many times `settleMs`: for a thousand that takes three minutes. */
+/** The timeout for all leaders to move to one node, as a multiple of `settleMs`. A thousand leaders need three minutes. */
 const COLOCATION_TIMEOUT_FACTOR = 10
 const POLL_MS = 1_000
 /**
- * The cluster settles for this many times `warmMs`. By then the first checkpoints are made, and Node has compiled what runs. With
- * little to do that takes a minute, in which a quarter of the CPU time is the compiler's.
+ * How long the cluster settles, as a multiple of `warmMs`. By then the first checkpoints are written and JIT compilation has finished. On
+ * an idle node this takes a minute, during which the compiler accounts for a quarter of the CPU time.
  */
 const SETTLE_FACTOR = 75
-/** The cluster is watched for this many times `measuredMs`, as CPU time is counted in hundredths of a second. */
+/** How long to observe the cluster, as a multiple of `measuredMs`. The interval must be long because CPU time has a resolution of 10 ms. */
 const OBSERVATION_FACTOR = 3
 const BASE_SHARDS = 8
 const KIB = 1_024
@@ -52,7 +52,7 @@ async function idleCluster(
   try {
     await waitForColocatedLeaders(cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)
-    // The CPU time is read from outside, as a question to the servers would make them work.
+    // Read the CPU time from the OS, because querying the servers would add to their CPU usage.
     const beforeMs = cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
     await sleep(watchedMs)
     const usedMs = cluster.machines.map(({ pid }, index) => cpuMsOrNaN(pid) - (beforeMs[index] ?? Number.NaN))
@@ -63,7 +63,7 @@ async function idleCluster(
   }
 }
 
-/** Waits until one server leads all shards, or for `longestMs`: each transfer is work. */
+/** Waits up to `longestMs` for one server to lead all shards, because ongoing leadership transfers would distort the measurement. */
 export async function waitForColocatedLeaders(cluster: QuorateCluster, longestMs: number): Promise<void> {
   const deadlineMs = performance.now() + longestMs
   while (performance.now() < deadlineMs) {

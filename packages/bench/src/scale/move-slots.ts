@@ -1,4 +1,4 @@
-// Measures how fast slots move to new shards, beside a plain copy of as many bytes to three files.
+// Measures how fast slots move to new shards, compared with simply writing the same number of bytes to three files.
 import { type ClusterView, connect } from '@quorate/client'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import { open } from 'node:fs/promises'
@@ -18,7 +18,7 @@ const COPIES = 3
 const CHUNK_BYTES = 1_048_576
 const MEGABYTE = 1_000_000
 
-/** As many shards come as there are: half of all keys move. */
+/** Doubles the number of shards, so that half of all keys move. */
 export async function measureMoves(
   options: BenchOptions,
   directory: string,
@@ -77,7 +77,7 @@ async function moveHalf(
 const isSettled = ({ left, underWay, shards }: NonNullable<ClusterView['slots']>): boolean =>
   left === 0 && underWay.length === 0 && shards.every(({ state }) => state === 'open')
 
-/** Writes so many bytes to three files, each piece synced before the next. Returns the seconds. */
+/** Writes `bytes` bytes to each of three files, syncing after every chunk. Returns the elapsed time in seconds. */
 async function copy(directory: string, bytes: number): Promise<number> {
   const files = await Promise.all(
     Array.from({ length: COPIES }, (_, at) => open(path.join(directory, `copy-${at}`), 'w')),

@@ -1,5 +1,5 @@
-// Measures how long a cluster with many keys takes to serve again after all servers were killed at once: at rest, and right after
-// a load of writes.
+// Measures how long a cluster with many keys takes to become available after all servers are killed at once, both when idle and right after
+// a write load.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@quorate/client'
 import { printLine, type QuorateCluster } from '@quorate/harness'
@@ -11,7 +11,8 @@ import { taskOf } from '../system.ts'
 import { REQUEST_TIMEOUT_MS, QuorateSystem } from '../systems/quorate.ts'
 
 /**
- * The cluster rests for this many times `warmMs`. That is longer than any two checkpoints are apart, so that nothing has to be replayed.
+ * How long the cluster idles before the kill, as a multiple of `warmMs`. This exceeds the longest checkpoint interval, so no log entries
+ * need replaying.
  */
 const IDLE_FACTOR = 20
 
@@ -43,7 +44,7 @@ export async function measureRestart(
   }
 }
 
-/** Kills all servers. Returns the seconds from their new start until every shard has answered. */
+/** Kills and restarts all servers. Returns the seconds from the restart until every shard has responded. */
 export async function restart(cluster: QuorateCluster): Promise<number> {
   await Promise.all(cluster.machines.map((machine) => machine.kill()))
   const startedAtMs = performance.now()
@@ -53,8 +54,8 @@ export async function restart(cluster: QuorateCluster): Promise<number> {
 }
 
 /**
- * Resolves when every shard has answered a linearizable read. Before that, a leader that says that it serves may still have to
- * apply what was written before it was started.
+ * Resolves when every shard has served a linearizable read. The status alone is not enough, because a leader that reports itself as serving
+ * may still have to apply entries from before the restart.
  */
 async function untilAnswered({ endpoints, shards }: QuorateCluster): Promise<void> {
   const cache = await connect(endpoints, { timeout: REQUEST_TIMEOUT_MS })

@@ -1,4 +1,5 @@
-// `--scale` measures what more shards, more keys, idle shards, a restart and moves of slots cost. One cluster runs at a time, and the sizes take turns.
+// `--scale` measures the cost of more shards, more keys, idle shards, restarts and slot moves. Only one cluster runs at a time, and each
+// run cycles through the sizes.
 import path from 'node:path'
 import { printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
@@ -11,7 +12,7 @@ import { measureIdle } from './idle.ts'
 import { measureMoves } from './move-slots.ts'
 import { measureRestart } from './restart.ts'
 
-/** The cost of a turn shows with fewer operations in flight, and the cost of an operation with more. */
+/** Low concurrency exposes the cost per event loop turn, and high concurrency exposes the cost per operation. */
 const loadSpecs: readonly LoadSpec[] = [
   { kind: 'write', outstanding: 256 },
   { kind: 'write', outstanding: 1_024 },
@@ -30,7 +31,7 @@ export async function scale(given: BenchOptions, directory: string, results: Res
       const place = path.join(directory, `${size.shards}-${size.keys}-${run}`)
       await measureSize({ ...options, ...size, profile: undefined }, place, run, results)
     }
-  // A single size has nothing to be compared with.
+  // A comparison table needs at least two sizes.
   for (const work of loadSpecs) {
     if (byShards.length > 1) printLine(`${sizeTable(results, work, byShards)}\n`)
     if (byKeys.length > 1) printLine(`${sizeTable(results, work, byKeys)}\n`)

@@ -1,17 +1,17 @@
 // Fits a sum of terms to measurements.
 
-/** Far more than four terms need. */
+/** Far more iterations than a formula with four terms needs to converge. */
 const ROUNDS = 5_000
-/** A term is left out if it explains less than this share of every measurement. */
+/** A term is dropped if it contributes less than this fraction to every measurement. */
 const CONTRIBUTION_MIN = 0.005
 
 /**
- * Returns a factor for each column of `terms`, so that each row's sum is near its measurement. It minimises the squares of the relative
- * errors, as a small cluster matters as much as a large one. No factor is negative, because nothing gets cheaper with more of it: noise would
- * otherwise give formulas that fall below zero beyond the measured sizes. The method is coordinate descent.
+ * Uses coordinate descent to find a factor for each column of `terms`, such that each row's weighted sum approximates its measurement. It
+ * minimises the squared relative errors, because small clusters matter as much as large ones. Factors are kept non-negative, because no
+ * cost shrinks with size and noise could otherwise produce formulas that extrapolate below zero.
  */
 export function fit(terms: readonly (readonly number[])[], measured: readonly number[]): number[] {
-  // A measurement of zero has no relative error.
+  // Skip measurements of zero, for which the relative error is undefined.
   const rows = terms.flatMap((row, at) => {
     const value = measured[at] ?? 0
     return value > 0 ? [row.map((term) => term / value)] : []

@@ -1,20 +1,20 @@
-// What `--sizing` measures at each size, and the terms of the formula for each figure (docs/operations/sizing.md).
+// The metrics that `--sizing` measures at each size, and the terms in each metric's formula (docs/operations/sizing.md).
 import { KEY_BYTES } from '../load/keys.ts'
 
-/** The contents of a cluster of three nodes, each of which hosts every shard. */
+/** The size of the data in a three-node cluster in which every node hosts every shard. */
 export interface Point {
   readonly keys: number
   readonly valueBytes: number
   readonly shards: number
 }
 
-/** What an entry counts beside its key and value, and what a shard keeps in memory unless `--memory` says otherwise. */
+/** The overhead of an entry beyond its key and value. The next constant is the default cache size per shard, which `--memory` overrides. */
 const ENTRY_BYTES = 64
 const CACHED_BYTES_PER_SHARD = 64 * 2 ** 20
 
 const dataBytes = ({ keys, valueBytes }: Point): number => keys * (KEY_BYTES + valueBytes + ENTRY_BYTES)
 
-/** The letters of the formulas; the empty one is the constant. */
+/** The variables in the formulas. The empty string is the constant term. */
 export type Term = '' | 'S' | 'K' | 'V' | 'D' | 'C'
 
 export const terms: Readonly<
@@ -39,7 +39,9 @@ export type SizingMetric =
   | 'idleCpuPercent'
   | 'restartSeconds'
 
-/** Memory and disk are of the node that has the most. The network is that of the whole cluster and its client, without TCP's headers. */
+/**
+ * Memory and disk usage are the maximum over all nodes. Network traffic is the total for the cluster and its client, excluding TCP headers.
+ */
 export const sizingMetrics: Readonly<
   Record<SizingMetric, { readonly title: string; readonly terms: readonly Term[] }>
 > = {

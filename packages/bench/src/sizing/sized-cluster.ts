@@ -1,4 +1,4 @@
-// One cluster of `--sizing`, and the measurements that are taken of it.
+// Runs the `--sizing` measurements on one cluster.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anonymousBytes, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
@@ -11,14 +11,13 @@ import { taskOf } from '../system.ts'
 import type { SizingMetric, Point } from './metrics.ts'
 
 const OUTSTANDING = 256
-/** A peak that is shorter than this may be missed. */
+/** The sampling interval for memory and disk usage. Shorter peaks may be missed. */
 const PEAK_POLL_MS = 200
 
 type MetricValues<Names extends SizingMetric> = Readonly<Record<Names, number>>
 
-/** What the nodes have used for each operation. */
 interface CostPerOperation {
-  /** For each node. */
+  /** CPU time in microseconds, with one element per node. */
   readonly cpuUs: readonly number[]
   readonly networkBytes: number
 }
@@ -33,7 +32,7 @@ export class SizedCluster {
     this.cluster = cluster
   }
 
-  /** Writes all keys as fast as the cluster takes them, then overwrites and reads keys at random. */
+  /** Writes all keys as fast as the cluster accepts them, then overwrites and reads random keys. */
   async load(
     options: BenchOptions,
   ): Promise<MetricValues<'writeBytes' | 'readBytes' | `${'leader' | 'follower'}WriteUs` | 'leaderReadUs'>> {
@@ -60,7 +59,7 @@ export class SizedCluster {
     }
   }
 
-  /** Watches the nodes while no client is connected. */
+  /** Measures the nodes' network and CPU usage while no client is connected. */
   async idle(ms: number): Promise<MetricValues<'idleBytesPerSecond' | 'idleCpuPercent'>> {
     await this.cluster.close()
     const [bytesBefore, startedAtMs] = [await this.#networkBytes(), performance.now()]
@@ -70,7 +69,7 @@ export class SizedCluster {
     return { idleBytesPerSecond: bytes / seconds, idleCpuPercent: 100 * Math.max(...cores) }
   }
 
-  /** Returns memory and disk of now, and the most that any call has seen. */
+  /** Returns the current memory and disk usage, and the peaks over all calls so far. */
   space(): MetricValues<'memoryMB' | 'diskMB' | 'memoryPeakMB' | 'diskPeakMB'> {
     const running = this.cluster.machines.filter((machine) => machine.running)
     const memoryMB = Math.max(...running.map(({ pid }) => anonymousBytes(pid))) / 1e6
@@ -82,7 +81,8 @@ export class SizedCluster {
 
   async #operate(client: LoadProcess, kind: LoadKind, options: BenchOptions): Promise<CostPerOperation> {
     const task = taskOf({ kind, outstanding: OUTSTANDING }, 1, { ...options, ...this.point })
-    // Bytes are counted from rest to rest, so that they fit the count of operations. CPU time is counted once the code is warm.
+    // Network bytes are read while idle, before and after the load, so that they match the operation count. CPU time is measured only after
+    // the warm-up.
     const bytesBefore = await this.#networkBytes()
     await client.warm(task)
     const { cores, value } = await this.#coresDuring(() => client.measure(task, null))
@@ -97,7 +97,10 @@ export class SizedCluster {
     return (await sampleAll(this.cluster)).reduce((sum, { networkBytes }) => sum + networkBytes, 0)
   }
 
-  /** Returns the share of a core that each node takes during `work`. It is read from outside, as a question would make a node work. */
+  /**
+   * Returns each node's CPU usage during `work`, as a fraction of a core. It is read from the OS, because querying a node would add to its
+   * usage.
+   */
   async #coresDuring<Value>(work: () => Promise<Value>): Promise<{ cores: number[]; value: Value }> {
     const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
     const [before, startedAtMs] = [cpuMs(), performance.now()]

@@ -1,5 +1,6 @@
-// `--sizing` measures what a node needs for so many keys, bytes and shards, and fits formulas to that (docs/operations/sizing.md).
-// Each point has a cluster of its own. One is loaded at a time, but all stay up, so that they wait for their leaders and rest together.
+// `--sizing` measures a node's resource usage for various key counts, value sizes and shard counts, and fits formulas to the results
+// (docs/operations/sizing.md). Each data point has its own cluster. Only one cluster is under load at a time, but all keep running, so that
+// their waits for leader placement and their idle periods overlap.
 import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,11 +15,16 @@ import type { Point, SizingResult } from './metrics.ts'
 import { SizedCluster } from './sized-cluster.ts'
 import { formulaTable, measuredTable } from './tables.ts'
 
-/** As the unit and the image of docs/deploy have it. */
+/** Matches the systemd unit and the container image in docs/deploy. */
 const ENVIRONMENT = { MALLOC_ARENA_MAX: '2' }
-/** Leaders may come together for this many times `settleMs`. An operation costs another amount while they are spread. */
+/**
+ * The timeout for all leaders to move to one node, as a multiple of `settleMs`. The cost per operation is different while leaders are
+ * spread out.
+ */
 const COLOCATION_TIMEOUT_FACTOR = 3
-/** The idle nodes are watched for this many times `measuredMs`, as CPU time is counted in hundredths of a second. */
+/**
+ * How long to observe the idle nodes, as a multiple of `measuredMs`. The interval must be long because CPU time has a resolution of 10 ms.
+ */
 const OBSERVATION_FACTOR = 5
 
 const describe = ({ keys, valueBytes, shards }: Point): string =>
@@ -41,7 +47,7 @@ export async function sizing(options: BenchOptions, directory: string, results: 
     const sized = await measureAll(clusters, options)
     for (const one of sized) results.addScalar({ system: 'quorate', kind: 'sizing', run: 1, ...one })
     printLine(measuredTable(sized))
-    // A single point says nothing about how a figure grows.
+    // Fitting a formula needs at least two points.
     if (sizingPoints.length > 1)
       printLine(`\n${formulaTable(sized.slice(0, sizingPoints.length), sized.slice(sizingPoints.length))}`)
   } finally {
@@ -60,7 +66,7 @@ async function measureAll(clusters: readonly SizedCluster[], options: BenchOptio
     )
     loaded.push({ one, load: await one.load(options) })
   }
-  // The default is enough for the last checkpoint, and for the collection of garbage five seconds after it.
+  // The default `settleMs` is long enough for the last checkpoint and for the garbage collection five seconds later.
   progress('waiting for the clusters to go idle')
   await sleep(settleMs)
   const rested = await Promise.all(

@@ -13,7 +13,7 @@ import { fit, sumOfProducts } from './fit.ts'
 
 const names = Object.keys(sizingMetrics) as SizingMetric[]
 
-/** Has a column for each point. */
+/** Formats the measurements as a table with one column per data point. */
 export function measuredTable(sized: readonly SizingResult[]): string {
   const row = (title: string, name: keyof SizingResult): string[] => [
     title,
@@ -27,12 +27,12 @@ export function measuredTable(sized: readonly SizingResult[]): string {
   ])
 }
 
-/** Fits each figure to the `fitted` points, and compares the formula with the `checked` points, which it has not seen. */
+/** Fits a formula for each metric to the `fitted` points, and validates it against the held-out `checked` points. */
 export function formulaTable(fitted: readonly SizingResult[], checked: readonly SizingResult[]): string {
   const rows = names.map((name) => {
     const letters: readonly Term[] = sizingMetrics[name].terms
     const termsAt = (point: Point): number[] => letters.map((letter) => terms[letter].of(point))
-    // The errors are those of the formula as it is printed.
+    // Round the factors first, so that the reported errors apply to the formula as printed.
     const factors = fit(
       fitted.map(termsAt),
       fitted.map((one) => one[name]),

@@ -1,4 +1,4 @@
-// The ceiling as a system under measurement: three processes of `main-ceiling`, and one that loads them.
+// Benchmarks the ceiling, a reference system without consensus: three `main-ceiling` processes and one load process.
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { type Server, startServers } from '@quorate/harness'
@@ -8,7 +8,7 @@ import type { System } from '../system.ts'
 
 const program = fileURLToPath(new URL('../main-ceiling.js', import.meta.url))
 
-/** The last machine leads, as it connects to its followers when it starts. */
+/** The last machine to start is the leader, because the leader connects to its followers at start-up. */
 const ceiling: Server = {
   ports: ['client'],
   command: (machine, machines) => {

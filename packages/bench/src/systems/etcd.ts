@@ -1,4 +1,4 @@
-// Three etcd members with their defaults, and the Go program that loads them.
+// Benchmarks three etcd members with default settings, using a Go program as the load generator.
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { etcd, flagsOf, outputOf, type Server, startServers } from '@quorate/harness'
@@ -9,7 +9,7 @@ import type { System } from '../system.ts'
 /** The directory where Debian's packages put Go libraries. */
 const GOPATH = '/usr/share/gocode'
 const source = fileURLToPath(new URL('../../etcd-load/main.go', import.meta.url))
-/** The time that the members have to elect a leader. Each key to write gets a millisecond more. */
+/** The timeout for the members to elect a leader. It is extended by 1 ms for each key to write. */
 const START_TIMEOUT_MS = 60_000
 
 export const etcdPackages: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ export const etcdPackages: Readonly<Record<string, string>> = {
   'golang-etcd-server-dev': path.join(GOPATH, 'src/go.etcd.io/etcd/clientv3'),
 }
 
-/** Under load etcd would write a warning for each slow request. */
+/** Log only errors, because under load etcd would log a warning for each slow request. */
 const quietEtcd: Server = {
   ports: etcd.ports,
   command: (...place) => ({ ...etcd.command(...place), environment: { ETCD_LOG_LEVEL: 'error' } }),
@@ -28,7 +28,7 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
   const servers = await startServers(quietEtcd, 3, directory)
   const program = await buildLoader(directory)
   const common = { endpoints: servers.endpoints.join(), keys, value: valueBytes }
-  // It writes through every member, and waits for each to serve.
+  // The fill writes through every member, so it also waits until each one is serving.
   await outputOf(program, flagsOf({ ...common, kind: 'fill' }), { timeout: START_TIMEOUT_MS + keys })
   return {
     name: 'etcd',
@@ -42,7 +42,7 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
         leader: number
         lightReads: number
       }
-      // The program counts only in the measured time. The warm-up works as fast.
+      // The load generator only reports on the measured interval, so assume the same rate for the warm-up.
       const operations = (result.perSecond * (warmMs + measuredMs)) / 1_000
       return {
         result,
@@ -58,7 +58,7 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
 /** Builds the Go program in `directory`; returns its path. */
 async function buildLoader(directory: string): Promise<string> {
   const program = path.join(directory, 'etcd-load')
-  // The libraries come without module files, so that only GOPATH mode finds them. It refuses flags for modules, which GOFLAGS may have.
+  // Debian's Go libraries have no module files, so only GOPATH mode finds them. Clear GOFLAGS, because that mode rejects module flags.
   const mode = { GO111MODULE: 'off', GOPATH, GOFLAGS: '', GOCACHE: path.join(directory, 'go-cache') }
   await outputOf('go', ['build', '-o', program, source], { env: { ...process.env, ...mode } })
   return program

@@ -1,4 +1,4 @@
-// Quorate as a system under measurement: the nodes and the client of one build.
+// Benchmarks Quorate, using the nodes and the client of one build.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { connect } from '@quorate/client'
@@ -21,10 +21,10 @@ import {
 } from '../quorate/server-stats.ts'
 import type { SystemLoadResult, System } from '../system.ts'
 
-/** The longest deadline that the client takes. */
+/** The longest timeout that the client accepts. */
 export const REQUEST_TIMEOUT_MS = 60_000
 
-/** The bytes of a key in the lines that only write values. `redis-benchmark` makes keys like `key:000000000001`. */
+/** The key size in bytes of each write-only workload. `redis-benchmark` generates keys like `key:000000000001`. */
 const writtenKeyBytes: Partial<Record<LoadKind, number>> = {
   write: KEY_BYTES,
   'redis-pipeline': KEY_BYTES,
@@ -39,7 +39,7 @@ export class QuorateSystem implements System {
   readonly cluster: QuorateCluster
   readonly #client: LoadProcess
   readonly #redisBenchmark = new RedisBenchmark()
-  /** The directory for a CPU profile of every process over the measured time. */
+  /** The directory for CPU profiles, which are recorded for every process during the measured interval. */
   readonly #profiles: string | undefined
 
   private constructor(
@@ -81,7 +81,7 @@ export class QuorateSystem implements System {
     )
     if (options.loadSpecs.some(usesRedisBenchmark))
       await RedisBenchmark.fill(await redisAddressOf(cluster), options)
-    // A profiler costs CPU time, so two builds that are compared both have it.
+    // Profiling costs CPU time, so profile both builds to keep the comparison fair.
     const profiles = name === 'quorate' || name === 'baseline' ? options.profile : undefined
     return new QuorateSystem(name, `of ${build.directory}`, cluster, client, profiles)
   }
@@ -133,7 +133,7 @@ export class QuorateSystem implements System {
     }
   }
 
-  /** Returns the file for the profile of one process; null if none is wanted. */
+  /** Returns the path of one process's CPU profile, or null if this run is not profiled. */
   #profileOf(task: LoadTask, process: string): string | null {
     if (this.#profiles === undefined || task.run === 0) return null
     const processLabel = this.name === 'baseline' ? `baseline-${process}` : process
@@ -145,7 +145,10 @@ export class QuorateSystem implements System {
   }
 }
 
-/** Returns the Redis port of the node that leads the most shards. A fixed node would lead in some runs, and pass commands on in others. */
+/**
+ * Returns the Redis address of the node that leads the most shards. A fixed node would be the leader in some runs and would forward
+ * commands in others.
+ */
 async function redisAddressOf(cluster: QuorateCluster): Promise<string> {
   const led = (await shardsLed(cluster)).map(({ length }) => length)
   return cluster.machines[led.indexOf(Math.max(...led))]?.address('redis').listen ?? ''

@@ -1,5 +1,5 @@
-// One Redis or Valkey that syncs each write before it answers: the least that keeps acknowledged writes when the process dies. It has no
-// copies.
+// Benchmarks a single Redis or Valkey server without replicas that syncs each write before replying. This is the minimal setup in which
+// acknowledged writes survive a crash.
 import { outputOf, redis, type Server, singleRedis, startServers } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { usesRedisBenchmark } from '../lines.ts'
@@ -16,8 +16,8 @@ export const redisPackages: Readonly<Record<string, string>> = {
 const syncedRedis = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
 
 /**
- * The systems `redis` and `valkey` are loaded through ioredis, one promise per operation, unless a line names `redis-benchmark`. The system
- * `redis-benchmark` is a Redis that this program loads in every line.
+ * The systems `redis` and `valkey` get their load from ioredis, with one promise per operation, unless the workload requires the
+ * `redis-benchmark` tool. The system named `redis-benchmark` is a Redis server that gets all of its load from that tool.
  */
 export async function startRedis(
   directory: string,
@@ -51,7 +51,7 @@ export async function startRedis(
   }
 }
 
-/** Returns the load with a connection for each operation in flight. */
+/** Converts a workload to its `redis-benchmark` equivalent, with one connection per operation in flight. */
 function asRedisBenchmark({ kind, outstanding }: LoadSpec): LoadSpec {
   return { kind: kind === 'write' ? 'redis-set' : 'redis-get', outstanding, clients: outstanding }
 }

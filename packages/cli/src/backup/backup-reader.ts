@@ -1,4 +1,4 @@
-// Reads a backup as its bytes come, and believes none that does not fit what came before.
+// A streaming parser for backups, which validates each record against the preceding data.
 import { crc32 } from 'node:zlib'
 import { type CopiedEntry, limits, slotOf } from '@quorate/protocol'
 import { decodeEntries } from './entry-codec.ts'
@@ -23,12 +23,15 @@ import { fromIntervals, countSlots, hasSlot, intersects, emptySlotBitmap, union 
 export class BackupReader {
   #buffered: Buffer[] = []
   #bufferedBytes = 0
-  /** How many bytes the next thing to be read has at least. */
+  /** The minimum number of buffered bytes needed for the next parsing step. */
   #neededBytes = MAGIC_LINE.length
   #checksum: number | null = null
   readonly #content = new BackupValidator()
 
-  /** Takes the next bytes, which must not change afterwards. Returns the records that are complete by now. @throws BackupFileError */
+  /**
+   * Consumes the next chunk and returns the records that it completes. The caller must not modify the chunk afterwards.
+   * @throws BackupFileError
+   */
   push(bytes: Buffer): BackupItem[] {
     this.#buffered.push(bytes)
     this.#bufferedBytes += bytes.length
@@ -40,7 +43,10 @@ export class BackupReader {
     return items
   }
 
-  /** Is called behind the last byte. @throws BackupFileError if the file is not whole. */
+  /**
+   * Must be called after the last chunk.
+   * @throws BackupFileError if the file is incomplete.
+   */
   end(): void {
     if (this.#checksum === null && this.#bufferedBytes === 0) throw new BackupFileError('the backup is empty')
     if (!this.#content.isComplete || this.#bufferedBytes > 0)
@@ -58,7 +64,7 @@ export class BackupReader {
     this.#neededBytes = RECORD_HEAD_BYTES
   }
 
-  /** Takes one thing off the bytes that wait. Returns null if it says nothing, or is not complete. */
+  /** Consumes the magic line or one record from the buffer. Returns null if there is no item to emit or the record is incomplete. */
   #next(bytes: Buffer): BackupItem | null {
     if (this.#content.isComplete) throw damaged('unexpected data after the end record')
     if (this.#checksum === null) {
@@ -85,12 +91,15 @@ export class BackupReader {
 
 const DAMAGED_HINT = 'use another backup, or copy the file again'
 
-/** What the records have said so far. Its errors are mistakes of the program that wrote the file: the checksums fit. */
+/**
+ * Validates the order and content of records. Their checksums have already matched, so an error points to a bug in the program that wrote
+ * the file.
+ */
 class BackupValidator {
   isComplete = false
   #hasHeader = false
   #part: BackupPart | null = null
-  /** Slots of all parts that are complete. */
+  /** The slots covered by the completed shard copies. */
   #slots = emptySlotBitmap()
   #partTotals: BackupTotals = EMPTY_TOTALS
   #fileTotals: BackupTotals = EMPTY_TOTALS
@@ -170,7 +179,10 @@ function checkTotals(recorded: Record<string, unknown>, { entries, bytes }: Back
 
 const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
-/** Each element costs `JSON.parse` far more memory than its text. Length alone is no fault, because a header lists the user's prefixes. */
+/**
+ * `JSON.parse` needs far more memory per element than the element's text. The limit is on elements rather than length, because a valid
+ * header can be long: it lists the user's prefixes.
+ */
 const JSON_ELEMENTS_MAX = 1_000_000
 const [COMMA, OPEN_ARRAY, OPEN_OBJECT] = [0x2c, 0x5b, 0x7b]
 
@@ -184,7 +196,7 @@ function parseJsonRecord(payload: Buffer): Record<string, unknown> {
     const value: unknown = JSON.parse(payload.toString())
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>
   } catch {
-    // Reported below, as is JSON that is no object.
+    // Invalid JSON gets the same error below as JSON that is not an object.
   }
   throw damaged('a record is not a JSON object')
 }

@@ -1,4 +1,4 @@
-// Makes the records of a backup. What becomes of their bytes is the caller's matter.
+// Encodes the records of a backup. The caller is responsible for writing the returned bytes.
 import assert from 'node:assert/strict'
 import { crc32 } from 'node:zlib'
 import type { CopiedEntry } from '@quorate/protocol'
@@ -18,7 +18,7 @@ import {
 import { toIntervals } from './slot-bitmap.ts'
 
 export class BackupWriter {
-  /** The checksum of each record covers that of the one before: a missing or repeated record is found. */
+  /** Each record's checksum is chained to the previous one, so that a missing or duplicated record is detected. */
   #checksum = crc32(MAGIC_LINE)
   #partTotals: BackupTotals = EMPTY_TOTALS
   #fileTotals: BackupTotals = EMPTY_TOTALS
@@ -59,7 +59,7 @@ export class BackupWriter {
     return this.record(type, Buffer.from(JSON.stringify(value)))
   }
 
-  /** Makes any record; later versions may have others. */
+  /** Encodes a record of any type, including types that later versions may add. */
   record(type: number, payload: Buffer): Buffer {
     if (payload.length > PAYLOAD_BYTES_MAX)
       assert.fail(`a backup record of ${payload.length} bytes is too large`)

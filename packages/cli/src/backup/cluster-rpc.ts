@@ -1,4 +1,4 @@
-// Connects a command to the nodes of a cluster, for questions that no client asks.
+// Connects a command directly to the cluster's nodes, for requests that the client library does not support.
 import { setTimeout as wait } from 'node:timers/promises'
 import { resolveAccess } from '../access.ts'
 import type { ClientOptions } from '../client-options.ts'
@@ -6,10 +6,10 @@ import type { Cache, CliContext } from '../context.ts'
 import { networkOf, CopyConnectionPool } from './copy-connections.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
-/** A shard that nobody serves for so long ends a backup or a restore. */
+/** A backup or restore fails if a shard is unavailable for this long. */
 const SHARD_TIMEOUT_MS = 30_000
 
-/** `cache` knows where the nodes are. */
+/** `cache` provides the shard map with the nodes' addresses. */
 export async function withClusterRpc<Result>(
   { signal }: Pick<CliContext, 'signal'>,
   options: ClientOptions,
@@ -35,8 +35,8 @@ export async function withClusterRpc<Result>(
 }
 
 /**
- * Asks once more at the endpoints that somebody typed if a node may not raise versions for this program. A node that listens at all addresses
- * knows programs on its own machine only by 127.0.0.1, and the shard map has its public address.
+ * If a node refuses a `raise` request with NOT_ALLOWED, retries it at the endpoints that the user gave. A node that listens on all
+ * interfaces recognizes a local program only if it connects through 127.0.0.1, but the shard map contains the node's public address.
  */
 export const withEndpointFallback =
   (request: ClusterRpc['request'], endpoints: readonly string[]): ClusterRpc['request'] =>

@@ -7,7 +7,7 @@ import { BackupFileError } from './format.ts'
 export const MAGIC_BYTES = 6
 
 const GZIP = '1f8b'
-/** Other compressions, with their first bytes in hex, and a command that unpacks them. */
+/** The name of each unsupported compression format, with its magic bytes in hex and a command that decompresses it. */
 const UNSUPPORTED_FORMATS = [
   ['28b52ffd', 'zstd', 'zstd -dc'],
   ['fd377a585a00', 'xz', 'xz -dc'],
@@ -17,7 +17,10 @@ const UNSUPPORTED_FORMATS = [
   ['377abcaf271c', '7-Zip', '7z e -so'],
 ] as const
 
-/** Returns the chunks of the backup in a file that begins with `head`. @throws BackupFileError */
+/**
+ * Returns the file's chunks, decompressed if its first bytes (`head`) indicate gzip.
+ * @throws BackupFileError
+ */
 export function decompressed(
   head: Buffer,
   chunks: AsyncIterable<Buffer>,

@@ -1,21 +1,22 @@
-// Copies every slot of a cluster once, shard by shard, whatever moves meanwhile (docs/operations/backup.md, "What is in it").
+// Copies every slot of a cluster exactly once, shard by shard, even if slots move during the copy (docs/operations/backup.md, "What is in
+// it").
 import type { StartedCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
 import type { BackupPart } from './format.ts'
 import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
 import { hasSlot, isEmpty, emptySlotBitmap, difference } from './slot-bitmap.ts'
 
 export type CopyStep =
-  /** `count` and `bytes`: what is to come, with entries that have expired. */
+  /** Starts the copy of a shard. `count` and `bytes` give its expected size, including expired entries. */
   | { readonly type: 'part'; readonly part: BackupPart; readonly count: number; readonly bytes: number }
   | { readonly type: 'entries'; readonly entries: readonly CopiedEntry[] }
   | { readonly type: 'partEnd' }
-  /** The part that had begun counts for nothing. */
+  /** The shard copy in progress was interrupted and must be discarded. */
   | { readonly type: 'abandoned'; readonly why: string }
 
-/** A shard whose copies have ended so many times before they were whole ends the backup. */
+/** The backup fails once the copy of a single shard has been interrupted this many times. */
 const ABANDONED_MAX = 5
 
-/** Ends with an error once no node has had anything to copy for `timeoutMs`. */
+/** Throws if no node provides any of the remaining slots for `timeoutMs`. */
 export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): AsyncGenerator<CopyStep> {
   const copier = new ShardCopier(cluster)
   let missing = emptySlotBitmap().fill(0xff)
@@ -35,7 +36,9 @@ export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): Asyn
   }
 }
 
-/** Returns the shards that have missing slots by the map. Slots may have moved since, which the next map says. */
+/**
+ * Returns the shards that own the missing slots according to the map. If slots have moved since, a later map will show their new owners.
+ */
 function shardsWith({ slots }: ShardMap, missing: Uint8Array): GroupId[] {
   const groups = new Set<GroupId>()
   for (const [slot, group] of slots.entries()) if (group !== 0 && hasSlot(missing, slot)) groups.add(group)
@@ -44,7 +47,10 @@ function shardsWith({ slots }: ShardMap, missing: Uint8Array): GroupId[] {
 
 class ShardCopier {
   readonly leaders: ShardLeaders
-  /** When a copy last ended, whole or not. One may take hours, and if its leader is lost then, the next one needs a moment. */
+  /**
+   * When the last copy finished or was interrupted. The timeout restarts from this time, because a copy can take hours and a leader lost at
+   * that point still needs time to be replaced.
+   */
   endedAt: number
   readonly #cluster: ClusterRpc
   readonly #abandoned = new Map<GroupId, number>()
@@ -55,7 +61,7 @@ class ShardCopier {
     this.endedAt = cluster.now()
   }
 
-  /** Copies what the shard has of the missing slots. Returns these; null if nothing came of it. */
+  /** Copies the missing slots that the shard owns. Returns the copied slots, or null if none were copied. */
   async *copy(group: GroupId, missing: Uint8Array): AsyncGenerator<CopyStep, Uint8Array | null> {
     const { leaders } = this
     const address = leaders.addressOf(group)
@@ -77,7 +83,7 @@ class ShardCopier {
       }
       yield { type: 'partEnd' }
     }
-    // What is whole stays so, whether the node hears of this or not.
+    // The copy is complete even if the node never receives this request, so the response is ignored.
     await leaders.request(group, address, { type: 'end', copy })
     return isEmpty(slots) ? null : slots
   }

@@ -1,4 +1,4 @@
-// Connections to the nodes of a cluster, for what only backups ask. Everything else goes through a client.
+// Direct connections to the cluster's nodes for backup-specific requests. All other requests use the regular client.
 import {
   negotiateProtocol,
   type ClusterId,
@@ -17,16 +17,19 @@ import { type Connection, messageOf, type Network } from '@quorate/runtime'
 import { createWebSocketNetwork, Credentials, isLoopback } from '@quorate/transport'
 import { type Access, requiresTls } from '../access.ts'
 
-/** A node that is silent for so long is taken for dead. To begin a copy takes a checkpoint, which a busy disk may need some seconds for. */
+/**
+ * A node that does not respond within this time is considered dead. Starting a copy requires a checkpoint, which can take several seconds
+ * on a busy disk.
+ */
 const REQUEST_TIMEOUT_MS = 20_000
 
 type Refusal = Extract<CopyAnswer, { type: 'refused' }>
 
-/** Makes the network by which a client with the same options reaches its nodes. */
+/** Creates a `Network` that connects to nodes in the same way as a client with these options. */
 export function networkOf({ tls, token }: Access, endpoints: readonly string[]): Network {
   const isSecure = requiresTls(endpoints) || (tls !== undefined && tls !== false)
   const credentials = isSecure ? new Credentials(tls === undefined || tls === false ? {} : tls) : null
-  // A token travels without TLS only on this machine, and where somebody trusts the network.
+  // Without TLS, the token is only sent over loopback, or if the user has declared the network trusted.
   const isSafe = (address: string): boolean => isSecure || tls === false || isLoopback(address)
   return createWebSocketNetwork({
     tls: credentials === null ? null : { credentials, between: 'clients' },
@@ -34,7 +37,7 @@ export function networkOf({ tls, token }: Access, endpoints: readonly string[]):
   })
 }
 
-/** One connection for each node that is asked, opened when it is needed. */
+/** Keeps one connection per node, opened on demand. */
 export class CopyConnectionPool {
   readonly #network: Network
   readonly #clientMap: () => ShardMap
@@ -42,7 +45,7 @@ export class CopyConnectionPool {
   readonly #connections = new Map<string, CopyConnection>()
   #receivedMap: ShardMap | null = null
 
-  /** `clientMap` returns the map that the client has. */
+  /** `clientMap` returns the regular client's current shard map. */
   constructor(network: Network, clientMap: () => ShardMap, signal: AbortSignal) {
     this.#network = network
     this.#clientMap = clientMap
@@ -50,7 +53,10 @@ export class CopyConnectionPool {
     signal.addEventListener('abort', this.close)
   }
 
-  /** Returns the newest map. The client hears of none after ten minutes of a backup: nodes close connections that ask for nothing. */
+  /**
+   * Returns the newer of the client's shard map and the map received by this pool. The client stops getting updates ten minutes into a
+   * backup, because nodes close idle connections.
+   */
   readonly map = (): ShardMap => {
     const clientMap = this.#clientMap()
     return this.#receivedMap !== null && this.#receivedMap.epoch > clientMap.epoch
@@ -58,7 +64,7 @@ export class CopyConnectionPool {
       : clientMap
   }
 
-  /** Never rejects: what kept the node from answering is a refusal, too. */
+  /** Never rejects. Connection failures and timeouts are returned as refusals too. */
   readonly request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> => {
     if (this.#signal.aborted) return refusal('ABORTED', 'interrupted')
     let connection = this.#connections.get(address)
@@ -88,7 +94,7 @@ class CopyConnection {
   #lastRequestId = 0
   #isReady = false
 
-  /** `onMap` gets each map that the node sends. */
+  /** `onMap` is called with each shard map that the node sends. */
   constructor(network: Network, address: string, clusterId: ClusterId, onMap: (map: ShardMap) => void) {
     this.#address = address
     this.#onMap = onMap

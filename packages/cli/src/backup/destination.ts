@@ -1,4 +1,4 @@
-// Where a backup or an export is written: a file that appears only once it is whole, or standard output.
+// The destination of a backup or export: either standard output, or a file that appears only once it is complete.
 import { randomBytes } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { type FileHandle, link, open, rename, rm } from 'node:fs/promises'
@@ -9,13 +9,13 @@ import { HintedError, UsageError } from '../exit-code.ts'
 
 export interface Destination {
   write(bytes: Buffer): Promise<void>
-  /** Makes the file appear. */
+  /** Makes the completed file visible under its final name. */
   finish(): Promise<void>
-  /** Leaves nothing behind. Never rejects. */
+  /** Removes the partial file. Never rejects. */
   discard(): Promise<void>
 }
 
-/** @throws UsageError if something is there already, or standard output is a terminal. */
+/** @throws UsageError if the file already exists or standard output is a terminal. */
 export async function openDestination(
   context: Pick<CliContext, 'outBytes' | 'drainOutput' | 'screen'>,
   file: string,
@@ -30,7 +30,7 @@ export async function openDestination(
   return outputDestination(context, 'backup')
 }
 
-/** `what` is written, as an error names it. */
+/** `what` names the output in error messages, for example "backup". */
 export function outputDestination(
   context: Pick<CliContext, 'outBytes' | 'drainOutput'>,
   what: string,
@@ -46,14 +46,14 @@ export function outputDestination(
   }
 }
 
-/** @throws UsageError if something is there already. */
+/** @throws UsageError if the file already exists. */
 export async function openFileDestination(file: string, isForced: boolean): Promise<Destination> {
   const found = statSync(file, { throwIfNoEntry: false })
-  // A rename would put a file in the place of /dev/null.
+  // Otherwise the final rename could replace a device such as /dev/null with a regular file.
   if (found?.isFile() === false)
     throw new UsageError(`${file} is not a regular file`, 'specify a file, or - for standard output')
   if (!isForced && found !== undefined) throw alreadyExistsError(file)
-  // Each file has a name of its own for as long as it is not whole: two at a time would otherwise write into one file.
+  // The temporary name is random, so that two concurrent commands never write to the same file.
   const tempFile = `${file}.${randomBytes(4).toString('hex')}.part`
   const handle = await withWriteError(tempFile, open(tempFile, 'wx', 0o600))
   return {
@@ -75,22 +75,22 @@ async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
 }
 
-/** Gives the file its name, and replaces none that has come meanwhile. */
+/** Moves the temporary file to its final name. Unless `isForced` is set, a file created there in the meantime is not overwritten. */
 async function publish(tempFile: string, file: string, isForced: boolean): Promise<void> {
   if (isForced) return rename(tempFile, file)
   try {
     await link(tempFile, file)
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') throw alreadyExistsError(file)
-    // Some file systems have no second names.
+    // Some file systems do not support hard links.
     return rename(tempFile, file)
   }
   await rm(tempFile)
 }
 
-/** The name of a new file is on disk only once its directory is. */
+/** A new file's name is durable only after its directory has been synced. */
 async function syncDirectory(directory: string): Promise<void> {
-  // Windows opens no directories, and keeps their names without that.
+  // Ignore errors, because Windows cannot open directories and persists file names without this sync.
   const handle = await open(directory, 'r').catch(() => null)
   await handle?.sync().catch(() => undefined)
   await handle?.close()

@@ -1,4 +1,4 @@
-// Entries as bytes in a file. The layout stays as it is for ever, whatever becomes of the one on the wire.
+// The binary encoding of entries in a backup file. This layout must never change, even if the wire format does.
 import { type CopiedEntry, limits } from '@quorate/protocol'
 import { BackupFileError } from './format.ts'
 

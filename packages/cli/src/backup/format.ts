@@ -1,22 +1,23 @@
-// The file of a backup: what its records say. docs/operations/backup.md, "The file" specifies it, and every later version has to read it.
+// The records of a backup file. The format is specified in docs/operations/backup.md, "The file", and all future versions must be able to
+// read it.
 import type { CopiedEntry } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 
-/** The beginning of every file, which people can read, too. */
+/** The human-readable first line of every backup file. */
 export const MAGIC_LINE: Buffer = Buffer.from('quorate backup\n')
-/** A reader refuses files with a higher number. New fields and records that may be skipped need no new one. */
+/** Readers reject files with a higher format version. Adding fields or skippable records does not require a new version. */
 export const FORMAT_VERSION = 1
 /** `type u8 | length u32`. */
 export const RECORD_HEAD_BYTES = 5
 export const CHECKSUM_BYTES = 4
-/** 16 MiB: the longest payload. So a damaged length asks for no memory that is not there. */
+/** The maximum payload size, 16 MiB. It prevents a corrupt length field from exhausting memory. */
 export const PAYLOAD_BYTES_MAX = 16_777_216
 
 export const recordTypes = { header: 1, part: 2, entries: 3, partEnd: 4, abandoned: 5, end: 6 } as const
-/** A reader skips records of these types, from 128 on, if it does not know them. */
+/** Record types from 128 up are optional: a reader skips them if it does not know them. */
 export const OPTIONAL_RECORD_TYPE_MIN = 128
 
-/** What an entry counts besides key and value, as in the memory limit of a cluster. */
+/** The size charged per entry in addition to its key and value. The cluster's memory limit uses the same overhead. */
 export const ENTRY_OVERHEAD_BYTES = 64
 
 export interface BackupHeader {
@@ -26,25 +27,25 @@ export interface BackupHeader {
   readonly createdAt: string
   /** Version of the program that wrote the file. */
   readonly quorate: string
-  /** Only these keys are in the file; missing if all are. */
+  /** If set, the file contains only keys with these prefixes. */
   readonly prefixes?: readonly string[]
   readonly except?: readonly string[]
 }
 
-/** A shard as it was at one moment. */
+/** The header of a point-in-time copy of one shard. */
 export interface BackupPart {
   readonly shard: number
   readonly index: number
-  /** The log clock of that moment, ms. */
+  /** The shard's log clock when the copy was taken, in ms. */
   readonly clock: number
   readonly lastVersion: number
-  /** A bit for each slot. */
+  /** A bitmap of the slots in this copy. */
   readonly slots: Uint8Array
 }
 
 export interface BackupTotals {
   readonly entries: number
-  /** Size of the entries: key, value and 64 bytes each. */
+  /** The total size of the entries: keys, values and 64 bytes per entry. */
   readonly bytes: number
 }
 
@@ -53,11 +54,11 @@ export type BackupItem =
   | { readonly type: 'part'; readonly part: BackupPart }
   | { readonly type: 'entries'; readonly entries: readonly CopiedEntry[] }
   | { readonly type: 'partEnd'; readonly totals: BackupTotals }
-  /** The part that had begun counts for nothing: its leader was lost. Its slots come again. */
+  /** The shard copy in progress must be discarded, because its leader was lost. Its slots appear again later in the file. */
   | { readonly type: 'abandoned' }
   | { readonly type: 'end'; readonly totals: BackupTotals }
 
-/** The file is no whole backup. */
+/** The file is not a complete, valid backup. */
 export class BackupFileError extends HintedError {
   override readonly name = 'BackupFileError'
 }

@@ -1,5 +1,5 @@
-// Writes Keyv's entries from a file. Each holds its namespace's generation, which is the version of another entry and so cannot be
-// restored. The entries get the generation that the namespace has in the cluster now (docs/guide/adapters.md, "Backups").
+// Restores Keyv entries from a file. Each entry embeds its namespace's generation, which is the version of another entry. Versions cannot
+// be restored, so the entries are rewritten with the namespace's current generation in the cluster (docs/guide/adapters.md, "Backups").
 import type { Cache } from '../context.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
 import { GENERATION_VALUE, type KeyvRole, type SavedEntry } from './saved-generations.ts'
@@ -13,9 +13,9 @@ interface Generation {
   readonly isNew: boolean
 }
 
-/** No entry has this version. A write with this condition only reports the present version, and needs no right to read. */
+/** A version that no entry has. A write conditional on it never applies but returns the current version, without requiring read access. */
 const NO_VERSION = Number.MAX_SAFE_INTEGER
-/** The writer remembers this many generations, and asks the cluster again for others. */
+/** The maximum number of cached generations. Generations that are not cached are fetched from the cluster again. */
 const MEMOIZED_MAX = 100_000
 
 export class KeyvWriter {
@@ -24,17 +24,20 @@ export class KeyvWriter {
   readonly #ensured = new Map<string, Promise<Generation>>()
   readonly #found = new Map<string, Promise<number>>()
 
-  /** The codec of `cache` is `raw`. */
+  /** `cache` must use the `raw` codec. */
   constructor(cache: Pick<Cache, 'set'>, replace: boolean) {
     this.#cache = cache
     this.#replace = replace
   }
 
-  /** `options` has no condition. @throws QuorateError */
+  /**
+   * `options` must not contain a write condition.
+   * @throws QuorateError
+   */
   async write(entry: SavedEntry, role: KeyvRole, options: SetOptions): Promise<KeyvOutcome> {
     switch (role.type) {
       case 'generation':
-        // With `--replace` the key has the file's value either way, and no key counts as kept.
+        // With `--replace`, the key ends up with the file's value either way, so always report it as written.
         return (await this.#ensureGeneration(role.generation, options)).isNew || this.#replace
           ? 'written'
           : 'present'
@@ -43,7 +46,7 @@ export class KeyvWriter {
         return this.#writeEntry(entry, role.value, version, options)
       }
       case 'cleared':
-        // A new generation may happen to have the old number, and the entry would be readable again.
+        // Skip the entry. A new generation could happen to reuse the old number, which would make the cleared entry readable again.
         return 'cleared'
       case 'orphan':
         for (const key of role.generations) {
@@ -55,12 +58,15 @@ export class KeyvWriter {
     }
   }
 
-  /** An existing generation stays even with `--replace`: a new version would clear the entries that the file does not have. */
+  /**
+   * Creates the generation key if it is missing. An existing one is kept even with `--replace`, because a new version would clear the
+   * namespace's entries that are not in the file.
+   */
   #ensureGeneration(name: string, { timeout, signal, evict = true }: SetOptions): Promise<Generation> {
     return memoized(this.#ensured, name, async () => {
       const [key, options] = [Buffer.from(name), { timeout, signal, evict }]
       let result = await this.#cache.set(key, GENERATION_VALUE, { ...options, ifAbsent: true })
-      // A key with another value only looks like a generation, and is replaced like any other.
+      // If the key holds a different value, it is not a real generation key, so replace it like any other key.
       if (
         !result.applied &&
         this.#replace &&
@@ -72,7 +78,7 @@ export class KeyvWriter {
     })
   }
 
-  /** Resolves with the namespace's present generation; 0 if it has none. */
+  /** Resolves with the namespace's current generation, or 0 if it has none. */
   #find(name: string, { timeout, signal }: SetOptions): Promise<number> {
     return memoized(this.#found, name, async () => {
       const options = { timeout, signal, ifVersion: NO_VERSION }
@@ -90,7 +96,7 @@ export class KeyvWriter {
     const write = (condition: Pick<SetOptions, 'ifAbsent' | 'ifVersion'>) =>
       this.#cache.set(key, value, { ...options, ...condition })
     let result = await write(this.#replace ? {} : { ifAbsent: true })
-    // The answer to a retried write may lack the value that is there.
+    // The response to a retried write may omit the existing value, so repeat the write to get it.
     if (!result.applied && result.valueOmitted === true) result = await write({ ifAbsent: true })
     if (result.applied) return 'written'
     if (!isCleared(parseKeyvValue(result.value), saved, generation)) return 'present'
@@ -99,8 +105,9 @@ export class KeyvWriter {
 }
 
 /**
- * Returns true if the entry in the cluster is missing for Keyv: it was cleared, or an older release restored it with the saved generation.
- * Any other higher generation may have begun during the restore, and an entry with another length belongs to another namespace.
+ * Returns true if Keyv would treat the existing entry as missing, because it was cleared or an older release restored it with the saved
+ * generation. An entry with any other higher generation is kept, because that generation may have started during the restore. An entry with
+ * a different `length` belongs to another namespace.
  */
 const isCleared = (present: KeyvValue | null, saved: KeyvValue, generation: number): boolean =>
   present !== null &&
@@ -108,7 +115,7 @@ const isCleared = (present: KeyvValue | null, saved: KeyvValue, generation: numb
   present.generation !== generation &&
   (present.generation < generation || present.generation === saved.generation)
 
-/** Asks once for each key, and again after a failure. */
+/** Calls `load` once per key and caches the result. Failures are not cached. */
 function memoized<T>(known: Map<string, Promise<T>>, key: string, load: () => Promise<T>): Promise<T> {
   const found = known.get(key)
   if (found !== undefined) return found

@@ -1,34 +1,37 @@
-// Holds a stream of entries to a rate.
+// Throttles a stream of entries to a byte rate.
 import type { CopiedEntry } from '@quorate/protocol'
 import { sizeOf } from './format.ts'
 
-/** A small entry costs a node about as much as one of this size. */
+/** The minimum size charged per entry, because smaller entries cost a node about as much work. */
 export const ENTRY_BYTES_MIN = 1_000
-/** Bytes that may come ahead of their time: two pages, so that a timer that fires late costs no rate. */
+/** The burst allowance of two pages, which keeps a late timer from reducing throughput. */
 const BURST_BYTES = 524_288
 const WAIT_MS_MIN = 10
 
 export class EntryRateLimiter {
   readonly #bytesPerMs: number
   readonly #now: () => number
-  /** When everything that has passed would have passed at this rate. */
+  /** The time at which all bytes consumed so far would have been sent at the configured rate. */
   #nextFreeAt: number
 
-  /** `bytesPerSecond` 0 = as fast as it goes; `now` in ms. */
+  /** A `bytesPerSecond` of 0 means no limit. `now` returns the time in ms. */
   constructor(bytesPerSecond: number, now: () => number) {
     this.#bytesPerMs = bytesPerSecond / 1_000
     this.#now = now
     this.#nextFreeAt = now()
   }
 
-  /** Counts entries that have passed. Returns how long to wait before the next ones, ms. */
+  /** Charges for the given entries, and returns how long to wait before sending more, in ms. */
   consume(entries: readonly CopiedEntry[]): number {
     return this.#consumeBytes(
       entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0),
     )
   }
 
-  /** As `consume`, for one entry of so many bytes. Short waits add up, so that entries travel in batches. */
+  /**
+   * Like `consume`, for a single entry of the given size. Short waits are deferred until they add up, so that entries are still sent in
+   * batches.
+   */
   consumeOne(bytes: number): number {
     const waitMs = this.#consumeBytes(Math.max(bytes, ENTRY_BYTES_MIN))
     return waitMs < WAIT_MS_MIN ? 0 : waitMs

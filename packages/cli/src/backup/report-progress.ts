@@ -1,4 +1,4 @@
-// Tells how far a long work is: on one line of a terminal, or now and then in a log.
+// Reports the progress of a long operation, as a single updating line on a terminal or as periodic log lines otherwise.
 import type { CliContext } from '../context.ts'
 import { type Progress, showProgress } from '../progress.ts'
 

@@ -1,4 +1,4 @@
-// Brings a backup back: all of it is checked, then versions rise everywhere, and only then entries are written.
+// Restores a backup in three steps: validate the whole file, raise the version counters of all shards, then write the entries.
 import {
   type CopiedEntry,
   type CopyAnswer,
@@ -18,17 +18,17 @@ import { isSavedLock, type SkipReason, type Selection } from './selection.ts'
 import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
 import type { Source } from './source.ts'
 
-/** What the whole file says. */
+/** The result of validating a whole backup file. */
 export interface CheckedBackup {
   readonly header: BackupHeader
   readonly totals: BackupTotals
-  /** What a restore would write of it, but for what has expired since. */
+  /** The totals of the entries selected for restore, including any that have expired since the backup. */
   readonly wanted: BackupTotals
-  /** By place: whether the part is whole. The others count for nothing. */
+  /** For each shard copy in file order, whether it is complete. Incomplete copies are ignored. */
   readonly parts: readonly boolean[]
-  /** By how much versions were above 1,000 for each ms of the log clock, at most. */
+  /** The largest amount by which any shard's last version exceeded 1,000 times its log clock in ms. */
   readonly ahead: number
-  /** The newest log clock of a shard, ms. */
+  /** The highest log clock of any shard, in ms. */
   readonly clock: number
   readonly generations: SavedGenerations
 }
@@ -40,7 +40,7 @@ export interface RestoreCounts {
   /** Keys that already existed and were kept. */
   present: number
   expired: number
-  /** Entries of Keyv that were cleared before the backup, or whose generation the file lacks. */
+  /** Keyv entries cleared before the backup, or whose generation is not in the file. */
   cleared: number
   /** Skipped entries; `keys` are those that `--prefix` and `--except` exclude. */
   readonly leftOut: Record<SkipReason | 'loads', number>
@@ -58,23 +58,26 @@ export const emptyRestoreCounts = (): RestoreCounts => ({
   refused: {},
 })
 
-/** As in packages/node/src/shard/version-bumps.ts. */
+/** Must match the constant in packages/node/src/shard/version-bumps.ts. */
 const VERSIONS_PER_MS = 1_000
-/** Writes that are under way at a time. */
+/** The maximum number of writes in flight. */
 const WRITES_MAX = 256
-/** How often a write is tried, each time until its deadline. */
+/** The maximum number of attempts per write. Each attempt gets the full timeout. */
 const ATTEMPTS_MAX = 2
-/** After so many writes that no try could carry out something is wrong with the cluster, and not with them. */
+/** The restore aborts after this many failed writes, because the problem is then the cluster rather than individual entries. */
 const FAILED_MAX = 100
 
-/** Reads the whole file. @throws BackupFileError */
+/**
+ * Reads and validates the whole file.
+ * @throws BackupFileError
+ */
 export async function checkBackup(source: Source, select: Selection): Promise<CheckedBackup> {
   const parts: boolean[] = []
   let header: BackupHeader | null = null
   let [totals, wanted, partTotals] = [EMPTY_TOTALS, EMPTY_TOTALS, EMPTY_TOTALS]
   let [ahead, clock] = [0, 0]
   let part: BackupPart | null = null
-  // The slots of an abandoned part come again later in the file, and their generations then replace the abandoned ones.
+  // The slots of an abandoned shard copy appear again later in the file, so generations recorded from that copy get overwritten.
   const generations = new SavedGenerations()
   for await (const item of source.items()) {
     if (item.type === 'header') header = item.header
@@ -108,8 +111,8 @@ function toSavedEntry({ key, value: tagged, version, expiresAt }: CopiedEntry): 
 }
 
 /**
- * Lets the versions of all shards begin above those of the backup, and of whatever its cluster has given since: no lock token of before is
- * valid again. Returns the log clock, as a function of now.
+ * Raises every shard's version counter above all versions in the backup and all versions that the original cluster has issued since, so
+ * that no old lock token becomes valid again. Returns a function that estimates the cluster's current log clock.
  */
 export async function raiseVersions(
   cluster: ClusterRpc,
@@ -119,11 +122,11 @@ export async function raiseVersions(
   const leaders = new ShardLeaders(cluster)
   const lowest = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
   const raised = new Set<GroupId>([META_GROUP])
-  // Entries should live too long by the difference of two clocks, and not too short.
+  // Use the slowest shard clock, so that clock skew makes restored entries expire late rather than early.
   let minOffset = Number.POSITIVE_INFINITY
   let raisedAt = cluster.now()
   for (;;) {
-    // Shards may be opened and closed meanwhile.
+    // Re-read the map in each round, because shards may be opened or closed in the meantime.
     const left = cluster.map().groups.filter(({ group }) => !raised.has(group))
     const [first] = left
     if (first === undefined) return () => Math.floor(minOffset + cluster.now())
@@ -135,7 +138,7 @@ export async function raiseVersions(
       raisedAt = cluster.now()
       raised.add(group)
     }
-    // Most shards are asked a second time, as their hosts have said by then who leads them.
+    // Retry at once after progress. Most shards need a second request, because the first one only reveals their leader.
     if (raised.size > before) continue
     if (cluster.now() - raisedAt >= timeoutMs)
       throw leaders.failure(
@@ -147,7 +150,7 @@ export async function raiseVersions(
 
 type Raised = Extract<CopyAnswer, { type: 'raised' }>
 
-/** Returns null if the shard could not do it now. */
+/** Raises one shard's version counter. Returns null if the shard is currently unable to do so. */
 async function raise(
   leaders: ShardLeaders,
   group: GroupId,
@@ -160,7 +163,7 @@ async function raise(
     return answer?.type === 'raised' ? answer : null
   }
   const answer = await requestRaise(ahead)
-  // The clock of this cluster may be behind that of the old one.
+  // If this cluster's clock lags the original cluster's clock, a second raise is needed to reach `lowest`.
   return answer === null || answer.lastVersion >= lowest
     ? answer
     : requestRaise(lowest - answer.clock * VERSIONS_PER_MS)
@@ -173,13 +176,13 @@ export interface RestoreDeps {
   readonly checked: CheckedBackup
   readonly select: Selection
   readonly replaces: boolean
-  /** The log clock of the cluster now, ms. */
+  /** Returns the cluster's current log clock in ms. */
   readonly clock: () => number
   readonly rateLimiter: EntryRateLimiter
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Changes `counts` as it goes on. What was written when it rejects stays: it can be done again. */
+/** Updates `counts` as it progresses. On failure, the entries already written are kept, and the restore can safely be repeated. */
 export async function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
   const { source, checked, rateLimiter, sleep } = work
   const keyv = new KeyvWriter(work.cache, work.replaces)
@@ -196,7 +199,7 @@ export async function restoreEntries(work: RestoreDeps, counts: RestoreCounts): 
   }
 }
 
-/** Resolves with true if the cluster had work with it. */
+/** Resolves with true if the entry was sent to the cluster. */
 async function restoreEntry(
   work: RestoreDeps,
   keyv: KeyvWriter,
@@ -242,7 +245,7 @@ async function write(
   }
   const role = checked.generations.roleOf(saved)
   if (role !== null) return keyv.write(saved, role, options)
-  // A saved lock must not take the place of one that is held now, because its holder may still be working.
+  // A saved lock must not overwrite a lock that is currently held, because the holder may still be working.
   const { applied } = await cache.set(
     saved.key,
     saved.stored,
@@ -254,9 +257,10 @@ async function write(
 const isPermanentError = ({ code }: QuorateError): boolean =>
   code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'
 
-/** @throws QuorateError once too many writes have failed for reasons that are not their own. */
+/** @throws QuorateError once `FAILED_MAX` writes have failed for reasons other than an invalid value. */
 function recordRefusal(counts: RestoreCounts, error: QuorateError): void {
-  // A client takes no value that looks like the mark of a key that is being loaded. Nobody waits for that load any more.
+  // The client rejects values that look like the placeholder for a key being loaded. Skip the entry, because no caller is waiting for that
+  // load any more.
   if (error.code === 'VALUE_INVALID') {
     counts.leftOut.loads += 1
     return

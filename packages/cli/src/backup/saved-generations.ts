@@ -1,4 +1,5 @@
-// The generations of Keyv's namespaces in a backup or an export. They tell which entries of the file are Keyv's, and which were cleared.
+// Tracks the generations of the Keyv namespaces in a backup or export. They determine which entries in the file belong to Keyv, and which
+// of those were cleared.
 import { keyvCompanionOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 import {
@@ -9,40 +10,43 @@ import {
   parseKeyvValue,
 } from './keyv-entry.ts'
 
-/** An entry of a file, with its value as a client with the codec `raw` sees it. */
+/** An entry from a backup or export, with its value in the form that the `raw` codec returns. */
 export interface SavedEntry {
   readonly key: Uint8Array
   readonly stored: number | Uint8Array
   /** Missing in files that were not made by Quorate. */
   readonly version?: number | undefined
-  /** Missing or 0 if the entry has no deadline. */
+  /** Missing or 0 if the entry does not expire. */
   readonly expiresAt?: number | undefined
   readonly ttl?: number | undefined
 }
 
-/** What an entry of a file is to Keyv. Generations are named by their keys. */
+/** The role that a saved entry has for the Keyv adapter. Generations are identified by their keys. */
 export type KeyvRole =
   | { readonly type: 'generation'; readonly generation: string }
   | { readonly type: 'current'; readonly generation: string; readonly value: KeyvValue }
   | { readonly type: 'cleared' }
-  /** The file lacks the generation: the namespace was cleared, or an older release selected the entries alone. */
+  /** The entry's generation is not in the file, because the namespace was cleared or an older release saved the entries without it. */
   | { readonly type: 'orphan'; readonly generations: readonly string[]; readonly value: KeyvValue }
 
-/** These bound the memory that a file can ask for: the number of generations, and the bytes of their keys (32 MiB). */
+/** Limits on the number of generations and the total size of their keys (32 MiB), which bound the memory that a file can consume. */
 const GENERATIONS_MAX = 500_000
 const KEY_BYTES_MAX = 33_554_432
-/** The adapter stores this in every generation's entry. */
+/** The value that the Keyv adapter stores under every generation key. */
 export const GENERATION_VALUE = 1
 
 export class SavedGenerations {
-  /** The saved version of each generation, by its key. */
+  /** Maps each generation key to its saved version. */
   readonly #versions = new Map<string, number>()
-  /** For each prefix of an adapter, a namespace that had each version. */
+  /** For each adapter prefix, maps a generation's version to a namespace that had this version. */
   readonly #namespaces = new Map<string, Map<number, string>>()
   #count = 0
   #keyBytes = 0
 
-  /** Notes the entry if it is a generation. Of two entries with one key, the later counts. @throws HintedError */
+  /**
+   * Records the entry if it is a generation key. If a key occurs twice, the later entry wins.
+   * @throws HintedError
+   */
   add(entry: SavedEntry): void {
     const { version } = entry
     const keyv = generationIn(entry)
@@ -59,7 +63,7 @@ export class SavedGenerations {
       )
   }
 
-  /** Returns null for an entry that is not certainly Keyv's. Such an entry must be written as it is. */
+  /** Returns null unless the entry definitely belongs to Keyv. In the null case the entry must be written unchanged. */
   roleOf(entry: SavedEntry): KeyvRole | null {
     const keyv = generationIn(entry)
     if (keyv !== null) return { type: 'generation', generation: generationKeyOf(keyv) }
@@ -90,7 +94,10 @@ export class SavedGenerations {
       .filter((one) => isSerialized || one.prefix === DEFAULT_KEYV_PREFIX || this.#isSaved(one))
   }
 
-  /** Version 0.1.0 of the adapter wrote no length, and with `useKeyPrefix: false` not even the namespace. */
+  /**
+   * Handles entries from version 0.1.0 of the adapter, which did not store the namespace length. With `useKeyPrefix: false`, it also left
+   * the namespace out of the key.
+   */
   #firstVersionNamespaces(prefix: string, rest: string, { generation }: KeyvValue): KeyvNamespace[] {
     const byVersion = this.#namespaces.get(prefix)
     if (byVersion === undefined && prefix !== DEFAULT_KEYV_PREFIX) return []

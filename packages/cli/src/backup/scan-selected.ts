@@ -15,10 +15,12 @@ import { selectionOf } from './selection.ts'
 export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
 
 const ANY_DATABASE = Buffer.from('\0db')
-/** Each scan visits every slot. For more namespaces than this, one scan covers all of an adapter, if the token allows it. */
+/**
+ * Each scan visits every slot. So above this many namespaces, a single scan covers all of an adapter's namespaces, if the token permits it.
+ */
 const NAMESPACE_SCANS_MAX = 8
 
-/** Yields each selected key once. The codec of `cache` is `raw`. */
+/** Yields each selected key once. `cache` must use the `raw` codec. */
 export async function* scanSelected(
   cache: ScannedCache,
   prefixStrings: readonly string[],
@@ -38,7 +40,7 @@ export async function* scanSelected(
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
 }
 
-/** Most clusters have no keys in the Redis databases 1 to 15. One scan then saves fifteen for each prefix. */
+/** Most clusters have no keys in Redis databases 1 to 15, so this single probe usually saves fifteen scans per prefix. */
 const mayHaveDatabases = async (cache: ScannedCache, call: CallOptions): Promise<boolean> =>
   (await probe(cache, ANY_DATABASE, call)) !== 'empty'
 
@@ -56,7 +58,7 @@ async function probe(
   }
 }
 
-/** Returns the prefixes to scan for the entries that Keyv stores apart in the namespaces of these generations. */
+/** Returns the prefixes to scan for Keyv's `/apart/` entries in the namespaces of the given generation keys. */
 async function apartPrefixesOf(
   cache: ScannedCache,
   generations: readonly ScannedKey[],
@@ -79,7 +81,10 @@ async function apartPrefixesOf(
   return chosen.flat()
 }
 
-/** Finds the generations of all namespaces that the prefixes reach. Any colon in a prefix may end the adapter's own prefix. */
+/**
+ * Finds the generation keys of all Keyv namespaces that overlap the prefixes. Every colon in a prefix is tried as the end of the adapter's
+ * own prefix.
+ */
 async function generationsOf(
   cache: ScannedCache,
   prefixStrings: readonly string[],
@@ -119,12 +124,15 @@ async function* scanCompanions(
   }
 }
 
-/** A token for a part of a namespace has no right to its generation, and older nodes give a token no right to companions at all. */
+/**
+ * NOT_ALLOWED is expected: a token that covers only some of a namespace cannot read its generation key, and older nodes do not extend a
+ * token's rights to companion keys at all.
+ */
 function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
 }
 
-/** Leaves out each prefix that another one covers, so that no key comes twice. */
+/** Drops prefixes that are covered by another prefix, so that no key is returned twice. */
 const disjoint = (prefixes: readonly Uint8Array[]): Uint8Array[] =>
   prefixes.filter(
     (prefix, at) =>

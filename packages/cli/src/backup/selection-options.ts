@@ -1,7 +1,6 @@
-// The options with which people choose keys.
+// The command-line options for selecting keys.
 import type { Command } from 'commander'
 
-/** Both may be repeated. */
 export const addSelection = (command: Command): Command =>
   command
     .option('--prefix <text>', 'only keys with this prefix; repeatable', collect)

@@ -1,4 +1,4 @@
-// Which entries go into a backup, and which come out of one (docs/operations/backup.md, "Selecting keys").
+// Decides which entries are backed up and which are restored (docs/operations/backup.md, "Selecting keys").
 import {
   type CopiedEntry,
   ENDED_SESSION_PREFIX,
@@ -11,23 +11,23 @@ import {
 import { apartPrefixOf, DEFAULT_KEYV_PREFIX, entriesPrefixOf } from './keyv-entry.ts'
 
 export interface SelectionFlags {
-  /** Beginnings of keys; all keys if there is none. */
+  /** The key prefixes to include. If there are none, all keys are included. */
   readonly prefix?: readonly string[]
   readonly except?: readonly string[]
 }
 
-/** Why an entry is left out: by its key; or because it belongs to programs that have ended since. */
+/** Why an entry is skipped: its key is not selected, or it is a session or lock whose owner has since gone away. */
 export type SkipReason = 'keys' | 'sessions' | 'locks'
 
 const ENDED_DEFAULT_SESSION = 'ended/session:'
 
 /**
- * Keys of web sessions, which a restore would bring back after their users have signed out: those of `QuorateSessionStore` with its marks of
- * ended ones, and those of connect-redis.
+ * The key prefixes of web sessions, which a restore could revive after their users have signed out. They cover `QuorateSessionStore`, its
+ * markers for ended sessions, and connect-redis.
  */
 export const SESSION_PREFIXES: readonly string[] = ['session:', ENDED_DEFAULT_SESSION, 'sess:']
 
-/** Returns why an entry is left out; null if it is taken. */
+/** Returns why an entry is skipped, or null if it is selected. */
 export type Selection = (
   entry: Pick<CopiedEntry, 'key' | 'value' | 'pinned' | 'expiresAt'>,
 ) => SkipReason | null
@@ -43,7 +43,7 @@ export function selectionOf({ prefix = [], except = [] }: SelectionFlags): KeySe
       : null
 }
 
-/** Leaves out sessions and locks as well, unless the user named prefixes: then everything that begins with them is taken. */
+/** Like `selectionOf`, but also skips sessions and locks. If the user gave prefixes, all matching keys are restored instead. */
 export function restoredSelectionOf(flags: SelectionFlags): Selection {
   const named = selectionOf(flags)
   if ((flags.prefix?.length ?? 0) > 0) return named
@@ -53,7 +53,7 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
     if (skipReason !== null) return skipReason
     if (withoutSessions(entry) !== null || (entry.expiresAt > 0 && isSessionData(entry.value)))
       return 'sessions'
-    // A lock of `SET NX PX` looks like a receipt or any other mark that must not be lost. It is restored, and ends at its deadline.
+    // A `SET NX PX` lock is indistinguishable from a receipt or other marker that must not be lost, so it is restored and left to expire.
     return isSavedLock(entry) ? 'locks' : null
   }
 }
@@ -65,13 +65,16 @@ function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (hasAnyPrefix(key, prefixes)) return true
   const keyv = keyvCompanionOf(key)
   if (keyv?.type !== 'generation') return hasAnyPrefix(nameOf(key, keyv), prefixes)
-  // No entry of a namespace can be read without the generation, so a prefix that selects any of them selects it too.
+  // A namespace's entries are unreadable without its generation key, so a prefix that selects any entry also selects that key.
   return [entriesPrefixOf(keyv), apartPrefixOf(keyv)]
     .map((text) => Buffer.from(text))
     .some((entries) => prefixes.some((one) => startsWith(entries, one) || startsWith(one, entries)))
 }
 
-/** A program's own key may look like a mark or a generation. To lose it would be worse than to keep a mark, so only default names go. */
+/**
+ * Session markers and generation keys are excluded along with their main keys only if they have the default names. An application key may
+ * resemble them, and losing it would be worse than keeping a stray marker.
+ */
 function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (hasAnyPrefix(key, prefixes)) return true
   if (startsWith(key, ENDED_SESSION_PREFIX) && !startsWith(key, Buffer.from(ENDED_DEFAULT_SESSION)))
@@ -81,14 +84,17 @@ function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   return hasAnyPrefix(nameOf(key, keyv), prefixes)
 }
 
-/** Returns the name by which a user knows a companion key; null for any other key. */
+/** Returns the user-visible key that a companion key belongs to, or null for any other key. */
 const nameOf = (key: Uint8Array, keyv: KeyvCompanion | null): Uint8Array | null =>
   keyv?.type === 'apart' ? Buffer.from(entriesPrefixOf(keyv) + keyv.name) : mainKeyOf(key)
 
 const hasAnyPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
   key !== null && prefixes.some((one) => startsWith(key, one))
 
-/** Every store of express-session writes this JSON, whatever its prefix. The value's tag and a header of MessagePack may stand before it. */
+/**
+ * Matches the JSON that every express-session store writes, regardless of its key prefix. The value's type tag and a MessagePack header may
+ * precede the JSON.
+ */
 const SESSION_DATA = /^.{1,6}\{"cookie":\{[^{}]*"originalMaxAge":/s
 const SESSION_HEAD_BYTES = 256
 

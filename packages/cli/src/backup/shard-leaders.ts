@@ -1,4 +1,4 @@
-// Finds the nodes that lead shards, and asks them.
+// Finds the leader of each shard and sends requests to it.
 import {
   type CopyAnswer,
   type ShardCopyRequest,
@@ -11,17 +11,17 @@ import {
 export interface ClusterRpc {
   /** Returns the newest shard map. */
   readonly map: () => ShardMap
-  /** Asks a node at its address. If no answer comes, that is a refusal, too. */
+  /** Sends a request to the node at `address`. A missing response is also returned as a refusal. */
   readonly request: (address: string, query: ShardCopyRequest) => Promise<CopyAnswer>
   readonly sleep: (ms: number) => Promise<void>
-  /** Monotonic ms. */
+  /** Returns monotonic time in ms. */
   readonly now: () => number
 }
 
-/** Pause before nodes are asked again that could not do it. */
+/** The delay before refused requests are retried. */
 export const RETRY_DELAY_MS = 200
 
-/** Nobody else could do better, or somebody has to do something first. */
+/** These errors are not retried, because another node would fail too or the user must act first. */
 const fatalCodes: ReadonlySet<ErrorCode> = new Set([
   'NOT_ALLOWED',
   'MIXED_VERSIONS',
@@ -29,22 +29,25 @@ const fatalCodes: ReadonlySet<ErrorCode> = new Set([
   'BAD_FRAME',
   'PROTOCOL_VERSION',
 ])
-/** The node leads, and has no time or space now. A silent node is not among them: another one may lead by now. */
+/**
+ * These errors mean that the node is still the leader but is overloaded or out of space. Timeouts are not included, because another node
+ * may have taken over.
+ */
 const busyCodes: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL'])
 
 export class ShardLeaders {
   readonly #cluster: ClusterRpc
-  /** Where each shard was led when somebody last said so. */
+  /** The last known leader address of each shard. */
   readonly #addresses = new Map<GroupId, string>()
   #nextReplica = 0
-  /** The last reason that says more than that another node leads. */
+  /** The most recent error other than NOT_LEADER. */
   #lastError: QuorateError | null = null
 
   constructor(cluster: ClusterRpc) {
     this.#cluster = cluster
   }
 
-  /** Returns the failure that ends the work: `what` could not be done, for the last reason that a node gave. */
+  /** Builds the fatal error, combining `what` with the last reason that a node gave. */
   failure(what: string): QuorateError {
     const { code = 'NO_LEADER', message = 'the shard has no leader' } = this.#lastError ?? {}
     return new QuorateError(code, 'not-done', `${what}: ${message}`, {
@@ -56,7 +59,7 @@ export class ShardLeaders {
     return this.#lastError?.message ?? 'another node leads the shard'
   }
 
-  /** Returns where to ask next: at the leader, as far as anybody said who leads, else at those who host the shard in turn. */
+  /** Returns the address for the next request: the shard's leader if known, or else its replicas in round-robin order. */
   addressOf(group: GroupId): string | null {
     const known = this.#addresses.get(group)
     if (known !== undefined) return known
@@ -67,7 +70,10 @@ export class ShardLeaders {
     return nodes.find(({ dirId }) => dirId === host)?.clientAddress ?? null
   }
 
-  /** Returns null if the node could not do it now. @throws QuorateError if no node will. */
+  /**
+   * Returns null if the request was refused but can be retried.
+   * @throws QuorateError if retrying cannot help.
+   */
   async request(group: GroupId, address: string, query: ShardCopyRequest): Promise<CopyAnswer | null> {
     const answer = await this.#cluster.request(address, query)
     if (answer.type !== 'refused') {

@@ -1,7 +1,9 @@
-// How much a cluster keeps, for a warning before a restore.
+// Fetches the cluster's size limit, so that a restore can warn before exceeding it.
 import type { Cache, CallOptions } from '../context.ts'
 
-/** Resolves with bytes; 0 = no limit. Whoever may not look at the cluster hears how it was formed. */
+/**
+ * Resolves with the limit in bytes, or 0 for no limit. If the caller may not view the cluster, falls back to the limit set at bootstrap.
+ */
 export async function fetchSizeLimit(
   { admin, shardMap }: { readonly admin: Pick<Cache['admin'], 'view'>; readonly shardMap: Cache['shardMap'] },
   options: CallOptions,

@@ -1,7 +1,7 @@
-// Sets of slots as nodes send them: a bit for each, `slot & 7` of byte `slot >> 3`.
+// Sets of slots in the bitmap format that nodes send. A slot is bit `slot & 7` of byte `slot >> 3`.
 import { limits } from '@quorate/protocol'
 
-/** The first and the last slot of a row without a gap. */
+/** An inclusive range of consecutive slots. */
 export type SlotInterval = readonly [first: number, last: number]
 
 export const emptySlotBitmap = (): Uint8Array => new Uint8Array(limits.slots / 8)
@@ -37,7 +37,7 @@ export function toIntervals(bits: Uint8Array): SlotInterval[] {
   return runs
 }
 
-/** Returns null for anything but ascending runs with gaps between them, so that a set of slots has one form. */
+/** Returns null unless the intervals are ascending and separated by gaps, so that each set of slots has only one representation. */
 export function fromIntervals(runs: unknown): Uint8Array | null {
   if (!Array.isArray(runs)) return null
   const bits = emptySlotBitmap()

@@ -1,4 +1,4 @@
-// Where a backup or an import is read from: a file, or standard input, which is kept in a temporary file until it was read twice.
+// The input of a restore or import: a file or standard input. Standard input is spooled to a temporary file, because it must be read twice.
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,10 @@ const CHUNK_BYTES = 1_048_576
 export interface Source {
   readonly bytes: number
   close(): Promise<void>
-  /** Reads from the beginning. @throws BackupFileError as soon as something does not fit, at the latest behind the last item. */
+  /**
+   * Reads the items from the start of the file.
+   * @throws BackupFileError as soon as damage is detected, which may be after the last item.
+   */
   items(): AsyncGenerator<BackupItem>
 }
 
@@ -28,7 +31,7 @@ export async function openSource(
   return { bytes: size, close: () => handle.close(), items: () => readItems(handle) }
 }
 
-/** Opens a file, or `-`, so that it can be read more than once. `command` is named in a hint. */
+/** Opens a file, or standard input for `-`, so that it can be read more than once. `command` is used in an error hint. */
 export async function openRereadable(
   context: Pick<CliContext, 'inputChunks' | 'screen'>,
   file: string,
@@ -46,17 +49,17 @@ export async function openRereadable(
   }
 }
 
-/** A pipe, such as `<(zstd -dc quorate.bak.zst)`, can be read only once, too. */
+/** A pipe such as `<(zstd -dc quorate.bak.zst)` can only be read once, so it is spooled like standard input. */
 async function openNamed(file: string): Promise<FileHandle> {
   const handle = await open(file, 'r')
   return (await handle.stat()).isFile() ? handle : spoolToTempFile(handle.createReadStream())
 }
 
-/** Everything has to be checked before anything changes, and standard input comes only once. */
+/** The whole input must be validated before anything is written, but a stream can only be read once. */
 async function spoolToTempFile(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
   const name = path.join(tmpdir(), `quorate-input-${randomBytes(8).toString('hex')}`)
   const handle = await open(name, 'wx+', 0o600)
-  // The file stays readable here, and is gone with this process, however that ends.
+  // Unlink the file now. It stays readable through the handle, and is cleaned up however the process exits.
   await rm(name)
   try {
     for await (const chunk of chunks) await handle.writeFile(chunk)
@@ -77,7 +80,7 @@ async function* readItems(handle: FileHandle): AsyncGenerator<BackupItem> {
 
 async function* readChunks(handle: FileHandle): AsyncGenerator<Buffer> {
   for (let at = 0; ;) {
-    // Entries are views of these bytes, so that each read has its own.
+    // Allocate a new buffer for each read, because decoded entries are views into it.
     const { bytesRead, buffer } = await handle.read(Buffer.allocUnsafeSlow(CHUNK_BYTES), 0, CHUNK_BYTES, at)
     if (bytesRead === 0) return
     at += bytesRead

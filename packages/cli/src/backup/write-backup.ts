@@ -1,4 +1,4 @@
-// Makes one backup: what comes from the nodes goes into records, is checked as a restore would check it, and is written.
+// Writes one backup. Data from the nodes is encoded as records, validated as a restore would validate it, and written to the destination.
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { copyCluster, type CopyStep } from './copy-cluster.ts'
@@ -9,13 +9,13 @@ import type { Selection } from './selection.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
 export interface BackupCounts {
-  /** Shards that were frozen, one more time for each that gave slots to another one meanwhile. */
+  /** The number of completed shard copies. It can exceed the number of shards if slots moved during the backup. */
   parts: number
   entries: number
   leftOut: number
   /** Bytes written so far. */
   bytes: number
-  /** Copies that ended before they were whole, and were made again. */
+  /** The number of shard copies that were interrupted and restarted. */
   abandoned: number
 }
 
@@ -36,11 +36,11 @@ export const emptyBackupCounts = (): BackupCounts => ({
   abandoned: 0,
 })
 
-/** Changes `counts` as it goes on. Leaves no half file behind if it rejects. */
+/** Updates `counts` as it progresses. On failure, the partial file is removed. */
 export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promise<void> {
   const { cluster, destination, header, timeoutMs, rateLimiter } = work
   const writer = new BackupWriter()
-  // A file that no restore would take is found now, and not when it is needed.
+  // Parse the output while writing it, so that an invalid backup is detected now rather than at restore time.
   const check = new BackupReader()
   const write = async (bytes: Buffer): Promise<void> => {
     check.push(bytes)
@@ -49,7 +49,7 @@ export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promi
   }
   try {
     await write(writer.begin(header))
-    // Pages that were written when their shard was lost have been counted.
+    // Used to roll back the counters if a shard copy is abandoned after some of its pages were written.
     let countsAtPartStart = { entries: 0, leftOut: 0 }
     for await (const step of copyCluster(cluster, timeoutMs)) {
       if (step.type === 'part') countsAtPartStart = { entries: counts.entries, leftOut: counts.leftOut }

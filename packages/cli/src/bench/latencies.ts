@@ -1,7 +1,7 @@
-// How long operations took, as percentiles.
+// Records operation latencies and computes their percentiles.
 import { createHistogram } from 'node:perf_hooks'
 
-/** Milliseconds; all 0 if nothing was measured. */
+/** Latencies in ms. All fields are 0 if nothing was measured. */
 export interface Percentiles {
   readonly count: number
   readonly mean: number
@@ -13,7 +13,7 @@ export interface Percentiles {
 }
 
 const usPerMs = 1000
-/** Longer than any operation may take. */
+/** The histogram's upper bound, which exceeds the longest operation timeout. */
 const highestUs = 120_000_000
 
 export class Latencies {

@@ -6,11 +6,11 @@ import { Latencies, type Percentiles } from './latencies.ts'
 
 export interface LoadOptions {
   readonly seconds: number
-  /** The load ends after this many. */
+  /** The load stops after this many operations. */
   readonly operations: number
-  /** Operations under way at once, on each connection. */
+  /** The number of operations in flight per connection. */
   readonly concurrency: number
-  /** The share of reads, from 0 to 1. */
+  /** The fraction of operations that are reads, from 0 to 1. */
   readonly readRatio: number
   readonly valueBytes: number
   readonly keys: number
@@ -28,9 +28,9 @@ export interface LoadResult {
   readonly failures: Readonly<Record<string, number>>
 }
 
-/** Keys of the benchmark expire by themselves. */
+/** The benchmark's keys have a TTL, so they need no cleanup. */
 const ttlMs = 600_000
-/** A pause after each failure, so that a cluster that is down is not asked in a tight loop. */
+/** The pause after each failure, which avoids a tight retry loop when the cluster is down. */
 const pauseMs = 50
 const fillConcurrency = 64
 
@@ -52,7 +52,7 @@ export class BenchLoadGenerator {
     return this.#done
   }
 
-  /** Writes every key once, so that reads find something. Rejects with the first failure. */
+  /** Writes every key once, so that reads do not miss. Rejects with the first failure. */
   async fill(cache: Cache, call: CallOptions): Promise<void> {
     let next = 0
     const work = async (): Promise<void> => {
@@ -65,7 +65,7 @@ export class BenchLoadGenerator {
     await Promise.all(Array.from({ length: fillConcurrency }, work))
   }
 
-  /** Resolves after the time, after the operations, or when `call.signal` is aborted; waits for operations under way. */
+  /** Runs until the time limit or operation limit is reached or `call.signal` is aborted, then waits for the operations in flight. */
   async run(caches: readonly Cache[], call: CallOptions): Promise<LoadResult> {
     const start = performance.now()
     const end = start + this.#options.seconds * 1000
@@ -101,7 +101,7 @@ export class BenchLoadGenerator {
       if (reads) await cache.getEntry(key, call)
       else await cache.set(key, this.#value, { ...call, ttl: ttlMs })
     } catch (error) {
-      // An operation that the abort cut off has not failed by itself.
+      // Do not record an operation as a failure if the abort interrupted it.
       if (call.signal.aborted) return true
       const code = error instanceof QuorateError ? error.code : 'FAILED'
       this.#failures.set(code, (this.#failures.get(code) ?? 0) + 1)

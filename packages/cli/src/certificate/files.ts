@@ -1,4 +1,4 @@
-// Makes certificates and keys in a directory.
+// Creates certificate and key files in a directory.
 import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
@@ -11,14 +11,17 @@ import { writeSecret } from '../write-secret.ts'
 import { AUTHORITY, certificateFile, keyFile } from './names.ts'
 
 const DAY_MS = 86_400_000
-/** Programs that look at certificates take none that holds for longer. */
+/** Strict TLS clients reject certificates with a longer validity period. */
 const NODE_VALIDITY_DAYS_MAX = 397
 const NODE_VALIDITY_DAYS_MIN = 200
-/** Two weeks if there is room for so many. */
+/** The gaps to try between certificate expiry dates: two weeks, or less if there are too many certificates for that. */
 const STAGGER_DAYS = [14, 7, 3, 1]
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1']
 
-/** Returns the files that were written. @throws UsageError if there is an authority: with another one its certificates would be worth nothing. */
+/**
+ * Returns the files that were written.
+ * @throws UsageError if a CA already exists, because replacing it would invalidate the certificates that it has issued.
+ */
 export async function makeAuthority(directory: string, days: number): Promise<readonly string[]> {
   if ([certificateFile, keyFile].some((fileOf) => existsSync(fileOf(directory, AUTHORITY))))
     throw new UsageError(
@@ -31,11 +34,11 @@ export async function makeAuthority(directory: string, days: number): Promise<re
 export async function makeNodeCertificate(
   directory: string,
   name: string,
-  /** Undefined: the hosts of the node's present certificate. */
+  /** If undefined, the hosts of the node's current certificate are kept. */
   given: readonly string[] | undefined,
-  /** Undefined: a time after which no other certificate in the directory ends. */
+  /** If undefined, the validity is chosen so that no other certificate in the directory expires at the same time. */
   days: number | undefined,
-  /** Gets a line about the hosts if none were given, or if some of the present certificate's are dropped. */
+  /** Called with a notice if no hosts were given, or if hosts of the current certificate are dropped. */
   note: (line: string) => void = () => {},
 ): Promise<readonly string[]> {
   if (name === AUTHORITY)
@@ -83,8 +86,8 @@ export async function makeNodeCertificate(
 }
 
 /**
- * Returns the hosts in a certificate, without those that every certificate gets: none if the file is missing, and null if it is
- * unreadable.
+ * Returns a certificate's hosts, excluding the loopback hosts that every certificate has. Returns an empty list if the file is missing, and
+ * null if it is unreadable.
  */
 function readHosts(file: string): string[] | null {
   if (!existsSync(file)) return []
@@ -98,7 +101,7 @@ function readHosts(file: string): string[] | null {
   }
 }
 
-/** OpenSSL writes `::1` as `0:0:0:0:0:0:0:1`. */
+/** Normalizes a host for comparison, because OpenSSL prints `::1` as `0:0:0:0:0:0:0:1`. */
 const canonicalHost = (host: string): string =>
   isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host.toLowerCase()
 
@@ -111,8 +114,8 @@ function readAuthority(directory: string): KeyPair {
 }
 
 /**
- * Returns for how long a certificate is to hold, so that those of a directory end one after the other: who forgets to renew them loses one node
- * first, and not all on one day.
+ * Chooses a validity period so that the certificates in a directory expire at different times. An operator who forgets to renew them then
+ * loses one node first, rather than all nodes on the same day.
  */
 function staggeredValidityDays(directory: string, name: string): number {
   const own = path.basename(certificateFile(directory, name))
@@ -125,7 +128,7 @@ function staggeredValidityDays(directory: string, name: string): number {
   return NODE_VALIDITY_DAYS_MAX
 }
 
-/** Whatever else people keep there is passed over. */
+/** Returns an empty list for a file that is not a certificate, so unrelated files are ignored. */
 function readDaysLeft(file: string): number[] {
   try {
     return [daysLeftOf(readFileSync(file, 'utf8'))]
@@ -134,11 +137,14 @@ function readDaysLeft(file: string): number[] {
   }
 }
 
-/** Rounded: a certificate of yesterday holds for a day less than one of today. */
+/** Rounds to whole days, so that a certificate issued yesterday has one day less left than one issued today. */
 const daysLeftOf = (cert: string): number =>
   Math.round((Date.parse(new X509Certificate(cert).validTo) - Date.now()) / DAY_MS)
 
-/** A node may read the files at any time, so that each is replaced at once. The key comes first: until both fit, the old ones hold. */
+/**
+ * Replaces each file atomically, because a running node may reload them at any time. The key is written first, and the node keeps its old
+ * pair until the two files match.
+ */
 function write(directory: string, name: string, { cert, key }: KeyPair): readonly string[] {
   mkdirSync(directory, { recursive: true })
   const [certificate, secret] = [certificateFile(directory, name), keyFile(directory, name)]

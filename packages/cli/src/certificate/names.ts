@@ -1,4 +1,5 @@
-// Names of the files that `quorate certificate` makes: `ca.pem` and `ca-key.pem` of the authority, `n1.pem` and `n1-key.pem` of a node.
+// The names of the files that `quorate certificate` creates: `ca.pem` and `ca-key.pem` for the CA, and `n1.pem` and `n1-key.pem` for a
+// node.
 import path from 'node:path'
 
 export const AUTHORITY = 'ca'

@@ -23,9 +23,9 @@ interface BackupFlags extends ClientOptions, SelectionFlags {
   readonly force?: true
 }
 
-/** Bytes a second at which clients hardly notice a backup: docs/operations/backup.md, "How fast". */
+/** The default rate per second, low enough that clients barely notice a backup (docs/operations/backup.md, "How fast"). */
 const RATE = '10MB'
-/** Slower, a page would take so long that its node takes the backup for dead. */
+/** At a lower rate, the pause between pages would be so long that the node would consider the backup dead. */
 const RATE_MIN = 200_000
 
 function parseBackupRate(text: string): number {
@@ -99,7 +99,7 @@ async function backup(
   const seconds = (performance.now() - startedAt) / 1_000
   const { entries, leftOut, bytes, abandoned } = counts
   const where = file === '-' ? 'standard output' : escapeLine(file)
-  // Standard output is the backup, so that people and programs read this elsewhere.
+  // If the backup goes to standard output, print the summary to standard error.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
       file,

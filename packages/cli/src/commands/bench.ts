@@ -1,4 +1,4 @@
-// `quorate bench`: measures how fast a running cluster is from here.
+// `quorate bench`: measures the performance of a running cluster from this machine.
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../arguments.ts'
@@ -22,7 +22,7 @@ import { type Progress, showProgress } from '../progress.ts'
 
 interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {
   readonly connections: number
-  /** Share of reads, from 0 to 1. */
+  /** The fraction of operations that are reads, from 0 to 1. */
   readonly mix: number
 }
 
@@ -90,7 +90,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   let progress: Progress | null = null
   let result: LoadResult
   try {
-    // Connects one after the other, so that the first failure is the one reported.
+    // Connect sequentially, so that the first failure is the one reported.
     while (caches.length < connections) caches.push(await openCache(context, options, call))
     let phase = 'writing each key once'
     progress = showProgress(context, () => `${phase}, ${pluralize(load.done, 'operation')}`)
@@ -110,7 +110,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   return Object.keys(result.failures).length === 0 ? exitCodes.done : exitCodes.failed
 }
 
-/** Parses `90:10` into the share of reads. */
+/** Parses a ratio such as `90:10` into the fraction of reads. */
 function parseMix(text: string): number {
   const match = /^(\d{1,6}):(\d{1,6})$/.exec(text)
   const [reads, writes] = [Number(match?.[1]), Number(match?.[2])]

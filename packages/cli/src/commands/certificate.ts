@@ -1,4 +1,4 @@
-// `quorate certificate authority | node`: certificates for a cluster that has no authority of its own yet.
+// `quorate certificate authority | node`: creates certificates for a cluster that does not have a CA yet.
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
@@ -38,7 +38,7 @@ export const addCertificate: AddCommand = (program, context, finish) => {
     .action(async (options: CertificateOptions) => {
       finish(
         await report(context, async () => {
-          // Loaded here: no other command needs the libraries.
+          // Imported lazily, so that other commands do not load the certificate libraries.
           const { makeAuthority } = await import('../certificate/files.ts')
           return makeAuthority(options.dir, options.days ?? CA_VALIDITY_DAYS)
         }),
@@ -75,7 +75,7 @@ const addOptions = (command: Command, days: string): Command =>
       ),
     )
 
-/** Prints the files that were written, and until when the certificate holds: somebody has to renew it by then. */
+/** Prints the files that were written, and the certificate's expiry date as a reminder to renew it. */
 const report = (
   context: CliContext,
   make: () => Promise<readonly string[]>,

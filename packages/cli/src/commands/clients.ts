@@ -11,13 +11,13 @@ import { formatTable } from '../table.ts'
 
 interface ConnectedClients {
   readonly node: string
-  /** All that are connected; `clients` names a thousand of them at most. */
+  /** All connections; `clients` lists at most 1,000 of them. */
   readonly connections: number
   readonly clients: readonly ConnectedClient[]
 }
 
 interface ConnectedClient extends ClientReport {
-  /** `quorate` or `redis`. A port for Redis clients is itself a client, so its node is listed too. */
+  /** `quorate` or `redis`. A node's Redis server is itself a client, so that node is listed too. */
   readonly protocol: string
 }
 
@@ -62,7 +62,7 @@ export const addClients: AddCommand = (program, context, finish) => {
     })
 }
 
-/** Says of which nodes not all clients are shown. */
+/** Returns a note for each node whose client list is truncated. */
 const truncationNote = (reports: readonly ConnectedClients[]): string =>
   reports
     .filter(({ connections, clients }) => connections > clients.length)

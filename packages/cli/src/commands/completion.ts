@@ -1,4 +1,4 @@
-// `quorate completion SHELL`: a script with which a shell completes commands, flags and their choices.
+// `quorate completion SHELL`: prints a shell completion script for commands, flags and flag values.
 import type { Command } from 'commander'
 import { examples } from '../help.ts'
 
@@ -7,8 +7,8 @@ const completeCommand = 'complete'
 const name = 'completion'
 
 /**
- * Adds the command. Its library is loaded only if this command is typed or a shell asks for suggestions. All other commands must
- * have been added before.
+ * Adds the command, which must be the last one added. The completion library is loaded only when this command runs or a shell requests
+ * suggestions.
  */
 export async function addCompletion(program: Command, args: readonly string[]): Promise<void> {
   if (args[0] === name || args[0] === completeCommand) {

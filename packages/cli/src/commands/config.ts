@@ -1,4 +1,4 @@
-// `quorate config print`: the settings that hold, each with its source.
+// `quorate config print`: prints the effective settings and the source of each.
 import type { Command } from 'commander'
 import { addOutputOption, type OutputOptions, reportFailure } from '../client-options.ts'
 import { type EffectiveConfig, effectiveSettings, type EffectiveSetting } from '../config/effective.ts'
@@ -67,7 +67,7 @@ async function show(context: CliContext, options: OutputOptions, { all }: Effect
   })
 }
 
-/** Formats a value as one would type it. */
+/** Formats a value as a user would type it. */
 function textOf({ setting, value }: EffectiveSetting): string {
   if (value === undefined) return setting.required ? '(required)' : (setting.newClusterDefault ?? '-')
   if (!Array.isArray(value)) return formatValue(value)

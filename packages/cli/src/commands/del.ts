@@ -14,7 +14,6 @@ interface DelFlags extends ClientOptions, ConfirmOptions {
   readonly prefix?: string
 }
 
-/** Keys that are deleted together. */
 const DELETE_BATCH_SIZE = 1_000
 
 export const addDel: AddCommand = (program, context, finish) => {
@@ -47,7 +46,10 @@ export const addDel: AddCommand = (program, context, finish) => {
     })
 }
 
-/** Asks a person before all keys with a prefix go. A script has to say that it means it only where the prefix is empty, as a variable may be. */
+/**
+ * Prompts an interactive user before deleting by prefix. Scripts need `--yes` only for an empty prefix, which may come from an unset
+ * variable.
+ */
 async function confirmPrefixDelete(
   context: CliContext,
   options: DelFlags,
@@ -109,7 +111,9 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
   })
 }
 
-/** Leaves out held locks, and counts them in `kept`: the next waiter would begin while the holder still works. */
+/**
+ * Skips held locks and tallies them in `kept`. Deleting a held lock would let the next waiter acquire it while the holder is still working.
+ */
 async function* scanKeyBatches(
   cache: Cache,
   prefix: string,
@@ -127,7 +131,7 @@ async function* scanKeyBatches(
   yield keys
 }
 
-/** Resolves with the keys that were there. Throws the first failure once all have ended. */
+/** Resolves with the keys that existed. If any delete fails, throws the first error after all have finished. */
 async function deleteBatch(
   cache: Cache,
   keys: readonly Uint8Array[],

@@ -49,7 +49,7 @@ export const addDev: AddCommand = (program, context, finish) => {
     )
     .action(async (_: object, command: Command) => {
       const effective = await effectiveSettings(command, devSettings)
-      // The parser of each setting has made its value of this type.
+      // The cast is safe because each setting's parser produces the matching type.
       const flags = effective.values as unknown as DevFlags
       const { data, fresh, nodes, shards, port, maxBytes } = flags
       const explicit = {
@@ -66,7 +66,7 @@ export const addDev: AddCommand = (program, context, finish) => {
           const redisPorts = redisPortsOf(chosen)
           const isFree = redisPorts.length > 0 && (await busyPorts(redisPorts)).length === 0
           const plan = planNodes(chosen, directory, { ...flags, redis: isFree })
-          // Checks the ports of the old cluster too: its nodes may still run in the directory that is to be deleted.
+          // Check the old cluster's ports too, because its nodes may still be running in the directory that is about to be deleted.
           const ports = new Set([...portsOf(chosen), ...(stored === null ? [] : portsOf(stored))])
           await refuseBusyPorts(chosen, ports, stored === null ? [] : planNodes(stored, directory))
           if (fresh && stored !== null) deleteCluster(directory)
@@ -87,19 +87,19 @@ export const addDev: AddCommand = (program, context, finish) => {
     })
 }
 
-/** Loads what makes certificates only where it is wanted. */
+/** Imports the certificate code lazily, because only `--tls` needs it. */
 async function secured(directory: string, plan: readonly PlannedNode[]): Promise<DevCredentials> {
   const { ensureDevCredentials } = await import('../dev/credentials.ts')
   return ensureDevCredentials(directory, plan)
 }
 
-/** Tells the user what the new cluster is like, as some of it may have been chosen for them. */
+/** Describes the new cluster to the user, because some of its settings may be defaults. */
 function describeCluster({ nodes, shards, maxBytes }: DevOptions): string {
   const kept = maxBytes === 0 ? 'without a limit' : `of ${formatBytes(maxBytes)}`
   return `a new cluster ${kept}: ${pluralize(nodes, 'node')}, ${pluralize(shards, 'shard')}`
 }
 
-/** Refuses to start if a port is taken. `existingNodes`: the nodes of the cluster that the directory holds. */
+/** Throws if a port is in use. `existingNodes` are the nodes of the cluster already stored in the directory. */
 async function refuseBusyPorts(
   chosen: DevOptions,
   ports: ReadonlySet<number>,

@@ -13,7 +13,7 @@ import { type LogLevel, logLevels } from '../serve/log-options.ts'
 import { type Cell, truncateLastColumn, formatTable } from '../table.ts'
 
 interface EventsOptions extends ReportOptions {
-  /** Milliseconds. */
+  /** The maximum age of an event, in ms. */
   readonly since?: number
   readonly level: LogLevel
 }

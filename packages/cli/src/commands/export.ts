@@ -20,7 +20,7 @@ interface ExportFlags extends FileFlags {
   readonly force?: true
 }
 
-/** As many entries a second as a backup reads. */
+/** The default rate in entries per second, which matches the default rate of a backup. */
 const RATE = 10_000
 
 export const addExport: AddCommand = (program, context, finish) => {
@@ -69,7 +69,7 @@ async function exportTo(
   const startedAt = performance.now()
   const rate = (): string => perSecond(counts.entries, performance.now() - startedAt)
   const line = (): string => `${pluralize(counts.entries, 'entry')}, ${humanBytes(counts.bytes)}, ${rate()}`
-  // Progress would write over the entries on a terminal.
+  // Hide the progress line if the entries are printed to a terminal, because it would overwrite them.
   const progress = file === '-' && context.screen.outIsTerminal ? null : reportProgress(context, line)
   try {
     await exportEntries({ ...source, format, destination, counts, refusals })
@@ -87,7 +87,7 @@ async function exportTo(
     [refused, 'refused; use --format jsonl to export every entry'],
   ])
   warn(context, options, counts, pinned.unmarkedBytes)
-  // If standard output is the export, people and programs read the answer elsewhere.
+  // If the export goes to standard output, print the summary to standard error.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
       file,
@@ -102,7 +102,7 @@ async function exportTo(
   return refused === 0 ? exitCodes.done : exitCodes.failed
 }
 
-/** A terminal would obey escape sequences in the cells of CSV. */
+/** Escapes the output on a terminal, which would otherwise interpret escape sequences in CSV cells. */
 function standardOutput(context: CliContext): Destination {
   const shown = (bytes: Uint8Array): void =>
     context.out(escapeText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))

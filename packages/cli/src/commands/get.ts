@@ -12,7 +12,7 @@ const levels = ['linearizable', 'lease', 'stale'] as const
 
 interface GetFlags extends ClientOptions {
   readonly consistency?: (typeof levels)[number]
-  /** Milliseconds. */
+  /** The maximum staleness, in ms. */
   readonly maxAge?: number
 }
 
@@ -55,13 +55,13 @@ export const addGet: AddCommand = (program, context, finish) => {
             key,
             value,
             version,
-            /** When the entry expires, in ms of its shard's log clock. */
+            /** When the entry expires, in ms on its shard's log clock. */
             expiresAt,
-            /** Only of a stale read: the most that the answer may be out of date, in ms. */
+            /** Stale reads only: an upper bound on the value's staleness, in ms. */
             age,
           }
           const text = formatValue(value)
-          // A pipe or a file gets exactly what was stored; a terminal would obey escape sequences in it.
+          // Pipes and files get the exact value. Escape it for a terminal, which would otherwise interpret escape sequences.
           const shown = context.screen.outIsTerminal ? escapeText(text) : text
           await printOne(context, options, { record, table: `${shown}\n`, name: key })
           return exitCodes.done

@@ -54,12 +54,12 @@ export const addHealth: AddCommand = (program, context, finish) => {
 }
 
 interface HealthFlags extends ClientOptions {
-  /** True: the node of this machine. */
+  /** The address of the node to check, or true for the local node. */
   readonly node?: string | true
   readonly alive?: true
 }
 
-/** The timeout that Kubernetes gives a probe by default. */
+/** Matches the default probe timeout of Kubernetes. */
 const probeTimeoutMs = 1000
 
 async function healthOfCluster(
@@ -81,7 +81,7 @@ async function report(context: CliContext, options: ClientOptions, health: Healt
   return health.verdict === 'healthy' ? exitCodes.done : exitCodes.unhealthy
 }
 
-/** Keeps the check of life alone: whether the node is ready does not count. */
+/** Keeps only the liveness check and ignores readiness. */
 function livenessOnly({ verdict, checks }: Health): Health {
   return { verdict: verdict === 'unhealthy' ? verdict : 'healthy', checks: checks.slice(0, 1) }
 }

@@ -65,7 +65,7 @@ async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<
   }
 }
 
-/** Rows that one table shows. */
+/** The maximum number of rows per table. */
 const rowsMax = 10
 
 function tables(reports: readonly HotReport[], color: boolean): string {
@@ -73,7 +73,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
     reports.reduce((all, report) => all + report[name], 0)
   const operations = sum('operations')
   const percentOf = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
-  // Each key is led by one node, and a prefix by many.
+  // Merge the nodes' reports. A key has a single leader, but a prefix can span many nodes.
   const keys = summed(reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)))
   const prefixes = summed(
     reports.flatMap((one) => one.busiestPrefixes.map((of) => [of.prefix, of.operations] as const)),

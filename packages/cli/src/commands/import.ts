@@ -36,9 +36,9 @@ import { escapeLine } from '../escape-controls.ts'
 interface ImportFlags extends FileFlags {
   readonly replace?: true
   readonly check?: true
-  /** Milliseconds. */
+  /** The TTL in ms. */
   readonly ttl?: number
-  /** False after `--no-evict`. */
+  /** False if `--no-evict` was given. */
   readonly evict: boolean
   readonly codec: CodecName
   readonly encoding?: string
@@ -50,9 +50,9 @@ interface ImportFlags extends FileFlags {
   readonly timeZone?: TimeZone
 }
 
-/** As many entries a second as a restore writes. */
+/** The default rate in entries per second, which matches the default rate of a restore. */
 const RATE = 5_000
-/** A write may wait for a new leader, or for evictions. */
+/** The timeout is long because a write may have to wait for a leader election or for evictions. */
 const WRITE_TIMEOUT_MS = 20_000
 
 export const addImport: AddCommand = (program, context, finish) => {
@@ -140,7 +140,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       { ...options, format: formatOf(name, options), note: warnings.add },
       context.signal,
     )
-    // An export that failed may leave an empty pipe, or an empty file behind `>`. That must not look like success.
+    // A failed export can leave an empty pipe or an empty redirected file, and importing that must not appear to succeed.
     if (file.bytes === 0)
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
     const refusals = new RefusalReporter(context, options.output)
@@ -197,7 +197,7 @@ async function write(
   })
   const [end] = await Promise.allSettled([writer.writeAll(selectedEntries(indexed, last))])
   progress.end()
-  // An import that stopped has changed the cluster too, so the answer comes before the error.
+  // A failed import may already have changed the cluster, so print the summary before the error.
   const code = await printSummary(context, options, indexed, await evictions())
   if (end.status === 'fulfilled') return code
   const failure = await reportFailure(context, options, () => Promise.reject(end.reason))
@@ -247,9 +247,9 @@ async function printSummary(
   await printOne(context, options, {
     record: {
       ...counts,
-      /** Lines that the import did not reach, because it stopped. */
+      /** Lines not processed because the import stopped early. */
       notTried,
-      /** Entries that the cluster evicted during the import, whoever wrote them. */
+      /** All entries evicted during the import, not only imported ones. */
       evicted,
       /** The first 100 of the refused lines and unknown outcomes. */
       refusals: refusals.first,

@@ -7,7 +7,7 @@ import { examples } from '../help.ts'
 import { printOne } from '../output.ts'
 
 interface IncrFlags extends ClientOptions {
-  /** Milliseconds. */
+  /** The TTL in ms. */
   readonly ttl?: number
 }
 

@@ -31,7 +31,7 @@ export const addLocate: AddCommand = (program, context, finish) => {
     .action(async (keys: readonly string[], options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          // Encodes the keys first: an invalid key is refused before any node is asked.
+          // Encode the keys first, so that an invalid key is rejected before any node is queried.
           const slots = keys.map((key) => slotOf(encodeKey(key)))
           const leaders = new Map(
             summariseShards(listNodes(await cache.status(call))).map(({ group, leader }) => [group, leader]),

@@ -85,7 +85,7 @@ const namesOf = ({ view }: OperatorOverview, input: readonly string[]): string[]
   ...new Set(input.flatMap((word) => word.split(',')).map((word) => resolveNode(view, word).name)),
 ]
 
-/** Says what a drained node hosts, who takes it, and when the node can be stopped. */
+/** Describes the replicas on a drained node, where they will move, and when the node can be stopped. */
 function explainDrain(before: OperatorOverview, after: OperatorOverview, name: string): string[] {
   const { replicas } = resolveNode(before.view, name)
   if (replicas === 0) return [`${name} hosts no replicas and will not be assigned any. It can be stopped.`]

@@ -125,7 +125,10 @@ interface ProposedChange {
   readonly explain: (after: OperatorOverview) => readonly string[]
 }
 
-/** Returns the moves that were typed; if none were, those that the cluster needs: of replicas first, of slots if all replicas are in place. */
+/**
+ * Returns the moves given with `--move`, or else the moves that the cluster needs. Slot moves are only suggested once all replicas are in
+ * place.
+ */
 async function buildMoveRequest(
   context: CliContext,
   before: OperatorOverview,
@@ -141,11 +144,11 @@ async function buildMoveRequest(
   return { change: suggestion.change, explain: ({ view }) => [suggestion.why, ...explainSlots(view)] }
 }
 
-/** Returns the moves that were typed; if none were, those of replicas that the cluster needs. */
+/** Returns the moves given with `--move`, or else the replica moves that the cluster needs. */
 function movesFor({ view }: OperatorOverview, { move }: MoveOptions): PlanChange {
   if (move.length === 0) {
     const moves = view.replaceAfterMs > 0 ? view.next.map(toManualMove) : suggestedMoves(view)
-    // An empty list would undo the moves that are under way.
+    // Omit an empty list, because it would cancel the moves in progress.
     return moves.length === 0 ? {} : { moves }
   }
   return {
@@ -272,8 +275,8 @@ interface PlanFile {
 const planFileHint = 'create a plan with: quorate rebalance plan -o json > plan.json'
 
 /**
- * Reads the plan that `rebalance plan -o json` has printed, from a file or with `-` from standard input. The cluster checks the change
- * itself.
+ * Reads a plan printed by `rebalance plan -o json`, from a file or from standard input (`-`). The content of the change is validated by the
+ * cluster.
  * @throws UsageError
  */
 function readPlan(name: string): PlanFile {

@@ -1,4 +1,4 @@
-// `quorate recover --unsafe`: the last copy goes on alone, after all others are lost for good.
+// `quorate recover --unsafe`: lets a surviving replica continue on its own after the other replicas are permanently lost.
 import process from 'node:process'
 import type { LostGroup } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
@@ -68,11 +68,11 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
       'recovery can lose acknowledged writes',
       'add --unsafe if the other replicas are permanently lost',
     )
-  // Loaded here, so that other commands start without a server.
+  // Imported lazily, so that other commands do not load the server code.
   const { RecoveryRefusedError, UnsafeRecovery } = await import('@quorate/node')
   const { id: name, data: dataDirectory } = options
   const lost = options.lost.flatMap((word) => word.split(',')).filter((word) => word !== '')
-  // The nodes are asked at the addresses of their map, which do not say what they speak.
+  // Nodes are contacted at the addresses in the shard map, which have no scheme, so infer from QUORATE_ENDPOINTS whether to use TLS.
   const endpoints = (process.env['QUORATE_ENDPOINTS'] ?? '').split(',')
   const access = { ...(requiresTls(endpoints) ? { tls: {} } : {}), ...resolveAccess(options, endpoints) }
   let silent: readonly SilentNode[] = []
@@ -127,7 +127,10 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
   }
 }
 
-/** Returns why the meta group must not go on yet; null if nothing speaks against it. Nodes delete copies of which it does not know. */
+/**
+ * Returns why the meta group cannot be recovered yet, or null if it can. A stale shard map is dangerous, because nodes delete replicas that
+ * the meta group does not know about.
+ */
 function metaRecoveryBlocker(chosen: readonly LostGroup[], silent: readonly SilentNode[]): string | null {
   if (silent.length === 0 || chosen.every(({ group }) => group !== META_GROUP)) return null
   const reasons = silent.map(({ name, reason }) => `\n  ${name}: ${reason}`)
@@ -135,8 +138,8 @@ function metaRecoveryBlocker(chosen: readonly LostGroup[], silent: readonly Sile
 }
 
 /**
- * Returns the groups to recover. Nobody but the operator can compare two copies of which only one is here: a dry run shows what to compare,
- * and anything else needs the names.
+ * Returns the groups to recover. If another node also has a replica, only the operator can compare the two. A dry run shows the values to
+ * compare, and a real run then requires `--shards`.
  */
 export function selectGroups(
   groups: readonly LostGroup[],

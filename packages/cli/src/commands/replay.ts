@@ -27,7 +27,7 @@ export const addReplay: AddCommand = (program, context, finish) => {
     )
     .addOption(choiceOption('-o, --output <format>', 'output format', ['table', 'json']).default('table'))
     .action(async (file: string, { output }: { output: 'table' | 'json' }) => {
-      // Loaded here, so that other commands start without a server.
+      // Imported lazily, so that other commands do not load the server code.
       const { BadRecordingError, decodeRecording, replayRecording } = await import('@quorate/node')
       try {
         const recording = decodeRecording(await readFile(file))

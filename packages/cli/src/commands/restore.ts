@@ -31,9 +31,9 @@ interface RestoreFlags extends ClientOptions, SelectionFlags {
   readonly check?: true
 }
 
-/** Each byte is written by a majority of nodes, and synced. */
+/** The default rate per second. It is low because a majority of nodes must write and sync every byte. */
 const RATE = '5MB'
-/** A write may wait for a new leader, or for evictions. */
+/** The timeout is long because a write may have to wait for a leader election or for evictions. */
 const WRITE_TIMEOUT_MS = 20_000
 
 export const addRestore: AddCommand = (program, context, finish) => {
@@ -110,7 +110,7 @@ async function check(
       createdAt,
       quorate,
       ...totals,
-      /** Entries that a restore with the same flags would take. */
+      /** Entries selected by a restore with the same flags. */
       wanted: wanted.entries,
     },
     table: `backup is complete: ${pluralize(totals.entries, 'entry')}, ${describeOrigin(header)}; ${wanted.entries} selected for restore\n`,
@@ -172,7 +172,7 @@ async function restore(
 const describeOrigin = ({ createdAt, cluster }: BackupHeader): string =>
   `created at ${escapeLine(createdAt)} from cluster ${escapeLine(cluster)}`
 
-/** Entries beyond the limit push others out, and nobody would know why. */
+/** Restoring more than the size limit causes evictions, which would be hard to explain without this warning. */
 function warnIfOverLimit(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {
   if (bytesMax === 0 || wanted.bytes <= bytesMax) return
   const [has, keeps] = [humanBytes(wanted.bytes), humanBytes(bytesMax)]

@@ -14,9 +14,9 @@ interface ScanFlags extends ClientOptions {
   readonly limit?: number
 }
 
-/** Rows printed at a time. The columns of a table fit the rows that are printed together. */
+/** The number of rows printed per batch. Column widths are computed separately for each batch. */
 const ROWS_MAX = 1_000
-/** Rows are also printed once they have so many characters: a thousand large values would take gigabytes. */
+/** A batch is also flushed at this many characters, because a thousand large values could take gigabytes. */
 const CHARACTERS_MAX = 1_048_576
 
 export const addScan: AddCommand = (program, context, finish) => {
@@ -44,14 +44,14 @@ export const addScan: AddCommand = (program, context, finish) => {
     })
 }
 
-/** A star is not a pattern: keys may contain one, so the scan was right to take it as it is. */
+/** Suggests a prefix scan to a user who typed `*` as a wildcard. The scan treats `*` literally, because keys may contain it. */
 function hintForPattern(pattern: string): string {
   const start = pattern.slice(0, pattern.indexOf('*'))
   const command = shellCommand(['quorate', 'scan', ...(start === '' ? [] : [start])])
   return `hint: scan takes a literal prefix, not a pattern: ${escapeLine(command)}\n`
 }
 
-/** Prints entries while more arrive, as their number is not known before. Resolves with how many were printed. */
+/** Streams entries to the output as they arrive, because their number is not known in advance. Resolves with the number printed. */
 async function printEntries(
   context: CliContext,
   options: ClientOptions,
@@ -77,7 +77,7 @@ async function printEntries(
       characters = 0
     }
   } catch (error) {
-    // Entries that arrived before the failure are shown. The error message, and in JSON the missing end, say that they are not all.
+    // Print the entries received before the failure. The error message, and the missing `]` in JSON, show that the output is incomplete.
     if (rows.length > 0) await print(rows)
     throw error
   }
@@ -86,11 +86,11 @@ async function printEntries(
   return printed.rows
 }
 
-/** An entry that waits to be printed. It holds only text, as the size of a decoded value is unknown. */
+/** An entry buffered for printing. The value is held as text, because the size of a decoded value cannot be measured. */
 interface Row {
   readonly key: Uint8Array
   readonly version: number
-  /** The value for a table, nothing for `-o name`, and otherwise the whole entry as JSON. */
+  /** The formatted value for table output, an empty string for `-o name`, or else the whole entry as JSON. */
   readonly text: string
 }
 

@@ -1,4 +1,4 @@
-// `quorate serve`: one node of a cluster in this process.
+// `quorate serve`: runs one cluster node in this process.
 import type { Command } from 'commander'
 import { effectiveSettings, checkRequired } from '../config/effective.ts'
 import type { AddCommand } from '../context.ts'
@@ -30,9 +30,9 @@ export const addServe: AddCommand = (program, context, finish) => {
       const effective = await effectiveSettings(command, serveSettings)
       checkRequired(effective)
       checkServeSettings(effective)
-      // Loaded here: `get` starts quickly because it loads neither a server nor a database.
+      // Imported lazily, so that commands such as `get` start quickly without loading the server or the database.
       const { serve } = await import('../serve/serve.ts')
-      // `checkRequired` has checked the required settings, and the parser of each has made its value of this type.
+      // The cast is safe because `checkRequired` has verified the required settings, and each setting's parser produces the matching type.
       finish(await serve(effective.values as unknown as ServeFlags, context))
     })
 }

@@ -17,9 +17,9 @@ interface SetFlags extends ClientOptions {
   readonly ifVersion?: number
   readonly ifAbsent?: true
   readonly ifPresent?: true
-  /** Milliseconds. */
+  /** The TTL in ms. */
   readonly ttl?: number
-  /** False after `--no-evict`. */
+  /** False if `--no-evict` was given. */
   readonly evict: boolean
 }
 

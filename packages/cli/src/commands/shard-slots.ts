@@ -1,4 +1,4 @@
-// `quorate shard add|remove|split|merge|weight|move`: changes which shards there are, and how many slots each has.
+// `quorate shard add|remove|split|merge|weight|move`: changes the set of shards and the number of slots that each one owns.
 import type { PlanChange } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { type Command, InvalidArgumentError } from 'commander'

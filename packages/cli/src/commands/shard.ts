@@ -16,7 +16,7 @@ interface TransferOptions extends ClientOptions {
   readonly dryRun?: true
 }
 
-/** Between two looks at who leads. */
+/** How often to poll for the new leader. */
 const pollIntervalMs = 100
 
 export const addShard: AddCommand = (program, context, finish) => {
@@ -98,7 +98,7 @@ async function leaderOf(cache: Cache, call: CallOptions, shard: number): Promise
   return shards.find(({ group }) => group === shard)?.leader ?? null
 }
 
-/** Resolves with the next leader; null if there is no other one before the deadline. */
+/** Resolves with the new leader, or null if no other node takes over before the timeout. */
 async function nextLeader(
   cache: Cache,
   call: CallOptions,

@@ -29,7 +29,8 @@ export const addToken: AddCommand = (program, context, finish) => {
         'create a client token for a cluster that runs with --tokens',
       ]),
     )
-  // Scripts say --yes to each command that changes the cluster. This one takes nothing away, and never asks.
+  // This command never prompts, because it is not destructive. It accepts --yes because scripts pass that to every command that changes the
+  // cluster.
   addYes(addClientOptions(token.command('create <name>')))
     .description('create a token and print its secret, which cannot be shown again')
     .addOption(
@@ -73,7 +74,7 @@ export const addToken: AddCommand = (program, context, finish) => {
         await withCache(context, options, async (cache, call) => {
           const view = await cache.admin.view(call)
           requireAdmin(view)
-          // The list counts. When tokens were used is told beside it, as far as nodes answer.
+          // The last-used times are best effort, so list the tokens even if the status request fails.
           const nodes = listNodes(await cache.status(call).catch(() => []))
           await show(context, options, view, nodes)
           return exitCodes.done
@@ -153,13 +154,13 @@ function parseRights(text: string): Right[] {
 interface TokenUse {
   /** Null if no node has seen the token. */
   readonly usedMsAgo: number | null
-  /** How long all nodes have been recording uses; null if a node does not report it. */
+  /** How long all nodes have been tracking token use; null if a node does not report it. */
   readonly knownMs: number | null
 }
 
 /**
- * Puts together what the nodes know of the use of a token. Each notes it since its start, and only those with the right `admin` are
- * told.
+ * Merges the nodes' reports on a token's last use. Each node tracks usage only since it started, and reports it only to callers with the
+ * `admin` right.
  */
 function useOf(name: string, nodes: readonly ListedNode[]): TokenUse {
   const reported = nodes.map((node) => ('tokens' in node ? node.tokens : undefined))

@@ -1,4 +1,4 @@
-// `quorate top`: what a cluster does right now.
+// `quorate top`: a live view of a cluster's activity.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
 import { parseDuration } from '../arguments.ts'
@@ -13,16 +13,16 @@ import { renderFrame } from '../top/frame.ts'
 import { ratesBetween, type Sample } from '../top/sample.ts'
 
 interface TopOptions extends ClientOptions {
-  /** Milliseconds. */
+  /** The time between samples, in ms. */
   readonly interval: number
   readonly once?: true
 }
 
-/** Switch to the terminal's second screen and hide the cursor, and back: the user's former screen reappears. */
+/** `enter` switches to the terminal's alternate screen and hides the cursor. `leave` restores the user's previous screen. */
 const enter = '\u001b[?1049h\u001b[?25l'
 const leave = '\u001b[?25h\u001b[?1049l'
 const home = '\u001b[H'
-/** Erases the rest of a line, as a new line may be shorter than the one that it covers. */
+/** Erases the rest of a line, because the new line may be shorter than the line that it overwrites. */
 const eraseLine = '\u001b[K'
 const eraseBelow = '\u001b[J'
 
@@ -87,7 +87,7 @@ async function watch(
   try {
     while (!context.signal.aborted) {
       const now = await takeSample(cache, call)
-      // The abort cut off this status request: its answers show no real state of the cluster.
+      // Discard a sample that the abort interrupted, because it does not reflect the cluster's real state.
       if (context.signal.aborted) break
       const rendered = renderFrame(
         ratesBetween(before, now),
@@ -101,6 +101,6 @@ async function watch(
   } finally {
     context.out(leave)
   }
-  // Ctrl-C is the usual way to end `top`, so it is no failure.
+  // Ctrl-C is the normal way to quit `top`, so exit successfully.
   return exitCodes.done
 }

@@ -63,7 +63,7 @@ export const addWatch: AddCommand = (program, context, finish) => {
     })
 }
 
-/** A watch waits for ever, and a script should hear that the cluster is down. */
+/** Adds a timeout to the start of a watch, which would otherwise wait forever. A script should get an error if the cluster is down. */
 function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const hint = '"quorate health" shows whether every shard has a leader'
@@ -95,7 +95,7 @@ async function textOf(context: CliContext, { output }: WatchFlags, event: RawWat
   if (output === 'name') return 'key' in event ? nameLine(context, keyName(event.key)) : ''
   const record =
     'key' in event ? { ...event, key: isUtf8(event.key) ? keyName(event.key) : event.key } : event
-  // The output has no end, so `json` is a line for each event, too.
+  // The stream never ends, so `json` prints one line per event, like `jsonl`.
   return output === 'yaml' ? toYaml([record]) : `${toJson(record)}\n`
 }
 

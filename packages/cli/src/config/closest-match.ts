@@ -1,6 +1,6 @@
-// Guesses which word somebody meant who mistyped it.
+// Suggests the intended word for a typo.
 
-/** Returns the word that needs the fewest changes of letters; null if all of them need many. */
+/** Returns the word with the smallest edit distance to `typed`, or null if no word is close enough. */
 export function closestMatch(typed: string, words: readonly string[]): string | null {
   const measured = words
     .map((word) => ({ word, changes: distance(typed.toLowerCase(), word.toLowerCase()) }))
@@ -9,7 +9,7 @@ export function closestMatch(typed: string, words: readonly string[]): string | 
   return best === undefined || best.changes > Math.max(2, typed.length / 3) ? null : best.word
 }
 
-/** Counts letters to insert, delete or replace (Levenshtein 1966). */
+/** Returns the edit distance: the number of insertions, deletions and substitutions (Levenshtein 1966). */
 function distance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, column) => column)
   for (const [line, letter] of Array.from(from).entries()) {

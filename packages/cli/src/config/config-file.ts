@@ -1,4 +1,4 @@
-// Reads a YAML file with settings. Refuses what is no setting, with its line.
+// Reads a YAML config file. Unknown keys are rejected with their line number.
 import { messageOf } from '@quorate/runtime'
 import { readFileSync, statSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
@@ -9,17 +9,17 @@ import { closestMatch } from './closest-match.ts'
 import { parserOf, type Setting } from './setting.ts'
 import { entriesOf, type Entry } from './yaml-entries.ts'
 
-/** The largest file that is read. It is far more than anybody writes by hand. */
+/** The maximum file size, which is far larger than any hand-written config. */
 const fileBytesMax = 1_048_576
 
 export interface ConfigFile {
-  /** The settings by their paths, as `log.format`, each in the form that the flag would give. A setting that is left empty is missing. */
+  /** The values keyed by setting path, such as `log.format`, and parsed like the corresponding flags. Empty settings are omitted. */
   readonly values: ReadonlyMap<string, unknown>
   /** Returns `FILE:LINE` of a setting. */
   readonly locationOf: (path: string) => string
 }
 
-/** @throws UsageError for a file that cannot be read, is not YAML, or names something that is no setting. */
+/** @throws UsageError if the file is unreadable, is not YAML, or contains an unknown setting. */
 export function readConfigFile(file: string, settings: readonly Setting[]): ConfigFile {
   const values = new Map<string, unknown>()
   const lineNumbers = new Map<string, number>()
@@ -48,8 +48,8 @@ export function readConfigFile(file: string, settings: readonly Setting[]): Conf
 }
 
 /**
- * Reduces a name to its letters, as people write `max-bytes`, `maxBytes` and `MAX_BYTES`, `log.level` and `logLevel`. No two
- * settings have the same letters.
+ * Ignores case and separators, so that `max-bytes`, `maxBytes` and `MAX_BYTES` are equivalent, as are `log.level` and `logLevel`. No two
+ * settings normalize to the same name.
  */
 function normalizeName(name: string): string {
   return name.replaceAll(/[-_. ]/g, '').toLowerCase()
@@ -67,14 +67,14 @@ function valueOf(setting: Setting, { form, text, number }: Entry): unknown {
   const { inFile } = setting
   if (form !== 'text' && form !== inFile && !(form === 'list' && inFile === 'mapping'))
     throw new InvalidArgumentError(`Expected a single value, got a ${form}.`)
-  // U+FFFD stands for bytes that could not be decoded.
+  // The decoder replaces invalid bytes with U+FFFD.
   if (text.includes('\uFFFD'))
     throw new InvalidArgumentError('The value is not valid UTF-8. Save the file as UTF-8.')
   const parse = parserOf(setting)
   try {
     return parse(text)
   } catch (error) {
-    // The setting may take the number that YAML reads: `1e9` for bytes.
+    // Retry with the number that YAML parsed, so that `1e9` works as a byte count.
     if (number === null || number === text || !(error instanceof InvalidArgumentError)) throw error
     return parse(number)
   }
@@ -105,7 +105,7 @@ function parseFile(file: string, lineCounter: LineCounter): Document {
     throw new UsageError(`cannot read the settings in ${file}: ${messageOf(error)}`)
   }
   const document = parseDocument(text, { lineCounter, prettyErrors: false })
-  // Warnings count as errors: YAML would read the text as something else than was meant.
+  // Treat warnings as errors, because they mean that YAML would not parse the text as intended.
   const [problem] = [...document.errors, ...document.warnings]
   if (problem !== undefined)
     throw new UsageError(
@@ -117,6 +117,6 @@ function parseFile(file: string, lineCounter: LineCounter): Document {
   return document
 }
 
-/** YAML takes these blanks for letters, and a person cannot see the difference. */
+/** Unicode spaces that look like plain spaces, but that YAML does not treat as whitespace. */
 const unicodeSpace = /[\u00A0\u1680\u2000-\u200B\u202F\u205F\u3000]/
 const form = 'write each setting as a name, a colon, a space and its value: "id: n1"'

@@ -1,4 +1,4 @@
-// Decides which value of each setting holds: the flag's, else the environment's, else the file's, else the default.
+// Resolves each setting's effective value. The order of precedence is flag, environment, config file, default.
 import process from 'node:process'
 import { type Command, InvalidArgumentError } from 'commander'
 import { UsageError } from '../exit-code.ts'
@@ -9,17 +9,17 @@ export interface EffectiveSetting {
   readonly setting: Setting
   /** Undefined if the setting has no value anywhere. */
   readonly value: unknown
-  /** `flag --id`, `environment QUORATE_ID`, `file quorate.yaml:3`, `default`, `not set`. */
+  /** The origin of the value, such as `flag --id`, `environment QUORATE_ID`, `file quorate.yaml:3`, `default` or `not set`. */
   readonly source: string
 }
 
 export interface EffectiveConfig {
   readonly all: readonly EffectiveSetting[]
-  /** The settings that have a value, by commander's names, and the flags that are no settings. */
+  /** The values of all defined settings and of the command's other flags, keyed by commander's attribute names. */
   readonly values: Readonly<Record<string, unknown>>
 }
 
-/** @throws UsageError if the file or the variable of a switch has a value that is not allowed. */
+/** @throws UsageError if the config file or a boolean environment variable contains an invalid value. */
 export async function effectiveSettings(
   command: Command,
   settings: readonly Setting[],
@@ -33,7 +33,7 @@ export async function effectiveSettings(
   return { all, values: { ...cliOptions, ...Object.fromEntries(known) } }
 }
 
-/** Loads YAML and schemas only if there is a file. */
+/** Imports the YAML parser lazily, because it is only needed if there is a config file. */
 async function readFile(file: string, settings: readonly Setting[]): Promise<ConfigFile> {
   const { readConfigFile } = await import('./config-file.ts')
   return readConfigFile(file, settings)
@@ -77,7 +77,7 @@ export function checkRequired({ all }: EffectiveConfig): void {
   )
 }
 
-/** @throws UsageError if some of these settings have a value and others have none: they only make sense together. */
+/** @throws UsageError if only some of these settings have a value, because they must be used together. */
 export function checkAllOrNone({ all }: EffectiveConfig, paths: readonly string[]): void {
   const [given, missing] = [true, false].map((isGiven) =>
     all.filter(({ setting, value }) => paths.includes(setting.path) && (value !== undefined) === isGiven),
@@ -90,7 +90,7 @@ export function checkAllOrNone({ all }: EffectiveConfig, paths: readonly string[
   )
 }
 
-/** @throws UsageError if both are set, whatever the source of each. */
+/** @throws UsageError if both settings have a value, from any source. */
 export function checkMutuallyExclusive({ all }: EffectiveConfig, one: string, other: string): void {
   const [left, right] = [one, other].map((path) =>
     all.find(({ setting, value }) => setting.path === path && value !== undefined),

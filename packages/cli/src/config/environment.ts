@@ -1,12 +1,12 @@
-// Cleans up our variables, as containers, shells and Kubernetes fill them.
+// Normalizes the `QUORATE_` environment variables, to undo quirks of containers, shells and Kubernetes.
 
-/** The form in which Kubernetes and Docker put the address of a service into its `..._PORT`. */
+/** Matches the service addresses that Kubernetes and Docker inject as `..._PORT` variables. */
 const serviceAddress = /^(?:tcp|udp|sctp):\/\//
 
 /**
- * Cleans the variables that begin with `QUORATE_`, before anything reads them. An empty one counts as not set, as `QUORATE_JOIN=`
- * in a compose file. A line end or quotes around a value, as files for Docker leave them, are removed. Removes variables that
- * Kubernetes sets for a service named quorate (`QUORATE_PORT=tcp://10.0.0.1:7400`), and returns their names.
+ * Normalizes the `QUORATE_` variables before anything reads them. Empty variables, such as `QUORATE_JOIN=` in a compose file, are unset.
+ * Line endings and quotes around a value, which Docker env files leave in, are stripped. Variables that Kubernetes injects for a service
+ * named quorate (`QUORATE_PORT=tcp://10.0.0.1:7400`) are removed, and their names are returned.
  */
 export function normalizeEnvironment(environment: NodeJS.ProcessEnv): readonly string[] {
   const serviceVariables: string[] = []

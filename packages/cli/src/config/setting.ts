@@ -1,42 +1,42 @@
-// A setting of a command that runs nodes, for flag, environment and file alike.
+// Describes a setting of the commands that run nodes. One definition covers its flag, environment variable and config file key.
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { parseChoice } from '../arguments.ts'
 
 export interface Setting {
-  /** Its place in a file: `log.format`. */
+  /** The setting's key in a config file, such as `log.format`. */
   readonly path: string
-  /** The flag in commander's form: `--log-format <format>`; without a value it is a switch. */
+  /** The flag in commander's syntax, such as `--log-format <format>`. A flag without an argument is a boolean switch. */
   readonly flags: string
   readonly description: string
-  /** Its variable in the environment; null if it has none. */
+  /** The name of the environment variable, or null if there is none. */
   readonly variable: string | null
-  /** Parses the text of a flag or of the environment; a value of a file is turned into such a text first. */
+  /** Parses the string from a flag or environment variable. Config file values are converted to such a string first. */
   readonly parse?: (text: string) => unknown
   readonly choices?: readonly string[]
-  /** The form that a file may use besides a text or a number: a list, or a mapping of names to texts. */
+  /** The extra YAML form that a config file may use besides a string or number: a list, or a mapping of names to strings. */
   readonly inFile?: 'list' | 'mapping'
   readonly defaultValue?: string | number
-  /** The default as one would type it, if that is another text. */
+  /** The default as a user would type it, if that differs from `defaultValue`. */
   readonly defaultText?: string
-  /** The default of a new cluster, as one would type it. An existing one remembers its own value. */
+  /** The default for a new cluster, as a user would type it. An existing cluster keeps its stored value. */
   readonly newClusterDefault?: string
   readonly required?: true
-  /** Hides the flag from `--help`, as it is for tests and for readers of the documentation. */
+  /** Hides the flag from `--help`. Such flags are meant for tests and for users who have read the documentation. */
   readonly hidden?: true
 }
 
-/** Returns the name under which commander keeps the value: `logFormat`. */
+/** Returns the property name under which commander stores the value, such as `logFormat`. */
 export function attributeOf({ flags }: Setting): string {
   return new Option(flags).attributeName()
 }
 
-/** Returns whether the setting is a switch: it has no value, and is on if it is given. */
+/** Returns whether the setting is a boolean flag that takes no argument. */
 export function isSwitch({ flags }: Setting): boolean {
   const { required, optional } = new Option(flags)
   return !required && !optional
 }
 
-/** Returns the flag alone: `--log-format`. */
+/** Returns the flag without its argument, such as `--log-format`. */
 export function flagOf({ flags }: Setting): string {
   return flags.split(' ')[0] ?? flags
 }
@@ -55,7 +55,7 @@ function optionOf(setting: Setting): Option {
   const { defaultValue, defaultText = defaultValue } = setting
   const shown = defaultValue === undefined ? '' : ` (default: ${defaultText})`
   const needed = required ? ' (required)' : ''
-  // Commander would turn a switch on for the variable `false` too, so `effectiveSettings` reads the variables of switches.
+  // Commander would enable a switch even if its variable is `false`, so `effectiveSettings` reads these variables instead.
   const inEnvironment = isSwitch(setting) && variable !== null ? ` (env: ${variable}=true)` : ''
   const option = new Option(flags, `${description}${shown}${needed}${inEnvironment}`)
   if (variable !== null && !isSwitch(setting)) option.env(variable)
@@ -64,7 +64,7 @@ function optionOf(setting: Setting): Option {
   return hidden ? option.hideHelp() : option
 }
 
-/** Returns a parser that makes of a text in the environment or in a file what the flag would give. */
+/** Returns a parser that converts a string from the environment or a config file in the same way as the flag. */
 export function parserOf(setting: Setting): (text: string) => unknown {
   const { parse, choices } = setting
   if (isSwitch(setting)) return parseSwitch

@@ -1,18 +1,18 @@
-// Lists the settings that a YAML document names, each with the text that was typed for it.
+// Extracts the settings from a YAML document, preserving the source text of each value.
 import { type Document, type LineCounter, type Scalar, visit } from 'yaml'
 
 export interface Entry {
-  /** The name as typed, after the names of its sections: `log.level`. */
+  /** The name as written, prefixed with its section names, such as `log.level`. */
   readonly name: string
   readonly line: number
   readonly form: 'text' | 'list' | 'mapping'
-  /** The value as typed, so that `007` and `1.10` stay what they are; '' for an empty one. Items are joined by commas. */
+  /** The value as written, so that `007` and `1.10` are preserved, or '' if it is empty. List items are joined with commas. */
   readonly text: string
-  /** The number that YAML reads from the text, in its usual spelling: 1000000000 for `1e9`. */
+  /** The canonical form of the value if YAML parses it as a number, such as 1000000000 for `1e9`. */
   readonly number: string | null
 }
 
-/** Replaces each scalar of the document, to keep the text as typed. */
+/** Wraps each scalar in the document to preserve its source text. */
 class RawScalar {
   readonly text: string
   readonly number: string | null
@@ -25,8 +25,8 @@ class RawScalar {
 }
 
 /**
- * Lists each setting below a section (a name that `isSection` knows) on its own. Returns null if the document is no mapping.
- * @throws ReferenceError if aliases stand for far more than the size of the file.
+ * Returns one entry per setting, flattening the sections that `isSection` recognizes. Returns null if the document is not a mapping.
+ * @throws ReferenceError if aliases expand to far more than the size of the file.
  */
 export function entriesOf(
   document: Document,
@@ -38,7 +38,7 @@ export function entriesOf(
       scalar.value = new RawScalar(scalar)
     },
   })
-  // Maps instead of objects: an object would put numeric keys first, and lose a key `__proto__`.
+  // Use Maps, because a plain object would move numeric keys to the front and lose a `__proto__` key.
   const root: unknown = document.toJS({ mapAsMap: true })
   if (root === null || (root instanceof RawScalar && root.text === '')) return []
   return root instanceof Map ? [...entriesBelow(root, '', lines, isSection)] : null

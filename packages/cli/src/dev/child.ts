@@ -15,8 +15,8 @@ export interface NodeProcess {
 }
 
 /**
- * Starts a node in a process group of its own, so that Ctrl-C reaches `dev` alone, which stops the nodes in order. The pipe on
- * the node's standard input ends with this process, however it dies. The node stops then, so that no orphan keeps a port.
+ * Starts a node in its own process group, so that Ctrl-C only reaches `dev`, which then stops the nodes gracefully. The node's stdin pipe
+ * closes when this process dies for any reason. The node then exits, so that no orphan keeps holding a port.
  */
 export function startNode(node: PlannedNode): NodeProcess {
   const log = openSync(node.logFile, 'a')
@@ -26,9 +26,11 @@ export function startNode(node: PlannedNode): NodeProcess {
     {
       stdio: ['pipe', log, log],
       detached: true,
-      // Inherited NODE_OPTIONS and the like stay. The pool and glibc read theirs as the process starts, so they must be set here.
+      // Inherited variables such as NODE_OPTIONS are kept. The libuv thread pool and glibc read their settings at process start, so the
+      // parent must set them.
       env: {
-        // Several nodes share this machine, and so do the threads of each what LevelDB has freed.
+        // Several nodes run on this machine, so save memory: with fewer malloc arenas, a node's threads reuse the memory that LevelDB has
+        // freed.
         MALLOC_ARENA_MAX: '2',
         ...withoutSettings(process.env),
         UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] || '12',
@@ -47,7 +49,7 @@ export function startNode(node: PlannedNode): NodeProcess {
       resolve()
     })
   })
-  // A node that dies breaks the pipe. Its exit is reported, so this error is not.
+  // Ignore the broken pipe error when a node dies, because its exit is already reported.
   child.stdin?.on('error', () => undefined)
   return {
     node,
@@ -60,12 +62,12 @@ export function startNode(node: PlannedNode): NodeProcess {
   }
 }
 
-/** Removes the settings from the environment: they are meant for `dev`, and its nodes get all they need as flags. */
+/** Removes the `QUORATE_` variables, because they are meant for `dev` itself. The nodes get all their settings as flags. */
 function withoutSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('QUORATE_')))
 }
 
-/** Returns what the node logged last, for a person who wonders why it ended. */
+/** Returns the node's last log line, to help explain why it exited. */
 export function lastLogLine({ logFile }: PlannedNode): string {
   return readFileSync(logFile, 'utf8').trimEnd().split('\n').at(-1) ?? ''
 }

@@ -16,24 +16,28 @@ import { runningNodes } from './running.ts'
 import type { DevCredentials } from './credentials.ts'
 
 /**
- * A node that has not stopped by then is killed, which loses nothing: what it acknowledged is on disk. Longer than a node's own deadline.
+ * A node that has not stopped within this time is killed, which is safe because acknowledged writes are on disk. This is longer than a
+ * node's own shutdown deadline.
  */
 const stopDeadlineMs = 15_000
-/** The page says that no node answers after this time. */
+/** After this timeout, the status page reports that no node is responding. */
 const CONNECT_TIMEOUT_MS = 3000
-/** Counting hot keys takes a while. */
+/** The timeout is long because sampling hot keys takes a while. */
 const REPORT_TIMEOUT_MS = 9000
 
 export interface DevClusterDeps {
   readonly plan: readonly PlannedNode[]
   readonly secured: DevCredentials | null
-  /** Where the page is served, `127.0.0.1:port`; null if there is no port for it. */
+  /** The status page's address, `127.0.0.1:port`, or null if there is no port for it. */
   readonly pageAddress: string | null
-  /** Names under which the page may be asked for, besides those of this machine. */
+  /** The host names that the status page accepts in addition to this machine's own names. */
   readonly allowHosts: readonly string[]
 }
 
-/** Resolves when every node has ended: 0 after a stop in order, 130 if it was forced, 1 if the nodes ended by themselves. */
+/**
+ * Resolves with the exit code once all nodes have exited: 0 after a graceful stop, 130 after a forced stop, and 1 if they exited on their
+ * own.
+ */
 export async function runCluster(context: CliContext, deps: DevClusterDeps): Promise<ExitCode> {
   const { plan, secured } = deps
   const ending = new AbortController()
@@ -42,7 +46,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   const nodes = new DevNodes(plan, (process) => {
     if (code !== null) return
     context.err(formatExitNotice(process))
-    // Without all of its nodes a cluster never finishes forming, so `dev` ends instead of hanging.
+    // A cluster cannot finish forming without all of its nodes, so exit instead of hanging.
     if (!ready) stop(exitCodes.failed)
   })
 
@@ -91,7 +95,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   return code ?? exitCodes.failed
 }
 
-/** Serves the page, and tells where. A cluster is of use without it, so a port that is taken is no failure. */
+/** Starts the status page and prints its URL. The cluster works without the page, so a busy port is not fatal. */
 async function openPage(
   context: CliContext,
   { plan, secured, pageAddress, allowHosts }: DevClusterDeps,

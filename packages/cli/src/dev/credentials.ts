@@ -1,4 +1,4 @@
-// `quorate dev --tls`: certificates and tokens for trying out, made beside the data of the cluster.
+// `quorate dev --tls`: generates development certificates and tokens in the cluster's data directory.
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -11,12 +11,12 @@ import { writeSecret } from '../write-secret.ts'
 import type { PlannedNode } from './plan.ts'
 import { certificatesIn } from './tls-flags.ts'
 
-/** Nobody renews certificates of a cluster for trying out. */
+/** The validity is long, because certificates of a development cluster are never renewed. */
 const DAYS = 3_650
 const CONNECT_TIMEOUT_MS = 10_000
 
 export class DevCredentials {
-  /** For the program that starts the nodes: it may administer, and no more. */
+  /** The credentials that `quorate dev` itself uses. They grant only the admin right. */
   readonly access: Access
   readonly #authority: string
   readonly #tokenFile: string
@@ -27,21 +27,23 @@ export class DevCredentials {
     this.access = { tls: { ca: this.#authority }, token: secret }
   }
 
-  /** What people type to use the cluster, as flags of a command. */
+  /** The flags that a user passes to a command to access the cluster. */
   get accessFlags(): AccessFlags {
     return { tlsCa: this.#authority, tokenFile: this.#tokenFile }
   }
 
-  /** Returns the token with which people use the cluster, which `open` has made. */
+  /** Returns the user token that `open` created. */
   token(): string {
     return readFileSync(this.#tokenFile, 'utf8').trim()
   }
 
-  /** Makes the token with which people use the cluster, once it serves. Returns what they have to type first. */
+  /**
+   * Creates the user token, which requires the cluster to be serving. Returns the shell command that the user must run before connecting.
+   */
   async open({ connect, signal }: CliContext, addresses: readonly string[]): Promise<string> {
     if (!existsSync(this.#tokenFile)) {
       const cache = await connect(addresses, { timeout: CONNECT_TIMEOUT_MS, signal, ...this.access })
-      // It is there if its file was lost.
+      // The token may still exist in the cluster if only its file was lost.
       const { tokens = [] } = await cache.admin.view()
       if (tokens.some(({ name }) => name === 'dev')) await cache.admin.revokeToken('dev')
       const token = await cache.admin.createToken('dev', { rights: ['read', 'write', 'admin'] })
@@ -52,7 +54,7 @@ export class DevCredentials {
   }
 }
 
-/** Makes what is missing. */
+/** Creates any certificates and admin token files that do not exist yet. */
 export async function ensureDevCredentials(
   directory: string,
   plan: readonly PlannedNode[],
@@ -64,7 +66,7 @@ export async function ensureDevCredentials(
   return new DevCredentials(directory, sharedSecret(plan))
 }
 
-/** Nodes keep a token of administrators that is there. With the same one for all, it does not matter which node answers. */
+/** A node keeps an existing admin token file. All nodes get the same token, so it does not matter which one handles a request. */
 function sharedSecret(plan: readonly PlannedNode[]): string {
   const files = plan.map((node) => path.join(node.directory, ADMIN_TOKEN_FILE))
   const known = files.find((file) => existsSync(file))

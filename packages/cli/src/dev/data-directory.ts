@@ -10,7 +10,10 @@ const markerName = 'quorate-dev.json'
 /** Entries that `dev` itself creates; anything else belongs to the user. */
 const ownEntry = /^(?:n\d+|n\d+\.log|quorate-dev\.json|certs|token)$/
 
-/** Returns the cluster that a directory holds; null if it is missing or empty. Throws `UsageError` for a directory that is not `dev`'s. */
+/**
+ * Returns the options of the cluster stored in a directory, or null if the directory is missing or empty. Throws `UsageError` if `dev` did
+ * not create the directory.
+ */
 export function readCluster(directory: string): DevOptions | null {
   if (!existsSync(directory)) return null
   const entries = readdirSync(directory)
@@ -24,7 +27,9 @@ export function readCluster(directory: string): DevOptions | null {
   return parseMarker(readFileSync(path.join(directory, markerName), 'utf8'), directory)
 }
 
-/** Combines typed flags, what the directory remembers, and defaults, in this order. Refuses flags that contradict the directory. */
+/**
+ * Combines explicit flags, stored options and defaults, in that order of precedence. Rejects flags that conflict with the stored options.
+ */
 export function chooseOptions(explicit: Partial<DevOptions>, stored: DevOptions | null): DevOptions {
   if (stored === null) return chooseNew(explicit)
   const chosen = { ...stored, ...explicit }
@@ -37,7 +42,7 @@ export function chooseOptions(explicit: Partial<DevOptions>, stored: DevOptions 
   return chosen
 }
 
-/** Chooses the options of a new cluster. The number of shards follows from `maxBytes`, and the reverse, if only one is typed. */
+/** Chooses the options of a new cluster. If only one of `shards` and `maxBytes` is given, the other is derived from it. */
 function chooseNew(explicit: Partial<DevOptions>): DevOptions {
   const { maxBytes = Math.max(devDefaults.maxBytes, (explicit.shards ?? 0) * limits.shardBytesMin) } =
     explicit
@@ -51,7 +56,7 @@ function flagOf(name: keyof DevOptions, options: DevOptions): string {
   return name === 'maxBytes' ? `--max-bytes ${formatBytes(options.maxBytes)}` : `--${name} ${options[name]}`
 }
 
-/** Deletes what `dev` made there and nothing else. Call it only after `readCluster` has recognised the directory. */
+/** Deletes only the files that `dev` created. Call it only after `readCluster` has validated the directory. */
 export function deleteCluster(directory: string): void {
   for (const entry of readdirSync(directory).filter((name) => ownEntry.test(name)))
     rmSync(path.join(directory, entry), { recursive: true })

@@ -1,24 +1,25 @@
-// The small load that the page of `quorate dev` can switch on: it writes a few keys and reads them back, and counts what fails.
+// A light demo load that can be started from the status page of `quorate dev`. It writes a few keys, reads them back and keeps a count of
+// failures.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LoadOverview } from '@quorate/page'
 import type { Cache } from '../context.ts'
 
-/** Each has a key of its own, so that it knows what a read must answer. */
+/** Each worker has its own key, so it knows which value a read must return. */
 const WORKERS = 4
-/** Between a read and the next write: about a hundred operations a second in all. */
+/** The pause between a read and the next write, which gives about 100 operations per second in total. */
 const PAUSE_MS = 75
-/** An operation fails if it takes longer, as it does in a program with the client's default. */
+/** An operation that takes longer than this is reported as failed. */
 const TIMEOUT_MS = 10_000
 const TTL_MS = 60_000
 
 export class DemoLoad {
   readonly #connect: () => Promise<Cache>
-  /** Tells whether somebody looks at the page: without anybody the load ends. */
+  /** Returns whether the status page has any viewers. The load stops when it has none. */
   readonly #isWatched: () => boolean
   #controller: AbortController | null = null
   #done = 0
   #failed = 0
-  /** When each operation began that is under way. */
+  /** The start time of each operation in flight. */
   readonly #inFlight = new Set<{ readonly startMs: number }>()
 
   constructor(connect: () => Promise<Cache>, isWatched: () => boolean) {
@@ -76,7 +77,7 @@ export class DemoLoad {
       await operation()
       this.#done += 1
     } catch {
-      // Switching off cuts operations short, which is no failure.
+      // Operations that were aborted by stopping the load are not failures.
       if (!signal.aborted) this.#failed += 1
     }
     this.#inFlight.delete(inFlight)

@@ -1,4 +1,5 @@
-// Adds to the picture of a cluster what only `quorate dev` knows: which nodes do not run. `quorate doctor` has to guess why a node is silent.
+// Marks stopped nodes in the cluster overview. Only `quorate dev` knows which processes are not running; `quorate doctor` has to guess why
+// a node is unreachable.
 import type { FindingOverview, NodeOverview, ProcessOverview } from '@quorate/page'
 import { type SharedOverview, unreachableNode } from '../page/overview.ts'
 

@@ -1,26 +1,27 @@
-// The processes of all nodes of `quorate dev`. The page may kill one and start it again; `dev` ends when all have ended otherwise.
+// Manages the node processes of `quorate dev`. The status page can kill and restart a node. `dev` exits once all nodes have exited for
+// other reasons.
 import type { LoggedEvent, ProcessOverview } from '@quorate/page'
 import { type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
 
-/** The page remembers what it was told once, so few are enough. */
+/** A short history is enough, because the status page keeps the events that it has received. */
 const KILLS_MAX = 20
 
 export class DevNodes {
-  /** The last kills that the page has ordered, in the form of a node's events. */
+  /** The most recent kills requested from the status page, formatted as node events. */
   readonly kills: LoggedEvent[] = []
-  /** Resolves when every node has ended and the page is not to start one again. */
+  /** Resolves when all nodes have exited and none is waiting to be restarted from the status page. */
   readonly allEnded: Promise<void>
   readonly #plan: readonly PlannedNode[]
   readonly #onUnexpectedExit: (process: NodeProcess) => void
   readonly #processes = new Map<string, NodeProcess>()
-  /** Nodes that the page has killed and not started again. */
+  /** Nodes that were killed from the status page and have not been restarted. */
   readonly #killed = new Set<string>()
   #isStopping = false
   #end: () => void = () => undefined
 
-  /** Starts all nodes. `onUnexpectedExit` is called for each one that ends without an order of the page. */
+  /** Starts all nodes. `onUnexpectedExit` is called whenever a node exits without having been killed from the status page. */
   constructor(plan: readonly PlannedNode[], onUnexpectedExit: (process: NodeProcess) => void) {
     this.#plan = plan
     this.#onUnexpectedExit = onUnexpectedExit
@@ -32,7 +33,7 @@ export class DevNodes {
     return [...this.#processes.values()].filter(({ ended }) => ended === null)
   }
 
-  /** Asks all to stop; the page starts none from now on. */
+  /** Sends SIGTERM to all nodes and prevents further restarts from the status page. */
   stop(): void {
     this.#isStopping = true
     for (const process of this.running) process.signal('SIGTERM')
@@ -43,7 +44,7 @@ export class DevNodes {
     for (const process of this.running) process.signal('SIGKILL')
   }
 
-  /** What the page may order of each node. */
+  /** Returns the action that the status page can offer for each node. */
   processStates(): ProcessOverview[] {
     return this.#plan.map((node) => ({
       name: node.id,
@@ -51,7 +52,7 @@ export class DevNodes {
     }))
   }
 
-  /** Kills a node as `kill -9` does. Returns why it cannot; null if it is done. */
+  /** Kills a node with SIGKILL. Returns an error message, or null on success. */
   async kill(id: string): Promise<string | null> {
     const process = this.#processes.get(id)
     if (process === undefined || process.ended !== null)
@@ -64,7 +65,7 @@ export class DevNodes {
     return null
   }
 
-  /** Starts a node that has ended. Returns why it cannot; null if it is done. */
+  /** Restarts a node that has exited. Returns an error message, or null on success. */
   start(id: string): string | null {
     const node = this.#plan.find((one) => one.id === id)
     if (node === undefined) return `there is no node ${id}`

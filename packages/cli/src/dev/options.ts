@@ -4,7 +4,7 @@ import type { Setting } from '../config/setting.ts'
 import { logSettings, shardsMax, webSettings } from '../serve/options.ts'
 import { devDefaults, nodesMax } from './plan.ts'
 
-/** Nodes, shards, port and size have no default here: if they are not typed, the directory's own values hold. */
+/** `nodes`, `shards`, `port` and `maxBytes` have no `defaultValue`, because they fall back to the values stored in the data directory. */
 export const devSettings: readonly Setting[] = [
   {
     path: 'nodes',
@@ -52,6 +52,6 @@ export const devSettings: readonly Setting[] = [
     variable: 'QUORATE_TLS',
   },
   ...webSettings,
-  // The nodes log into files, always as JSON, so the format is no setting here.
+  // The nodes always log JSON to files, so the log format is not configurable.
   ...logSettings.filter(({ path }) => path === 'log.level'),
 ]

@@ -1,4 +1,4 @@
-// The page of `quorate dev`, on a port of the process that starts the nodes: it goes on when nodes die, and takes orders.
+// The status page of `quorate dev`. It is served by the parent process, so it stays up when nodes die and can kill or restart them.
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'
@@ -15,18 +15,18 @@ import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'
 
 export interface DevPageDeps {
-  /** `127.0.0.1:port`. */
+  /** The address to listen on, `127.0.0.1:port`. */
   readonly address: string
   readonly allowHosts: readonly string[]
   readonly nodes: Pick<DevNodes, 'processStates' | 'kills' | 'kill' | 'start'>
   readonly connect: () => Promise<Cache>
-  /** Resolves with what the nodes that answer tell at this path of their ports for operators. */
+  /** Requests `path` from each node's operator port, and resolves with the responses of the reachable nodes. */
   readonly queryNodes: (path: string) => Promise<readonly unknown[]>
-  /** Where the cluster has tokens, the one that lets people in; else null. */
+  /** The token that users must present, or null if the cluster does not use tokens. */
   readonly token: string | null
 }
 
-/** Rejects with the error of the network, `EADDRINUSE` for instance. */
+/** Rejects with the underlying network error, such as `EADDRINUSE`. */
 export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
   const { address, connect } = deps
   const monitor = new PageClusterMonitor(connect)
@@ -92,13 +92,13 @@ async function overview({ monitor, nodes, load }: HandlerContext): Promise<Reply
   })
 }
 
-/** A node cannot log that it was killed, so `dev` adds its own events. They are all that there is while no node answers. */
+/** A node cannot log that it was killed, so `dev` adds its own kill events. They are returned even if no node responds. */
 async function events(query: string, { queryNodes, nodes }: HandlerContext): Promise<Reply> {
   const reports = await queryNodes(`/events?${query}`).catch(() => [])
   return jsonReply([...reports, { node: 'dev', events: nodes.kills }])
 }
 
-/** Returns why the order was not carried out; null if it was. */
+/** Returns an error message, or null on success. */
 async function executeAction(
   path: string,
   query: URLSearchParams,

@@ -1,4 +1,4 @@
-// Plans what `quorate dev` starts: names, addresses, directories and commands, before anything happens.
+// Computes the names, addresses, directories and command lines of the `quorate dev` nodes before any of them starts.
 import path from 'node:path'
 import { binPath, shellCommand } from '../bin-path.ts'
 import { UsageError } from '../exit-code.ts'
@@ -9,32 +9,34 @@ import { tlsFlags } from './tls-flags.ts'
 export interface DevOptions {
   readonly nodes: number
   readonly shards: number
-  /** The first client port; each further node has the next one. */
+  /** The first node's client port. The other nodes use the following ports. */
   readonly port: number
-  /** How much the cluster keeps, in bytes; 0 = no limit. */
+  /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
 }
 
-/** The number of shards depends on `maxBytes`. */
+/** There is no default for `shards`, because it depends on `maxBytes`. */
 export const devDefaults: Omit<DevOptions, 'shards'> = { nodes: 3, port: 7400, maxBytes: 268_435_456 }
 
-/** Each node has three ports: for clients, for peers 100 above, for operators 200 above. More than 100 nodes would overlap. */
+/**
+ * Each node has a client port, a peer port 100 higher and an operator port 200 higher. With more than 100 nodes, the ranges would overlap.
+ */
 const peerPortOffset = 100
 const httpPortOffset = 200
-/** Redis clients come to ports of the same hundred as other clients, so that no cluster beside this one is in the way. */
+/** The Redis ports are in the same block of 100 as the client ports, so that they do not collide with a neighbouring cluster. */
 const redisPortOffset = 50
-/** Those in cluster mode have a port of their own, if there is room between the others. */
+/** Redis clients in cluster mode get separate ports, if these fit between the other ranges. */
 const redisClusterPortOffset = 75
 export const nodesMax = 100
 const host = '127.0.0.1'
 export const portMax = 65_535
 
-/** Returns where clients reach the nodes, in the order of the nodes. */
+/** Returns the nodes' client addresses, in node order. */
 export function clientAddresses({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string[] {
   return Array.from({ length: nodes }, (_, index) => `${host}:${port + index}`)
 }
 
-/** Returns where operators reach the nodes, in the order of the nodes. */
+/** Returns the nodes' operator (HTTP) addresses, in node order. */
 export function httpAddresses({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string[] {
   return clientAddresses({ nodes, port: port + httpPortOffset })
 }
@@ -50,7 +52,7 @@ export interface PlannedNode {
   readonly logFile: string
   /** Arguments of `quorate` that start the node. */
   readonly args: readonly string[]
-  /** The whole command as a line for a shell. */
+  /** The full command line, quoted for a shell. */
   readonly command: string
 }
 
@@ -59,9 +61,9 @@ export interface RunOptions {
   readonly logLevel?: LogLevel
   readonly allowOrigin?: readonly string[]
   readonly allowHost?: readonly string[]
-  /** TLS on all ports, and nobody is let in without a token. */
+  /** Enables TLS on all ports and requires a token for access. */
   readonly tls?: boolean
-  /** Serves Redis clients, too. */
+  /** Enables the Redis ports. */
   readonly redis?: boolean
 }
 
@@ -116,7 +118,7 @@ export function planNodes(
   })
 }
 
-/** Returns `7400-7402 for clients, 7500-7502 for peers, 7600-7602 for operators`. */
+/** Returns a description such as `7400-7402 for clients, 7500-7502 for peers, 7600-7602 for operators`. */
 export function describePorts({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string {
   const kinds = { clients: port, peers: port + peerPortOffset, operators: port + httpPortOffset }
   return Object.entries(kinds)
@@ -127,7 +129,7 @@ export function describePorts({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'
 const hasRedisClusterPorts = (nodes: number): boolean =>
   redisPortOffset + nodes <= redisClusterPortOffset && redisClusterPortOffset + nodes <= peerPortOffset
 
-/** Returns the ports for Redis clients; none where the nodes take them for other clients, or there are none. */
+/** Returns the Redis ports, or an empty list if they would overlap the client ports or exceed the highest port number. */
 export function redisPortsOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): number[] {
   if (nodes > redisPortOffset || port + peerPortOffset > portMax) return []
   const offsets = hasRedisClusterPorts(nodes) ? [redisPortOffset, redisClusterPortOffset] : [redisPortOffset]
@@ -135,8 +137,8 @@ export function redisPortsOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>
 }
 
 /**
- * Returns where the page is served: at the last port of those for operators, so that it is in the way of no cluster beside this one. Null if
- * a node has that port, or there is none.
+ * Returns the status page's address. It uses the last port of the operator range, so that it does not collide with a neighbouring cluster.
+ * Returns null if a node needs that port or the number is out of range.
  */
 export function pageAddressOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string | null {
   const pagePort = port + httpPortOffset + nodesMax - 1

@@ -1,14 +1,16 @@
-// Checks that the ports are free before anything is started: one clear error instead of one per node.
+// Checks that the ports are free before starting any node, so that the user gets one clear error instead of one per node.
 import { createServer } from 'node:net'
 import { type DevOptions, portMax, portsOf } from './plan.ts'
 
-/** Returns the ports of 127.0.0.1 that are in use, the lowest first. */
+/** Returns the ports that are in use on 127.0.0.1, in ascending order. */
 export async function busyPorts(ports: readonly number[]): Promise<number[]> {
   const free = await Promise.all(ports.map(isFree))
   return ports.filter((_, index) => free[index] === false).toSorted((one, other) => one - other)
 }
 
-/** Returns the next first port, in steps of ten, with which all ports are free now; null if there is none within 500. */
+/**
+ * Searches upwards in steps of ten for a base port at which all required ports are free. Returns null if there is none within 500 ports.
+ */
 export async function freeFirstPort({
   nodes,
   port,

@@ -1,4 +1,4 @@
-// Waits until a cluster serves: every shard has a leader that answers reads.
+// Waits until a cluster is ready, meaning that every shard has a leader that serves reads.
 import type { ShardMap } from '@quorate/client'
 import { messageOf } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,10 +11,10 @@ import { showProgress } from '../progress.ts'
 
 const pollMs = 100
 const attemptTimeoutMs = 1000
-/** Forming a cluster takes about a second. After this long a person wants to know what is missing. */
+/** Forming a cluster normally takes about a second. If it takes this long, log the reason for the delay. */
 const logIntervalMs = 10_000
 
-/** Resolves with true when the cluster serves, with false when `signal` is aborted. */
+/** Resolves with true once the cluster is ready, or with false if `signal` is aborted. */
 export async function waitUntilServed(
   context: CliContext,
   addresses: readonly string[],
@@ -29,7 +29,7 @@ export async function waitUntilServed(
     while (!signal.aborted) {
       missing = await readinessBlocker(context, addresses, call)
       if (missing === null) return true
-      // A terminal shows the progress line all the time.
+      // A terminal needs no log line, because it already shows the progress line.
       if (performance.now() >= nextLogAt && !context.screen.errIsTerminal) {
         context.err(`still waiting: ${missing}\n`)
         nextLogAt = performance.now() + logIntervalMs
@@ -42,7 +42,7 @@ export async function waitUntilServed(
   }
 }
 
-/** Returns what is missing; null if all nodes are members and every group is served. */
+/** Returns why the cluster is not ready, or null if all nodes have joined and every group is available. */
 async function readinessBlocker(
   context: CliContext,
   addresses: readonly string[],
@@ -54,7 +54,7 @@ async function readinessBlocker(
       return `the cluster has ${nodes.length} of ${pluralize(addresses.length, 'node')}`
     const absent = nodes.filter(({ state }) => state !== 'serving')
     if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
-    // The founder opens the shards when all nodes are in.
+    // The bootstrap node creates the shards only after all nodes have joined.
     if (map.groups.every(({ group }) => group === META_GROUP)) return 'the shards are being created'
     const unserved = unservedGroups(nodes, map)
     return unserved.length === 0 ? null : `no leader for shard ${unserved.join(', ')}`
@@ -66,7 +66,7 @@ async function readinessBlocker(
 
 interface ObservedState {
   readonly nodes: readonly ListedNode[]
-  /** Names the groups: their ids are not the first ones any more once shards were retired. */
+  /** Provides the group ids, which are no longer consecutive once shards have been retired. */
   readonly map: ShardMap
 }
 

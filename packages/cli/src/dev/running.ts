@@ -1,9 +1,10 @@
-// Finds nodes that run on their own in a directory of `quorate dev`, as after the command that `dev` prints for a node that died.
+// Finds nodes that were started manually in a `quorate dev` directory, for example with the restart command that `dev` prints when a node
+// dies.
 import path from 'node:path'
 import { lockHolder } from '@quorate/runtime'
 import type { PlannedNode } from './plan.ts'
 
-/** Returns `n2 (pid 4242)` for each node whose directory a living process has locked. */
+/** Returns the nodes whose directory is locked by a running process, with names such as `n2 (pid 4242)`. */
 export function runningNodes(
   plan: readonly PlannedNode[],
 ): { readonly name: string; readonly pid: number }[] {

@@ -1,4 +1,4 @@
-// The flags with which `quorate dev --tls` starts its nodes, and where the files for them are.
+// The flags and certificate paths with which `quorate dev --tls` starts its nodes.
 import path from 'node:path'
 import { AUTHORITY, certificateFile, keyFile } from '../certificate/names.ts'
 

@@ -1,14 +1,14 @@
-// Checks of the programs that use the cluster.
+// The `quorate doctor` checks for the cluster's clients.
 import { pluralize, humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
 
-/** After a network fault every program may be on the list, so only the worst are named. */
+/** After a network fault every client may be affected, so only the worst ones are listed. */
 const LISTED_MAX = 5
 
 const describeClient = (address: string, token: string | null): string =>
   `the client at ${address} (${token === null ? 'no token' : `token ${token}`})`
 
-/** Names the programs whose near caches have delayed answers to others, the most frequent first. */
+/** Reports the clients whose near caches have delayed responses to other clients, most frequent first. */
 export const slowNearCaches: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
@@ -32,7 +32,7 @@ export const slowNearCaches: Check = ({ nodes }) =>
       }
     })
 
-/** Names the programs that nodes have held to their shares, the longest first. */
+/** Reports the clients that fair queuing has throttled, longest delay first. */
 export const throttledClients: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>

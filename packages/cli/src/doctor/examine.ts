@@ -1,4 +1,4 @@
-// All checks of `quorate doctor`, by the names under which programs know them.
+// All checks of `quorate doctor`, keyed by the names used in machine-readable output.
 import { slowNearCaches, throttledClients } from './client-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import {
@@ -33,7 +33,10 @@ import {
 } from './shard-checks.ts'
 import { sharedFailureDomains } from './failure-domain-checks.ts'
 
-/** The names are stable, and findings of one level come in this order. `npm run fix` copies the comments to docs/operations/commands.md. */
+/**
+ * The names are stable, and findings of the same level are reported in this order. `npm run fix` copies the comments to
+ * docs/operations/commands.md.
+ */
 export const checks: Readonly<Record<string, Check>> = {
   /** A shard without a leader. */
   'shards are served': unservedShards,
@@ -43,35 +46,35 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes are heard': silentNodes,
   /** A node that this machine cannot reach. */
   'nodes answer': unreachableNodes,
-  /** A node that does not serve, for example because it has halted. */
+  /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
   /** A full disk. */
   'disks have space': fullDisks,
   /** A disk that hangs or is damaged. */
   'disks are sound': unhealthyDisks,
-  /** A disk that needs more than 100 ms for a write. */
+  /** A disk that takes more than 100 ms per write. */
   'disks are fast': slowDisks,
   /** A node that uses 90 % of its memory limit. */
   'memory suffices': lowMemory,
   /** A clock that is off by more than 0.5 s. */
   'clocks agree': skewedClocks,
-  /** A certificate that others reject. */
+  /** A certificate that would be rejected. */
   'certificates are believed': invalidCertificates,
-  /** A certificate that expires within three weeks, or an authority within three months. */
+  /** A certificate that expires within three weeks, or a CA within three months. */
   'certificates hold': expiringCertificates,
-  /** A stopped or condemned replica. */
+  /** A stopped or quarantined replica. */
   'replicas are sound': failingReplicas,
   /** A shard with too few copies. */
   'copies are complete': underReplicatedShards,
   /** Moves that are still paused. */
   'moves go on': pausedMoves,
-  /** A move that cannot be made. */
+  /** A blocked move. */
   'nothing waits': blockedMoves,
   /** An unfinished upgrade. */
   'one version': mixedVersions,
-  /** A node that does not show the plan to this machine. */
+  /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,
-  /** Most copies of a shard in one zone, two on one machine, or nodes that share a machine unknown to the cluster. */
+  /** A shard with most copies in one zone or two on one machine, or nodes whose shared machine is not labelled. */
   'copies are spread': sharedFailureDomains,
   /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,
@@ -81,9 +84,9 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are even': unevenLeaders,
   /** An empty node that you can remove. */
   'drained nodes go': drainedNodes,
-  /** A program whose near cache has delayed others by 100 ms or more in the last ten minutes. */
+  /** A client whose near cache delayed other clients by 100 ms or more in the last ten minutes. */
   'near caches are prompt': slowNearCaches,
-  /** A program that has asked for more than its share for a second or longer in the last ten minutes. */
+  /** A client that was throttled for a second or longer in the last ten minutes. */
   'clients keep to their shares': throttledClients,
 }
 
@@ -91,7 +94,7 @@ export interface Diagnosis extends Finding {
   readonly check: string
 }
 
-/** Runs all checks. What is wrong comes before advice. */
+/** Runs all checks. Findings of level `wrong` are listed before `advice`. */
 export function runChecks(info: ClusterInfo): Diagnosis[] {
   const found = Object.entries(checks).flatMap(([check, run]) =>
     run(info).map((finding) => ({ check, ...finding })),

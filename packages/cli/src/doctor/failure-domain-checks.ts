@@ -6,12 +6,15 @@ import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } fr
 interface FailureDomain {
   readonly kind: 'zone' | 'host'
   readonly where: 'in' | 'on'
-  /** Undefined where nothing tells. Nodes of `dev`, and others on loopback, stand nowhere: all of them are here. */
+  /**
+   * Returns the node's failure domain, or undefined if it is unknown. Nodes on loopback, such as those of `dev`, have none because they are
+   * all local.
+   */
   readonly of: (node: NodeView) => string | undefined
 }
 
 const zones: FailureDomain = { kind: 'zone', where: 'in', of: ({ labels }) => labels['zone'] }
-/** Older nodes do not tell the machine. */
+/** Falls back to the `host` label, because older nodes do not report `machine`. */
 const hosts: FailureDomain = {
   kind: 'host',
   where: 'on',
@@ -25,7 +28,7 @@ export const sharedFailureDomains: Check = withPlan(({ nodes }, info) => [
   ...unlabeledSharedHosts(nodes, info),
 ])
 
-/** A zone or machine with which a shard loses its majority. */
+/** Reports shards that would lose their majority if a single zone or machine failed. */
 function majorityInOneDomain(
   domain: FailureDomain,
   nodes: readonly NodeView[],
@@ -44,15 +47,15 @@ function majorityInOneDomain(
       means: isAll
         ? `if that ${kind} fails, all copies fail with it`
         : `if that ${kind} fails, the remaining copies cannot form a majority`,
-      // With two places, one always has most of three copies.
+      // Avoiding a majority takes three failure domains, because with two domains one always holds two of the three copies.
       do: remedy(domain, nodes, isAll ? 2 : 3),
     },
   ]
 }
 
-/** Two of five copies on one machine. */
+/** Reports shards that have two of their five copies on one machine. */
 function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
-  // A copy that moves to another node of its machine is there twice until the move ends.
+  // Skip moving shards, because a copy that moves between two nodes of one machine appears twice until the move ends.
   const shared = colocation(hosts, nodes, map).filter(
     ({ maxPerDomain, copies, isMoving }) => !isMoving && maxPerDomain > 1 && maxPerDomain * 2 <= copies,
   )
@@ -67,7 +70,10 @@ function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[
   ]
 }
 
-/** Nodes under one kernel that the cluster takes for different machines: containers with addresses of their own, or two names of one host. */
+/**
+ * Reports nodes that run on the same kernel but that the cluster treats as separate machines, such as containers with their own addresses
+ * or one host with two names.
+ */
 function unlabeledSharedHosts(nodes: readonly NodeView[], info: ClusterInfo): Finding[] {
   const boots = new Map(
     info.nodes.map((node) => [node.id, node.state === 'unreachable' ? undefined : node.machineBoot]),
@@ -92,7 +98,7 @@ function unlabeledSharedHosts(nodes: readonly NodeView[], info: ClusterInfo): Fi
 interface Colocation {
   readonly group: number
   readonly copies: number
-  /** The most copies in one place. */
+  /** The largest number of copies in a single failure domain. */
   readonly maxPerDomain: number
   readonly isMoving: boolean
 }
@@ -113,7 +119,7 @@ function colocation(
 const named = (shared: readonly Colocation[], map: ClusterInfo['map']): string =>
   shared.length === map.groups.length ? 'each shard' : formatShards(shared.map(({ group }) => group))
 
-/** Says what to do if a better spread takes `needed` places. */
+/** Returns advice for spreading the copies, given that this requires `needed` failure domains. */
 function remedy(domain: FailureDomain, nodes: readonly NodeView[], needed: number): string {
   const count = (some: readonly NodeView[]): number =>
     new Set(some.flatMap((node) => domain.of(node) ?? [])).size

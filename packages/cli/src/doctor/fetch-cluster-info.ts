@@ -1,4 +1,4 @@
-// Asks a cluster for all that the checks of `quorate doctor` look at.
+// Fetches all the cluster state that the checks of `quorate doctor` need.
 import type { ClusterView } from '@quorate/client'
 import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { listNodes, summariseShards } from '../cluster-status.ts'
@@ -15,7 +15,10 @@ export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise
   return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes, view }
 }
 
-/** Resolves with the plan, or with why it cannot be seen: the other checks are worth the more then. */
+/**
+ * Resolves with the cluster plan, or with an error message if it cannot be read. The error is not thrown, because the other checks matter
+ * even more in that case.
+ */
 async function viewOf({ admin }: Cache, call: CallOptions): Promise<ClusterView | string> {
   try {
     return await admin.view(call)

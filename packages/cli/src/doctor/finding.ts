@@ -1,15 +1,15 @@
-// What `quorate doctor` looks at, and what it finds.
+// The input and result types of the `quorate doctor` checks.
 import type { ClusterView, ShardMap } from '@quorate/client'
 import type { ListedNode, ShardSummary } from '../cluster-status.ts'
 
-/** All that was asked of a cluster. Each check is a function of it alone. */
+/** The state fetched from a cluster. Each check is a pure function of this state. */
 export interface ClusterInfo {
   readonly map: ShardMap
   readonly nodes: readonly ListedNode[]
   readonly shards: readonly ShardSummary[]
-  /** Names of the nodes whose version knows no plan. */
+  /** The names of nodes that are too old to support the cluster plan. */
   readonly outdatedNodes: readonly string[]
-  /** The plan; the reason if it cannot be seen from here. */
+  /** The cluster plan, or an error message if it could not be read. */
   readonly view: ClusterView | string
 }
 
@@ -26,13 +26,13 @@ export interface Finding {
 
 export type Check = (info: ClusterInfo) => readonly Finding[]
 
-/** Returns a check that needs the plan, and finds nothing without one. */
+/** Wraps a check that needs the cluster plan, so that it is skipped if the plan is unavailable. */
 export const withPlan =
   (check: (view: ClusterView, info: ClusterInfo) => readonly Finding[]): Check =>
   (info) =>
     typeof info.view === 'string' ? [] : check(info.view, info)
 
-/** Names shards: `shard 3`, `shards 3, 5 and 7 more`. */
+/** Formats a list of shards, such as `shard 3` or `shards 3, 5 and 7 more`. */
 export function formatShards(groups: readonly number[]): string {
   const listedMax = 5
   const names = groups.map((group) => (group === 0 ? 'meta' : String(group)))

@@ -1,12 +1,12 @@
-// Checks of what each node tells of its machine: certificates, clock, speed of the disk.
+// Checks each node's report on its machine: certificates, clock and disk speed.
 import { limits } from '@quorate/protocol'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from '@quorate/transport'
 import { humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
 
-/** No write is acknowledged sooner. Disks that hold a cluster well take one to ten. */
+/** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
 const SLOW_WRITE_MS = 100
-/** The part of a container's memory that should not be passed. */
+/** Warn when a node uses this fraction of its container's memory limit. */
 const MEMORY_WARN_RATIO = 0.9
 
 export const expiringCertificates: Check = ({ nodes }) =>
@@ -40,7 +40,7 @@ export const expiringCertificates: Check = ({ nodes }) =>
 export const invalidCertificates: Check = ({ nodes }) =>
   nodes.flatMap((node) =>
     certificatesOf(node)
-      // The end of a certificate is found above, and is among its objections, too.
+      // Skip expired certificates. Expiry appears in `objections` too, but `expiringCertificates` already reports it.
       .filter(({ daysLeft, authorityDaysLeft = Infinity }) => Math.min(daysLeft, authorityDaysLeft) >= 0)
       .flatMap(({ between, objections }) => objections.map((objection) => ({ between, objection })))
       .map(({ between, objection }) => ({

@@ -1,10 +1,10 @@
-// Checks of single nodes: whether they are there, sound, and of one version.
+// Checks that individual nodes are reachable, healthy and running the same version.
 import type { ClusterView, ShardMap } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
 import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 
-/** A node that the other nodes do not hear. */
+/** Reports nodes that their peers cannot reach. */
 export const silentNodes: Check = withPlan((view, { map }) =>
   view.nodes.flatMap(({ name, dirId, state, replicas }): Finding[] => {
     if (state !== 'lost' && state !== 'silent') return []
@@ -48,7 +48,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
   }),
 )
 
-/** Returns true if for each shard of the node there is another one that may take a copy and has none. */
+/** Returns true if each shard on the lost node has an eligible replacement node that does not already host it. */
 function isReplaceable({ nodes }: ClusterView, { groups }: ShardMap, lost: string): boolean {
   const candidates = nodes.filter(({ state, drained }) => state === 'up' && !drained)
   return groups
@@ -57,7 +57,7 @@ function isReplaceable({ nodes }: ClusterView, { groups }: ShardMap, lost: strin
     .every((hosts) => !hosts.includes(lost) || candidates.some(({ dirId }) => !hosts.includes(dirId)))
 }
 
-/** A node that does not answer this client. Those that nobody hears are found by `silentNodes`. */
+/** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `silentNodes`. */
 export const unreachableNodes: Check = ({ nodes, view }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state !== 'unreachable') return []
@@ -74,7 +74,7 @@ export const unreachableNodes: Check = ({ nodes, view }) =>
     ]
   })
 
-/** A node that answers and does not do its part. */
+/** Reports nodes that are reachable but not serving. */
 export const nonServingNodes: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable' || node.state === 'serving') return []
@@ -127,7 +127,7 @@ export const unhealthyDisks: Check = withPlan(({ nodes }) =>
     })),
 )
 
-/** Nodes of several versions: an upgrade that was begun and not ended. */
+/** Reports mixed node versions, which indicate an unfinished upgrade. */
 export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
   outdatedNodes.length === 0 || outdatedNodes.length === nodes.length
     ? []
@@ -140,7 +140,7 @@ export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
         },
       ]
 
-/** A drained node that is empty: somebody wanted to stop or remove it. */
+/** Reports drained, empty nodes, which an operator probably meant to stop or remove. */
 export const drainedNodes: Check = withPlan(({ nodes }) =>
   nodes
     .filter(({ drained, replicas, state }) => drained && replicas === 0 && state !== 'leaving')

@@ -1,4 +1,4 @@
-// Checks of what operators have set.
+// Checks the cluster plan, which holds the settings made by operators.
 import { META_GROUP } from '@quorate/protocol'
 import { type Check, withPlan } from './finding.ts'
 
@@ -13,7 +13,7 @@ export const unreadablePlan: Check = ({ view, nodes, outdatedNodes, shards }) =>
         do: 'upgrade the nodes one at a time',
       },
     ]
-  // Only the leader of the meta group has the plan. During an outage, advice about rights would send the operator the wrong way.
+  // Only the meta group's leader can return the plan. During an outage, advice about access rights would mislead the operator.
   const hasMetaLeader = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   return [
     {

@@ -1,10 +1,10 @@
-// Checks of shards: whether they are served and whole, and who leads them.
+// Checks the availability, replication and leader placement of shards.
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import { pluralize } from '../operator/sizes.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 
-/** Returns the shards of the map, without the meta group, with the names of their nodes. */
+/** Returns each shard in the map with the names of its nodes. The meta group is excluded. */
 const shardsOf = ({
   map,
 }: Pick<ClusterInfo, 'map'>): { readonly group: number; readonly hosts: string[] }[] =>
@@ -41,7 +41,7 @@ export const unassignedSlots: Check = ({ map }) =>
         },
       ]
 
-/** Replicas that are stopped or condemned. */
+/** Reports stopped or quarantined replicas. */
 export const failingReplicas: Check = ({ shards }) =>
   shards
     .filter(({ failing }) => failing.length > 0)
@@ -76,9 +76,9 @@ export const underReplicatedShards: Check = withPlan(
   },
 )
 
-/** One node that leads much more than its share although leaders are to be spread: its clients wait for it while others idle. */
+/** Reports a node that leads far more shards than average although the policy is `even`. Its clients wait while other nodes are idle. */
 export const unevenLeaders: Check = (info) => {
-  // Nodes that do not tell a rule spread them.
+  // Nodes that do not report a leader policy spread their leaders evenly.
   if (typeof info.view === 'string' || (info.view.leaders ?? 'even') !== 'even') return []
   const serving = info.nodes.filter(({ state, shards }) => state === 'serving' && shards.length > 0)
   const leads = new Map(serving.map(({ id }) => [id, [] as number[]]))

@@ -1,7 +1,7 @@
-// Reads the escapes of PostgreSQL's COPY and of MySQL's INTO OUTFILE and --batch (docs/operations/files.md, "Files of databases").
-// MySQL puts a backslash before the delimiter, quote or line end itself. The parser of CSV would take those for its own, so
-// `withHexEscapes` rewrites them before it, and `unescaped` decodes each cell after it.
-// A cell can have millions of escapes, and a replacement by a regular expression is several times slower than these loops.
+// Decodes the backslash escapes of PostgreSQL's COPY and of MySQL's INTO OUTFILE and --batch (docs/operations/files.md, "Files of
+// databases"). MySQL puts a backslash before a literal delimiter, quote or newline, which the CSV parser would still treat as syntax. So
+// `withHexEscapes` rewrites these before parsing, and `unescaped` decodes each cell afterwards. The code uses loops because a cell can
+// contain millions of escapes, and regular expression replacement is several times slower.
 
 const hexEscapeOf = (character: string): string =>
   `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
@@ -10,7 +10,7 @@ const HEX_ESCAPES = new Map(
   [',', ';', '|', '"', '\t', '\r', '\n', '\r\n'].map((text) => [text, text.replaceAll(/[^]/g, hexEscapeOf)]),
 )
 
-/** Yields the same text, in which each escaped delimiter, quote and line end has the form `\x2c`. */
+/** Rewrites each escaped delimiter, quote and newline as a hex escape such as `\x2c`. */
 export async function* withHexEscapes(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = ''
   for await (const text of chunks) {
@@ -20,7 +20,7 @@ export async function* withHexEscapes(chunks: AsyncIterable<string>): AsyncGener
     for (let at = buffered.indexOf('\\'); at !== -1; at = buffered.indexOf('\\', at + 2)) {
       const escaped = buffered.startsWith('\r\n', at + 1) ? '\r\n' : buffered.charAt(at + 1)
       const hex = HEX_ESCAPES.get(escaped)
-      // The next piece has the rest of this escape, or perhaps the LF of its CRLF.
+      // Defer this escape to the next chunk, which holds the escaped character or possibly the LF of a CRLF.
       if (escaped === '' || (escaped === '\r' && at + 2 === buffered.length)) end = at
       else if (hex !== undefined) {
         if (at > from) parts.push(buffered.slice(from, at))
@@ -45,7 +45,7 @@ const controls: Readonly<Record<string, string>> = {
   Z: '\x1a',
 }
 
-/** The ASCII character of each hex escape, by the three characters after its backslash. */
+/** Maps each hex escape, without its backslash, to its ASCII character. */
 const HEX_CHARACTERS = new Map(
   Array.from({ length: 128 }, (_, code) => String.fromCharCode(code)).map((one) => [
     hexEscapeOf(one).slice(1),
@@ -53,7 +53,7 @@ const HEX_CHARACTERS = new Map(
   ]),
 )
 
-/** Decodes a cell. As in both databases, a backslash before any other character stands for that character. */
+/** Decodes a cell. As in PostgreSQL and MySQL, an unrecognized escape yields the character after the backslash. */
 export function unescaped(cell: string): string {
   const parts: string[] = []
   let from = 0
@@ -67,7 +67,7 @@ export function unescaped(cell: string): string {
   return parts.join('') + cell.slice(from)
 }
 
-/** Returns how many line ends of the file `withHexEscapes` has hidden in this cell. */
+/** Returns how many of the file's newlines `withHexEscapes` has replaced in this cell. */
 export function escapedLineEnds(cell: string): number {
   let count = 0
   for (let at = cell.indexOf('\\'); at !== -1; at = cell.indexOf('\\', at + 2))

@@ -1,22 +1,22 @@
-// What the nodes' status says about an export or an import. Every token may read it; a node that is silent is left out.
+// Extracts the statistics that export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 
 type StatusSource = Pick<Cache, 'status'>
 
-/** A dead node delays a command by so many ms at most. */
+/** Limits how long a dead node can delay the command. */
 const STATUS_TIMEOUT_MS = 2_000
 
 async function nodesOf(cache: StatusSource, { signal }: CallOptions): Promise<ReturnType<typeof listNodes>> {
   return listNodes(await cache.status({ signal, timeout: STATUS_TIMEOUT_MS }).catch(() => []))
 }
 
-/** The entries with `evict: false`, locks included. */
+/** A summary of the entries with `evict: false`, including locks. */
 export interface PinnedEntries {
-  /** False only if every node has answered, and none has such an entry. */
+  /** False only if every node responded and none has a pinned entry. */
   readonly mayExist: boolean
-  /** Their bytes in the shards that have a replica on an older node, whose scans do not mark them. */
+  /** The pinned bytes in shards with a replica on an older node, whose scan results do not flag pinned entries. */
   readonly unmarkedBytes: number
 }
 
@@ -37,7 +37,7 @@ export async function pinnedEntriesOf(cache: StatusSource, call: CallOptions): P
   return { mayExist, unmarkedBytes: [...unmarked.values()].reduce((sum, bytes) => sum + bytes, 0) }
 }
 
-/** Resolves with a function that tells how many entries were evicted since. */
+/** Resolves with a function that returns the number of evictions since this call. */
 export async function countEvictions(cache: StatusSource, call: CallOptions): Promise<() => Promise<number>> {
   const read = async () =>
     (await nodesOf(cache, call)).flatMap(({ id, shards }) =>
@@ -45,7 +45,7 @@ export async function countEvictions(cache: StatusSource, call: CallOptions): Pr
     )
   const before = new Map((await read()).map(({ id, group, evictions }) => [`${id} ${group}`, evictions]))
   return async () => {
-    // Each replica counts from its own start, so only its own counts compare.
+    // Each replica's counter starts when the replica does, so compare it only with its own earlier value.
     const ofShards = new Map<number, number>()
     for (const { id, group, evictions } of await read()) {
       const since = evictions - (before.get(`${id} ${group}`) ?? evictions)

@@ -1,4 +1,4 @@
-// What a cell of CSV means: a text or a number, as spreadsheets write them (docs/operations/files.md, "Texts and numbers").
+// Converts between CSV cells and strings or numbers, following spreadsheet conventions (docs/operations/files.md, "Texts and numbers").
 import { quoted, InvalidEntryError } from './entry.ts'
 
 export const cellTypes = ['text', 'number'] as const
@@ -8,29 +8,35 @@ export type DecimalMark = (typeof decimalMarks)[number]
 
 export interface CellStyle {
   readonly delimiter: string
-  /** Missing: each number has to show which mark it uses. */
+  /** If undefined, the decimal mark is inferred from each number. */
   readonly decimal?: DecimalMark | undefined
 }
 
-/** A spreadsheet runs a cell that begins so, also behind blanks and in the wide letters of East Asia. */
+/** Matches cells that a spreadsheet would run as a formula, including those with leading whitespace or full-width characters. */
 const FORMULA = /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/
-/** A spreadsheet makes a number, date or truth value of such a cell, and saves that in its own form: 007, 1e5, 1/2, true. */
+/**
+ * Matches cells that a spreadsheet would convert to a number, date or boolean and then save in its own format, such as 007, 1e5, 1/2 or
+ * true.
+ */
 const CONVERTED = /^\s*(?:[($€£.,]*\d[\d\s.,:/%+\-e)$€£'’]*|true\s*|false\s*)$/i
 
-/** Apostrophes before such a text get one more, so that `unescapeTextCell` can always remove exactly one. */
+/** Existing leading apostrophes are ignored, so such text gets one more and `unescapeTextCell` can always remove exactly one. */
 function needsApostrophe(text: string): boolean {
   const bare = text.replace(/^'+/, '')
   return FORMULA.test(bare) || CONVERTED.test(bare)
 }
 
-/** Returns the cell that stays this text in a spreadsheet. */
+/** Escapes text so that a spreadsheet does not run or convert it. */
 export const escapeTextCell = (text: string): string => (needsApostrophe(text) ? `'${text}` : text)
 
-/** Undoes `escapeTextCell`. Any other apostrophe is a part of the text, as in `'tis`. */
+/** Reverses `escapeTextCell`. Any other apostrophe belongs to the text, as in `'tis`. */
 export const unescapeTextCell = (cell: string): string =>
   cell.startsWith("'") && needsApostrophe(cell) ? cell.slice(1) : cell
 
-/** Returns a cell that reads as this number whichever mark the reader expects: 1.234 could be a thousand, and 1.2340 cannot. */
+/**
+ * Formats a number so that it is unambiguous with either decimal mark. For example, 1.234 could be read as 1234, so it is written as
+ * 1.2340.
+ */
 export function formatNumberCell(number: number, decimal: DecimalMark): string {
   const text = String(number).replace(/^-?[1-9]\d{0,2}\.\d{3}(?=e|$)/, '$&0')
   return decimal === 'comma' ? text.replace('.', ',') : text
@@ -40,10 +46,16 @@ const forms: Readonly<Record<DecimalMark, RegExp>> = {
   point: /^(-?(?:\d+|[1-9]\d{0,2}(?:[,'’\u00a0\u202f]\d{3})+))(?:\.(\d+))?(e[+-]?\d+)?$/i,
   comma: /^(-?(?:\d+|[1-9]\d{0,2}(?:[.'’\u00a0\u202f]\d{3})+))(?:,(\d+))?(e[+-]?\d+)?$/i,
 }
-/** Texts that also have the form of a number: leading zeros, more digits than a spreadsheet keeps, an IP address, hexadecimal 12e34. */
+/**
+ * Matches identifiers that only resemble numbers: leading zeros, more digits than a spreadsheet keeps, IP addresses, and hex strings such
+ * as 12e34.
+ */
 const CODE = /^-?0\d|^-0$|^-?\d{15}\d+$|^\d+(?:\.\d+){3}$|^\d+e\d+$/i
 
-/** Returns the value of a cell. Without a type, a cell is a number if it is written as one. @throws UnfitError if it could be two values. */
+/**
+ * Parses a value cell. Without a `type`, a cell that is written like a number becomes a number.
+ * @throws InvalidEntryError if the cell is ambiguous.
+ */
 export function parseValueCell(cell: string, type: CellType | undefined, style: CellStyle): string | number {
   refuseRounded(cell)
   if (type === 'text') return unescapeTextCell(cell)
@@ -61,13 +73,19 @@ export function parseValueCell(cell: string, type: CellType | undefined, style: 
   return number
 }
 
-/** Returns the key in a cell. @throws UnfitError */
+/**
+ * Parses a key cell.
+ * @throws InvalidEntryError
+ */
 export function parseKeyCell(cell: string): string {
   refuseRounded(cell)
   return unescapeTextCell(cell)
 }
 
-/** From twelve digits on, a spreadsheet saves for example 4111111111111111 as 4.11111E+15. An export writes a small e. */
+/**
+ * Spreadsheets round numbers with twelve or more digits, saving 4111111111111111 as 4.11111E+15. Quorate's own exports use a lowercase e,
+ * so they do not match.
+ */
 function refuseRounded(cell: string): void {
   if (Number(/^[-\u2212]?\d(?:[.,]\d+)?E\+(\d+)$/.exec(cell)?.[1]) >= 11)
     throw new InvalidEntryError(
@@ -79,7 +97,7 @@ function parseNumberCell(cell: string, { decimal, delimiter }: CellStyle): numbe
   if (decimal !== undefined) return parseNumber(cell, decimal)
   const [point, comma] = [parseNumber(cell, 'point'), parseNumber(cell, 'comma')]
   if (point === null || comma === null || point === comma) return point ?? comma
-  // A file with commas between its cells comes from a place that writes decimal points.
+  // A comma-delimited file comes from a locale that uses a decimal point.
   if (delimiter === ',' && cell.includes('.')) return point
   throw ambiguousNumberError(cell)
 }
@@ -87,10 +105,12 @@ function parseNumberCell(cell: string, { decimal, delimiter }: CellStyle): numbe
 const ambiguousNumberError = (cell: string): InvalidEntryError =>
   new InvalidEntryError(`${quoted(cell)} is ambiguous: add --decimal point, --decimal comma or --type text`)
 
-/** The longest double has about 1,100 characters. Millions of groups of digits would overflow the stack of a regular expression. */
+/**
+ * The longest double has about 1,100 characters. Without a limit, millions of digit groups would overflow the regular expression's stack.
+ */
 const NUMBER_CHARACTERS_MAX = 2_000
 
-/** Returns null if the cell is no number with this mark, or if a number cannot keep its digits. */
+/** Returns null if the cell is not a number with this decimal mark, or if converting it would lose digits. */
 function parseNumber(cell: string, mark: DecimalMark): number | null {
   if (cell.length > NUMBER_CHARACTERS_MAX) return null
   const [, grouped, fraction = '', exponent = ''] = forms[mark].exec(cell.replace(/^\u2212/, '-')) ?? []

@@ -1,4 +1,4 @@
-// Finds the delimiter, the columns and the first entry of a CSV file from its beginning (docs/operations/files.md, "CSV").
+// Detects a CSV file's delimiter, columns and first data row from the start of the file (docs/operations/files.md, "CSV").
 import { CsvError, type Options, parse } from 'csv-parse/sync'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { quoted } from './entry.ts'
@@ -6,26 +6,26 @@ import { type Field, fieldOf, EXPIRY_FIELDS, resemblesExpiryField } from './fiel
 
 export interface LayoutFlags {
   readonly delimiter?: string | undefined
-  /** Names of the columns, for a file that has no header or other names. */
+  /** The column names, for a file whose header is missing or uses different names. */
   readonly columns?: readonly string[] | undefined
   readonly skipLines?: number | undefined
 }
 
 export interface Layout {
   readonly delimiter: string
-  /** `other`: a column with a name that means nothing here. `unnamed`: its cells have to be empty. */
+  /** `other` marks a column with an unrecognized name. `unnamed` marks a column without a name, whose cells must be empty. */
   readonly columns: readonly (Field | 'other' | 'unnamed')[]
-  /** Whether blanks follow the delimiters, as in `key, value`. They are then no part of the cells. */
+  /** Whether spaces follow the delimiters, as in `key, value`. If so, they are trimmed from the cells. */
   readonly isPadded: boolean
-  /** The entries begin behind so many lines, and characters. */
+  /** The offset of the first data row, in lines and in characters. */
   readonly lines: number
   readonly characters: number
 }
 
-/** As many columns as a sheet of Excel has. Millions of empty cells would fit in a line, and take gigabytes. */
+/** Matches Excel's column limit. Without a limit, one line could hold millions of empty cells and take gigabytes of memory. */
 export const CELLS_MAX = 16_384
 
-/** The parser leaves the rest of a row with too many cells in one further cell. */
+/** If a row has more than `CELLS_MAX` cells, the parser puts the remainder into one extra cell. */
 export const rowOptions: Options = {
   record_delimiter: ['\r\n', '\n', '\r'],
   relax_column_count: true,
@@ -39,15 +39,18 @@ export const tooManyCells = (line: number): HintedError =>
   )
 
 const DELIMITERS = [',', ';', '\t', '|']
-/** A header is looked for in so many lines, and so many rows have to agree on a delimiter. */
+/** How many lines are searched for a header, and how many rows are sampled to detect the delimiter. */
 const LINES_MAX = 20
-/** Finds the rows of a file in which a quote is an ordinary character. */
+/** Parser options for files in which a quote can be an ordinary character. */
 const STRAY_QUOTES: Options = { relax_quotes: true }
 
-/** `head` is the beginning of the file's text. @throws UsageError if the file could be read in two ways, or in none. */
+/**
+ * `head` is the start of the file's text.
+ * @throws UsageError if the layout is ambiguous or cannot be detected.
+ */
 export function detectLayout(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
   const all = head.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? []
-  // Excel reads the delimiter from this line.
+  // By Excel's convention, a first line such as `sep=;` declares the delimiter.
   const [, declaredDelimiter] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
   const skipped = Math.max(flags.skipLines ?? 0, declaredDelimiter === undefined ? 0 : 1)
   if (skipped >= all.length && flags.skipLines !== undefined)
@@ -87,7 +90,7 @@ export function isHeader(cells: readonly string[]): boolean {
   return named.includes('key') && named.includes('value')
 }
 
-/** Returns the first rows, up to a fault: the text may end within a cell. */
+/** Returns the first rows. A parse error just ends the list, because the text may be cut off in the middle of a cell. */
 function parseRows(text: string, delimiter: string, options: Options): string[][] {
   const rows: string[][] = []
   const keep = (cells: string[]): null => {
@@ -109,7 +112,7 @@ function parseRows(text: string, delimiter: string, options: Options): string[][
   return rows
 }
 
-/** Returns the only delimiter that gives most rows so many cells. A file with `a;1,5` has two. */
+/** Returns the delimiter that splits most rows into `cells` cells, if there is exactly one. For example, `a;1,5` is ambiguous. */
 function detectDelimiter(text: string, cells: number, options: Options): string | undefined {
   const [only, other] = DELIMITERS.filter((delimiter) => {
     const rows = parseRows(text, delimiter, options)
@@ -118,7 +121,10 @@ function detectDelimiter(text: string, cells: number, options: Options): string 
   return other === undefined ? only : undefined
 }
 
-/** Whether the first row is no header: its key is built like the next one, as `user:7` and `user:ada`, or `k1` and `k2`. */
+/**
+ * Returns true if the first row is data rather than a header, because its key has the same shape as the second row's key: `user:7` and
+ * `user:ada`, or `k1` and `k2`.
+ */
 function beginsWithPairs([first = [], second = []]: readonly string[][]): boolean {
   return first.length === 2 && shapeOf(first) !== null && shapeOf(first) === shapeOf(second)
 }

@@ -1,4 +1,4 @@
-// Reads the rows of a CSV file as entries. Only an import of CSV loads this module, and the parser with it.
+// Reads the rows of a CSV file as entries. This module and the CSV parser are loaded only for CSV imports.
 import type { CodecName } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
@@ -22,26 +22,29 @@ import { encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
 export interface CsvReadOptions extends LayoutFlags {
-  /** The codec, and the type, of rows that name none. */
+  /** The default codec and type for rows that do not specify them. */
   readonly codec: CodecName
   readonly type?: CellType | undefined
   readonly decimal?: DecimalMark | undefined
-  /** False if a quote is an ordinary character. `usesQuotes` finds that out. */
+  /** False if quotes are ordinary characters. `usesQuotes` can detect this. */
   readonly quotes?: boolean | undefined
   readonly backslashEscapes?: boolean | undefined
-  /** The zone of times that name none. */
+  /** The time zone for timestamps without an offset. */
   readonly timeZone?: TimeZone | undefined
-  /** Warns the user, for example of a column that is not read. */
+  /** Reports a warning to the user, for example about an ignored column. */
   readonly note: (text: string) => void
 }
 
-/** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up, or the file is cut off. */
+/**
+ * Yields the rows of each text chunk. The header must fit in the first chunk.
+ * @throws HintedError if quotes are unbalanced or the file is truncated.
+ */
 export async function* readCsv(
   chunks: AsyncIterable<string>,
   options: CsvReadOptions,
 ): AsyncGenerator<Line[]> {
   let rows: CsvRowParser | null = null
-  /** The line of a header that the first piece ends in. Only the end of the file may follow it. */
+  /** The header's line number, if the first chunk ends in the middle of that line. This is only valid if the file ends there too. */
   let openHeader: number | null = null
   for await (const text of options.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     if (openHeader !== null && text !== '')
@@ -61,8 +64,9 @@ export async function* readCsv(
 }
 
 /**
- * Resolves with false if a quote is an ordinary character in this file. Databases and scripts put tabs or `|` between cells without any
- * quoting, and a spreadsheet that writes a quote at all also begins a cell with one. With `,` and `;` a stray quote is a mistake.
+ * Resolves with false if quotes are ordinary characters in this file. Databases and scripts write tab- or `|`-delimited files without
+ * quoting, whereas a spreadsheet that writes any quote also starts a cell with one. Files delimited by `,` or `;` are always treated as
+ * quoted, so a stray quote in them is an error.
  */
 export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvReadOptions): Promise<boolean> {
   let layout: Layout | null = null
@@ -81,7 +85,7 @@ export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvRead
 
 const endsLine = (text: string): boolean => text.endsWith('\n') || text.endsWith('\r')
 
-/** The last line of what `psql` prints. */
+/** Matches the row count footer that `psql` prints. */
 const ROW_COUNT = /^\(\d+ rows?\)$/
 
 class CsvRowParser {
@@ -89,16 +93,19 @@ class CsvRowParser {
   readonly #options: CsvReadOptions
   readonly #parser: ReturnType<typeof parse>
   readonly #warnings: CellWarnings
-  /** How many columns have a name, and how many cells a row needs to reach the last of those. */
+  /** The number of named columns, and the number of cells that a row needs to cover all of them. */
   readonly #namedColumns: number
   readonly #completeRowCells: number
   #lines: Line[] = []
-  /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
+  /**
+   * The line number at which the next row starts. The parser's own counter is unusable, because it treats a CRLF inside a cell as two
+   * lines.
+   */
   #line: number
-  /** The latest row; null if it is empty. A short row lacks cells. */
+  /** The most recent row, or null if it was empty. `isShort` means that it had too few cells. */
   #latest: { readonly line: number; readonly isShort: boolean } | null = null
   #hasLineEnd = true
-  /** The empty lines that the parser has skipped, as far as `#line` includes them. */
+  /** How many of the empty lines skipped by the parser have already been added to `#line`. */
   #emptyLines = 0
 
   constructor(layout: Layout, options: CsvReadOptions) {
@@ -116,15 +123,15 @@ class CsvRowParser {
       delimiter: layout.delimiter,
       trim: layout.isPadded,
       max_record_size: LINE_CHARACTERS_MAX,
-      // The parser makes an error object for each row with fewer cells than the first, which is slow.
+      // Skip empty lines for speed, because the parser creates an error object for each row with fewer cells than the first.
       skip_empty_lines: true,
       on_record: (cells: string[]) => this.#add(cells),
     })
-    // `push` gets the same error.
+    // Ignore the event, because `push` receives the same error through its callback.
     this.#parser.on('error', () => undefined)
   }
 
-  /** Returns the rows that end in this text; null is the end of the file. */
+  /** Returns the rows completed by this chunk. Pass null at the end of the file. */
   async push(text: string | null): Promise<Line[]> {
     const error = await new Promise<unknown>((resolve) =>
       text === null ? this.#parser.end(resolve) : this.#parser.write(text, resolve),
@@ -158,7 +165,7 @@ class CsvRowParser {
     return null
   }
 
-  /** Many programs write no line end behind the last row, so a row with all its cells may be whole or cut off. */
+  /** Many programs omit the final newline, so a last row that has all its cells may or may not be truncated and only causes a warning. */
   #checkLastRow(): void {
     if (this.#latest === null) return
     const { line, isShort } = this.#latest
@@ -168,7 +175,7 @@ class CsvRowParser {
     )
   }
 
-  /** Behind a header with other columns, every row would be read wrongly, so such a header ends the whole import. */
+  /** A second header with different columns aborts the import, because every row after it would be misread. */
   #refuseHeader(cells: readonly string[]): never {
     const isSame = cells.every((cell, at) => [undefined, this.#layout.columns[at]].includes(fieldOf(cell)))
     if (isSame) throw new InvalidEntryError('the row repeats the header')
@@ -187,7 +194,8 @@ class CsvRowParser {
       if (column !== 'unnamed' || cell !== '') given[column] = cell
     }
     const readKey = (): string => {
-      // Files that were joined repeat their header. An export's entry `key` has a type, and the header has none.
+      // Concatenated files repeat their header. An exported entry that happens to be `key,value` is not mistaken for one, because its type
+      // cell holds a real type.
       if (isHeader(cells) && fieldOf(given.type ?? 'type') !== undefined) this.#refuseHeader(cells)
       const key = parseKeyCell(this.#contentOf('key', given.key ?? '', cells))
       if (this.#options.quotes === false && key.startsWith('"') && key.endsWith('"'))
@@ -200,7 +208,8 @@ class CsvRowParser {
         throw new InvalidEntryError(
           `${quoted(given.unnamed)} is outside the named columns: a cell that contains ${quoted(delimiter)} needs quotes`,
         )
-      // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
+      // Extra cells are ambiguous: with the columns `key,value,note`, the row `a,1,5,` could be the value `1,5` without a note, or the
+      // value 1 with the note 5.
       if (cells.length > columns.length && this.#namedColumns > 2)
         throw new InvalidEntryError(
           `the row has ${cells.length} cells for ${columns.length} columns: put quotes around a cell with ${quoted(delimiter)}, or remove the ${quoted(delimiter)} at the end`,
@@ -208,7 +217,7 @@ class CsvRowParser {
       if (given.value === undefined) throw new InvalidEntryError('the row ends before its value')
       const value = this.#valueOf(this.#contentOf('value', given.value, cells), typeIn(given.type))
       for (const field of ['ttlMs', 'ttlSeconds'] as const) {
-        // Much of Europe writes a day as 86.400 seconds.
+        // Allow for thousands separators, because much of Europe writes a day as 86.400 seconds.
         const cell = given[field] ?? ''
         if (/^\s*\d+[.,]\d/.test(cell))
           given[field] = String(parseValueCell(cell, 'number', { delimiter, decimal }))
@@ -221,10 +230,14 @@ class CsvRowParser {
     })
   }
 
-  /** Returns a key or value without its backslash escapes, or warns if it seems to have some. @throws UnfitError */
+  /**
+   * Returns a key or value with its backslash escapes decoded. Without `backslashEscapes`, it warns if the cell seems to contain any.
+   * @throws InvalidEntryError
+   */
   #contentOf(field: 'key' | 'value', cell: string, row: readonly string[]): string {
     const { backslashEscapes, quotes } = this.#options
-    // An escape has up to four characters for a byte, and an apostrophe may stand before a text. Later steps are slow on longer cells.
+    // Reject oversized cells early, because later steps are slow on them. An escaped byte takes up to four characters, and text may have a
+    // leading apostrophe.
     if (cell.length > (backslashEscapes ? 4 : 1) * limits.valueBytes + 1)
       throw new InvalidEntryError(
         `the ${field} is too long: the limit for a value is ${limits.valueBytes} bytes`,
@@ -261,14 +274,14 @@ function typeIn(cell: string = ''): CellType | undefined {
   return type
 }
 
-/** Such a row may have lost its deadline, or digits of its value. */
+/** A truncated row is an error, because it may have lost its expiry time or digits of its value. */
 const truncatedError = (line: number): HintedError =>
   new HintedError(
     `the file seems cut off in line ${line}: the row has missing cells and no trailing newline`,
     'export or copy the file again; if the row is complete, add a newline',
   )
 
-/** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
+/** A stray quote makes all later row boundaries unreliable, so this error aborts the whole import. */
 function malformedRowError({ code, index }: CsvError, line: number): HintedError {
   if (typeof index === 'number' && index >= CELLS_MAX) return tooManyCells(line)
   if (code === 'CSV_MAX_RECORD_SIZE')

@@ -1,8 +1,8 @@
-// Warns of cells whose value may differ from what the file's author meant (docs/operations/files.md, "Texts and numbers").
+// Warns about cells that may not be parsed as the file's author intended (docs/operations/files.md, "Texts and numbers").
 import type { DecimalMark } from './csv-cells.ts'
 import { quoted } from './entry.ts'
 
-/** Digits that stay a text, such as the postal code 01067, the phone number +4930123 or a long ID. */
+/** Recognizes numeric-looking cells that were kept as text, such as the postal code 01067, the phone number +4930123 or a long ID. */
 const DIGITS = /^[+-]?\d+(?:[.,]\d+)?$/
 
 interface Cell {
@@ -10,7 +10,7 @@ interface Cell {
   readonly cell: string
 }
 
-/** Gives each kind of warning once, for the first row that needs it. */
+/** Emits each kind of warning only once, for the first affected row. */
 export class CellWarnings {
   readonly #note: (text: string) => void
   readonly #given = new Set<string>()
@@ -21,7 +21,7 @@ export class CellWarnings {
     this.#note = note
   }
 
-  /** Takes a value for which neither its row nor `--type` names a type. */
+  /** Checks a value whose type was guessed, because neither its row nor `--type` specified one. */
   guessedType(line: number, cell: string, value: string | number, decimal: DecimalMark | undefined): void {
     if (typeof value === 'number') {
       this.#firstNumber ??= { line, cell }
@@ -39,7 +39,7 @@ export class CellWarnings {
       )
   }
 
-  /** Takes a cell that a database may have written, in an import without `--backslash-escapes`. */
+  /** Warns if a cell seems to contain a database's escapes although `--backslash-escapes` is off. */
   keptBackslashes(line: number, cell: string): void {
     const [escape] = /\\[\\0bfnrtvN]|\\$/.exec(cell) ?? []
     if (escape !== undefined)
@@ -49,7 +49,7 @@ export class CellWarnings {
       )
   }
 
-  /** `mysql --batch` writes a missing value and the text NULL alike. */
+  /** `mysql --batch` writes SQL NULL and the string "NULL" identically, so the cell is ambiguous. */
   nullAsText(line: number): void {
     this.#once('null', `line ${line}: NULL is read as text; leave rows without a value out of the file`)
   }
@@ -68,7 +68,10 @@ export class CellWarnings {
   }
 }
 
-/** Whether the number prints otherwise than its cell. A user who names the decimal mark expects 1.234,5 to change, but perhaps not 1,10. */
+/**
+ * Returns whether the parsed number prints differently from its cell. A user who specifies the decimal mark expects 1.234,5 to be
+ * reformatted, but may not expect 1,10 to lose its zero.
+ */
 function isRewritten(cell: string, value: number, decimal: DecimalMark | undefined): boolean {
   const [written, printed] = [cell.replace(',', '.'), String(value)]
   return written !== printed && (decimal === undefined || written.startsWith(printed))

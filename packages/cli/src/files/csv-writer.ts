@@ -1,4 +1,4 @@
-// Writes texts and numbers as CSV that a spreadsheet opens, and saves again, without changing them.
+// Writes strings and numbers as CSV that survives a round trip through a spreadsheet unchanged.
 import { isUtf8 } from 'node:buffer'
 import {
   formatNumberCell,
@@ -10,12 +10,12 @@ import {
 import { type Format, InvalidEntryError } from './entry.ts'
 import { formatLossless, type ValueSerializer } from './stored-value.ts'
 
-/** Without it, Excel reads the file in the code page of Windows. */
+/** Without a byte-order mark, Excel reads the file in the Windows code page. */
 const BYTE_ORDER_MARK = '\ufeff'
 
 const inQuotes = (cell: string): string => `"${cell.replaceAll('"', '""')}"`
 
-/** Only a file that needs the column `evict` gets it, because programs rely on the five other columns. */
+/** The `evict` column is only added when needed, because existing programs rely on the five-column layout. */
 export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictColumn: boolean): Format {
   const row = (...cells: string[]): string => `${cells.join(delimiter)}\r\n`
   const notation: ValueSerializer<{ readonly cell: string; readonly type: CellType }> = {
@@ -43,7 +43,7 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictC
         inQuotes(escapeTextCell(Buffer.from(key).toString())),
         type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell,
         type,
-        // A spreadsheet would round milliseconds since 1970, and leaves this form alone.
+        // Use ISO 8601, which spreadsheets do not modify. They would round a Unix timestamp in ms.
         expiresAt === undefined ? '' : new Date(expiresAt).toISOString(),
         value.codec === 'msgpack' ? '' : value.codec,
         ...(hasEvictColumn ? [evict === false ? 'false' : ''] : []),

@@ -1,14 +1,15 @@
-// Decodes a file piece by piece. The encoding is certain or named, and is never guessed from letters.
+// Decodes a file in chunks. The encoding is either detected with certainty or given by the user; it is never guessed from the letters in
+// the text.
 import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { decoderOf, iconvNameOf } from './encodings.ts'
 import { LINE_CHARACTERS_MAX } from './entry.ts'
 import { TextLineSplitter } from './line-splitter.ts'
 
-/** Returns the bytes of a file from its beginning, as often as it is called. */
+/** Streams the file's bytes. Each call starts again from the beginning. */
 export type Chunks = () => AsyncIterable<Uint8Array>
 
-/** Files that people take for text, by their first bytes. */
+/** The magic bytes of file formats that users may mistake for importable text. */
 const unsupportedFormats: readonly (readonly [start: string, what: string, hint: string])[] = [
   ['\x1f\x8b', 'is compressed', 'gunzip -c FILE | quorate import -'],
   ['PK\x03\x04', 'is a workbook or a ZIP archive', 'save the sheet as CSV'],
@@ -19,10 +20,13 @@ const unsupportedFormats: readonly (readonly [start: string, what: string, hint:
   ['\0\0\xfe\xff', 'is UTF-32', 'save it as UTF-8'],
 ]
 const byteOrderMarks = { '\xef\xbb\xbf': 'utf-8', '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }
-/** Every file of entries has some of these characters. In UTF-16 they show which byte of a pair comes first. */
+/** Every import file contains some of these characters, so they reveal the byte order of UTF-16. */
 const SEPARATORS = new Set(Buffer.from('\n\r\t,;"'))
 
-/** Returns the encoding of a file that begins with `head`. A byte-order mark outranks `named`. @throws UsageError */
+/**
+ * Returns the encoding of a file that starts with `head`. A byte-order mark takes precedence over `named`.
+ * @throws UsageError
+ */
 export function detectEncoding(head: Uint8Array, named: string | undefined): string {
   const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
   const other = unsupportedFormats.find(([bytes]) => start.startsWith(bytes))
@@ -35,7 +39,7 @@ export function detectEncoding(head: Uint8Array, named: string | undefined): str
     if (head[at + 1] === 0 && SEPARATORS.has(head[at] ?? 0)) little += 1
     if (head[at] === 0 && SEPARATORS.has(head[at + 1] ?? 0)) big += 1
   }
-  // A stray NUL in UTF-8 stands beside few of the separators.
+  // Require a NUL next to most separators, so that a stray NUL in UTF-8 is not mistaken for UTF-16.
   const half = head.filter((byte) => SEPARATORS.has(byte)).length / 2
   if (little > Math.max(4 * big, half)) return 'utf-16le'
   if (big > Math.max(4 * little, half)) return 'utf-16be'
@@ -45,7 +49,10 @@ export function detectEncoding(head: Uint8Array, named: string | undefined): str
   )
 }
 
-/** Yields the text without its byte-order mark. @throws HintedError if the bytes are not of this encoding. */
+/**
+ * Yields the text without its byte-order mark.
+ * @throws HintedError if the bytes are not valid in this encoding.
+ */
 export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGenerator<string> {
   const decoder = decoderOf(encoding)
   let decoded = 0
@@ -76,7 +83,10 @@ function decodeError(line: number, encoding: string): HintedError {
   )
 }
 
-/** A decoder does not say where it failed. This reads the file again, and goes byte by byte behind the `good` bytes. */
+/**
+ * A decoder does not report the position of an error. So this function re-reads the file, and decodes byte by byte after the first `good`
+ * bytes.
+ */
 async function findInvalidLine(chunks: Chunks, encoding: string, good: number): Promise<number> {
   const decoder = decoderOf(encoding)
   const splitter = new TextLineSplitter()
@@ -87,7 +97,7 @@ async function findInvalidLine(chunks: Chunks, encoding: string, good: number): 
     try {
       for (let at = 0; at < chunk.length; at += step)
         line += splitter.push(decoder(chunk.subarray(at, at + step))).length
-      // Only the number of lines is needed.
+      // Discard the partial line, because only the line count is needed.
       splitter.rest = ''
     } catch {
       break
@@ -97,12 +107,16 @@ async function findInvalidLine(chunks: Chunks, encoding: string, good: number): 
 }
 
 /**
- * Matches valid UTF-8 that letters of a code page hardly form by chance: it has Ã, Â or â before a symbol, as each ü, ° and € has in
- * windows-1252, or three characters beyond ASCII. `Spaß…` in windows-1252 and `Ні` in windows-1251 are valid UTF-8, but do not match.
+ * Matches valid UTF-8 that text in a legacy code page is unlikely to form by chance. It contains either three non-ASCII characters, or one
+ * of the lead bytes that windows-1252 shows as Ã, Â or â (as in ü, ° and €). `Spaß…` in windows-1252 and `Ні` in windows-1251 are valid
+ * UTF-8, but do not match.
  */
 const SURELY_UTF8 = /[\xc2\xc3\xe2]|[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4]/
 
-/** Any bytes are valid in a code page, so a line of UTF-8 would arrive with Ã¼ for each ü. @throws UsageError */
+/**
+ * Decoding with a code page never fails, so a UTF-8 file would be silently garbled, with Ã¼ for each ü.
+ * @throws UsageError
+ */
 export async function refuseUtf8AsCodePage(
   chunks: Chunks,
   encoding: string,
@@ -111,7 +125,7 @@ export async function refuseUtf8AsCodePage(
   if (encoding.startsWith('utf-')) return
   const { notUtf8, surelyUtf8, maybeUtf8 } = await firstLinesOf(chunks)
   if (/^(?:gb|big5|euc-|shift_jis)/.test(encoding)) {
-    // These use pairs of bytes, and a few such pairs are often valid UTF-8 by chance.
+    // Only warn for double-byte encodings, because short text in them is often valid UTF-8 by chance.
     if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
       note(
         `the file is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters, or omit --encoding`,
@@ -129,7 +143,7 @@ export async function refuseUtf8AsCodePage(
     note(`line ${maybeUtf8} is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters`)
 }
 
-/** The number of the first line of each kind. Lines of ASCII alone are of no kind. */
+/** The first line number in each category. Pure ASCII lines belong to no category. */
 type FirstLines = Partial<Record<'notUtf8' | 'surelyUtf8' | 'maybeUtf8', number>>
 
 async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
@@ -146,7 +160,7 @@ async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
   return first
 }
 
-/** Yields the lines of each chunk, with one character for each byte. Ends early at a line that no entry needs, which the readers refuse. */
+/** Yields the lines of each chunk, with one character per byte. Stops at an overlong line, which the readers will reject anyway. */
 async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
   const splitter = new TextLineSplitter()
   for await (const chunk of chunks()) {

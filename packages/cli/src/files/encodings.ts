@@ -1,6 +1,6 @@
-// The encodings of files, and where Node's decoders depart from the WHATWG Encoding Standard, which defines their names.
+// File encodings, with workarounds for where Node's decoders deviate from the WHATWG Encoding Standard, which defines the encoding names.
 
-/** Names that Windows, Python and MySQL use, and that the standard lacks. */
+/** Encoding names that Windows, Python and MySQL use but the WHATWG standard does not define. */
 const aliases: Readonly<Record<string, string>> = {
   cp874: 'windows-874',
   cp932: 'shift_jis',
@@ -10,14 +10,17 @@ const aliases: Readonly<Record<string, string>> = {
   utf8mb4: 'utf-8',
 }
 
-/** Returns the standard's name of an encoding. @throws RangeError if Node has no decoder for it. */
+/**
+ * Returns an encoding's canonical WHATWG name.
+ * @throws RangeError if Node has no decoder for it.
+ */
 export const encodingNamed = (name: string): string =>
   new TextDecoder(aliases[name.toLowerCase()] ?? name).encoding
 
 interface PartialDecoder {
-  /** Matches what Node makes of the bytes that it does not know. It reports no error for them. */
+  /** Matches the wrong characters that Node silently produces for byte sequences that it does not support. */
   readonly garbled: RegExp
-  /** The name of the whole encoding for `iconv`. */
+  /** The name under which `iconv` supports the complete encoding. */
   readonly iconv: string
 }
 
@@ -27,26 +30,29 @@ const C1_OR_PRIVATE = /[\x80-\x9f\ue000-\uf8ff]/
 const EXCHANGED_CONTROLS = /[\x1a\x1c\x7f]/
 
 const partialDecoders: Readonly<Record<string, PartialDecoder>> = {
-  // Node lacks 8,822 of the 11,172 syllables that Korean Windows has.
+  // Node cannot decode 8,822 of the 11,172 Hangul syllables that Korean Windows supports.
   'euc-kr': { garbled: C1_CONTROLS, iconv: 'CP949' },
   'euc-jp': { garbled: C1_CONTROLS, iconv: 'EUC-JP' },
-  // Node lacks the characters of Hong Kong.
+  // Node cannot decode the Hong Kong supplementary characters.
   big5: { garbled: C1_OR_PRIVATE, iconv: 'BIG5-HKSCS' },
   'windows-874': { garbled: /[\ue000-\uf8ff]/, iconv: 'CP874' },
   shift_jis: { garbled: EXCHANGED_CONTROLS, iconv: 'CP932' },
   ibm866: { garbled: EXCHANGED_CONTROLS, iconv: 'CP866' },
 }
 
-/** Returns the name for `iconv` of an encoding that Node decodes only in part. */
+/** Returns the `iconv` name of an encoding that Node only partially supports. */
 export const iconvNameOf = (encoding: string): string | undefined => partialDecoders[encoding]?.iconv
 
-/** Returns a function that decodes the next chunk of a file, or ends it. That function throws instead of returning a wrong character. */
+/**
+ * Returns a function that decodes the next chunk of a file, or flushes when called without one. The function throws rather than return a
+ * wrong character.
+ */
 export function decoderOf(encoding: string): (chunk?: Uint8Array) => string {
-  // The standard decodes GBK as its superset. Node's own GBK lacks the euro sign and a hundred other characters.
+  // The WHATWG standard decodes GBK as its superset GB18030. Node's own GBK decoder lacks the euro sign and a hundred other characters.
   const decoder = new TextDecoder(encoding === 'gbk' ? 'gb18030' : encoding, { fatal: true })
   const garbled = partialDecoders[encoding]?.garbled
   return (chunk) => {
-    // Besides, without `stream` some versions of Node read windows-1252 as Latin-1, which has no €.
+    // `stream` also avoids a bug in some Node versions, which otherwise decode windows-1252 as Latin-1 and lose the €.
     const text = decoder.decode(chunk, { stream: chunk !== undefined })
     if (garbled?.test(text)) throw new RangeError(`Node cannot decode this character of ${encoding}`)
     return text

@@ -1,4 +1,4 @@
-// A file of entries that an import reads twice: its bytes, its encoding and its format.
+// Opens an import file so that it can be read twice, and detects its encoding and format.
 import type { Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { QuorateError } from '@quorate/protocol'
@@ -10,14 +10,17 @@ import type { FormatName } from './format-options.ts'
 import { readJsonLines } from './json-lines.ts'
 
 export interface FileReadOptions extends CsvReadOptions {
-  /** Missing: the first line tells. */
+  /** If undefined, the format is detected from the first line. */
   readonly format?: FormatName | undefined
   readonly encoding?: string | undefined
 }
 
 export interface EntryFile {
   readonly bytes: number
-  /** Yields the lines from the beginning, some at a time. @throws HintedError for a fault that concerns more than one line. */
+  /**
+   * Yields the file's lines in batches, from the beginning.
+   * @throws HintedError for an error that affects more than one line.
+   */
   lines(): AsyncIterable<readonly Line[]>
 }
 
@@ -25,7 +28,10 @@ const CHUNK_BYTES = 65_536
 
 export const interrupted = (): QuorateError => new QuorateError('ABORTED', 'not-done', 'interrupted')
 
-/** The caller closes the handle. @throws UsageError if the file is no text, or in neither format. */
+/**
+ * The caller must close the handle.
+ * @throws UsageError if the file is not text, or is neither JSON lines nor CSV.
+ */
 export async function openEntryFile(
   handle: FileHandle,
   options: FileReadOptions,
@@ -39,7 +45,7 @@ export async function openEntryFile(
   const start = new TextDecoder(encoding).decode(head).trimStart()
   if (options.format !== 'csv' && /^\[\s*[{\]]/.test(start))
     throw new UsageError('the file is a JSON array, not JSON lines', `jq -c '.[]' FILE | quorate import -`)
-  // A key in CSV may begin with a hash tag, such as {user7}.
+  // A leading brace alone does not imply JSON, because a CSV key may start with a hash tag such as {user7}.
   const format = options.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
   const textChunks = (): AsyncGenerator<string> => decodeChunks(chunks, encoding)
   if (format === 'jsonl') {
@@ -63,7 +69,7 @@ async function* chunksOf(
   for (let at = 0; at < size;) {
     if (signal.aborted) throw interrupted()
     const { bytesRead, buffer } = await handle.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, at)
-    // The second reading relies on what the first one found.
+    // Fail if the file changes, because the second pass relies on the results of the first.
     const now = await handle.stat()
     if (bytesRead === 0 || now.size !== size || now.mtimeMs !== mtimeMs)
       throw new HintedError('the file changed while it was being read', 'import it again once it is complete')

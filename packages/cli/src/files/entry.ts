@@ -1,17 +1,17 @@
-// What a line of a file says, in either format (docs/operations/files.md).
+// The parsed content of one line of a JSON lines or CSV file (docs/operations/files.md).
 import { assertKey, encodeKey, limits, QuorateError } from '@quorate/protocol'
 
-/** A value as the cluster keeps it, and as a client with the codec `raw` sees it: an integer, or the bytes that a codec made. */
+/** A value in the form that the cluster stores and the `raw` codec returns: an integer, or the bytes produced by a codec. */
 export type StoredValue = number | Uint8Array
 
 export interface FileEntry {
   readonly key: Uint8Array
   readonly stored: StoredValue
-  /** The version in the cluster that was exported. An import needs it only for Keyv's generations. */
+  /** The entry's version in the source cluster. An import needs it only for Keyv generations. */
   readonly version?: number | undefined
-  /** Ms of the log clock, which follows the nodes' wall clocks. It outranks `ttl`. */
+  /** The expiry time in ms on the log clock, which follows the nodes' wall clocks. It takes precedence over `ttl`. */
   readonly expiresAt?: number | undefined
-  /** Ms from the write on. */
+  /** The time to live in ms, measured from the write. */
   readonly ttl?: number | undefined
   /** False if the cluster must never evict the entry. */
   readonly evict?: false | undefined
@@ -21,7 +21,7 @@ export interface ExportedEntry extends FileEntry {
   readonly version: number
 }
 
-/** `line` counts from 1, as an editor does. A row of CSV with line breaks has the number of its first line. */
+/** `line` is 1-based, as in an editor. A multi-line CSV row has the number of its first line. */
 export type Line = { readonly line: number } & (
   | ({ readonly type: 'entry' } & FileEntry)
   | { readonly type: 'lock'; readonly key: Uint8Array }
@@ -29,23 +29,26 @@ export type Line = { readonly line: number } & (
   | { readonly type: 'invalid'; readonly key: Uint8Array | null; readonly reason: string }
 )
 
-/** Makes the text of a file. */
+/** Serializes entries in one export format. */
 export interface Format {
   readonly head: string
-  /** Returns the entry's line. Its first character alone is no valid line. @throws UnfitError */
+  /**
+   * Returns the entry's line. Its first character alone must not be a valid line, so that truncation can be detected.
+   * @throws InvalidEntryError
+   */
   lineOf(entry: ExportedEntry): string
 }
 
-/** One line is no entry, or one entry fits in no line. The rest of the file is not affected. */
+/** A single line is not a valid entry, or a single entry cannot be represented as a line. The rest of the file is unaffected. */
 export class InvalidEntryError extends Error {}
 
-/** No entry needs a longer line: escapes and base64 make at most seven characters of a stored byte. */
+/** No valid entry needs a longer line, because escapes and base64 expand a stored byte to at most seven characters. */
 export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes
 
-/** A reason may name the path within a value, which can be as long as its line. */
+/** Error messages are truncated, because they may include a path within a value, which can be as long as the line. */
 const REASON_MAX = 400
 
-/** Reads the key first, so that a refused line still outranks the earlier lines of its key. */
+/** Parses the key first, so that an invalid line still supersedes earlier lines with the same key. */
 export function readLine(
   line: number,
   readKey: () => string | Uint8Array,
@@ -66,7 +69,7 @@ export function readLine(
 
 const QUOTED_MAX = 40
 
-/** Quotes the beginning of a text for a message. */
+/** Quotes a string for an error message, truncating it if it is long. */
 export const quoted = (text: string): string => JSON.stringify(shortened(text, QUOTED_MAX))
 
 const shortened = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}…` : text)

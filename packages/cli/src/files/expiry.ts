@@ -1,20 +1,24 @@
-// Reads deadlines and times to live as programs, Redis and SQL databases write them (docs/operations/files.md, "Deadlines").
+// Parses expiry times and TTLs in the formats used by applications, Redis and SQL databases (docs/operations/files.md, "Deadlines").
 import { limits } from '@quorate/protocol'
 import { parseTtl } from '../arguments.ts'
 import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
 import { type Field, type RawFields, isMissing, textOf } from './fields.ts'
 import { parseUtcOffset, type TimeZone, utcTimesOf } from './time-zone.ts'
 
-/** Redis answers -1 for a key that never expires, and PostgreSQL has the time `infinity`. */
+/** Redis returns a TTL of -1 for a key that never expires, and PostgreSQL uses the timestamp `infinity`. */
 const NEVER = /^(?:-1|infinity)$/i
-/** Redis answers -2 for a key that has gone meanwhile. */
+/** Redis returns a TTL of -2 for a key that no longer exists. */
 const GONE = /^(?:-2|-infinity)$/i
 
-/** The fields that end an entry, the strongest first, with the unit of a bare number. */
+/** The expiry fields in order of precedence, each with the unit that applies to a bare number. */
 const units = { expiresAt: '', ttlMs: 'ms', ttlSeconds: 's', ttl: '' } as const
 const expiryFields = Object.keys(units) as (keyof typeof units)[]
 
-/** Returns when the entry ends. A program that saves the client's entries writes both `expiresAt` and `ttl`. @throws UnfitError */
+/**
+ * Returns the entry's expiry from the field with the highest precedence. Several fields may be set: entries saved from the client have both
+ * `expiresAt` and `ttl`.
+ * @throws InvalidEntryError
+ */
 export function parseExpiry(
   given: RawFields,
   timeZone: TimeZone | undefined,
@@ -28,7 +32,10 @@ export function parseExpiry(
     : { ttl: parseTtlField(field, text, units[field]) }
 }
 
-/** An interval of PostgreSQL, or a TIME of MySQL: `3 days`, `1 day 02:00:00`, `26:00:00.5`. Months have no fixed length. */
+/**
+ * Matches a PostgreSQL interval or a MySQL TIME: `3 days`, `1 day 02:00:00`, `26:00:00.5`. Months are not accepted, because their length
+ * varies.
+ */
 const INTERVAL = /^(?:(\d+) days? ?)?(?:(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?))?$/
 
 function parseTtlField(field: Field, text: string, unit: string): number {
@@ -46,9 +53,12 @@ function parseTtlField(field: Field, text: string, unit: string): number {
   }
 }
 
-/** Returns the length of an interval, or of a bare number in this unit; null for any other text. Databases count microseconds. */
+/**
+ * Converts an interval, or a bare number in `unit`, to ms. Returns null for other text. The result may be fractional, because databases
+ * have microsecond precision.
+ */
 function parseMilliseconds(text: string, unit: string): number | null {
-  // French spreadsheets write a day as 86 400 seconds.
+  // Drop a space used as thousands separator: French spreadsheets write a day as 86 400 seconds.
   const number = text.replace(' ', '')
   if (unit !== '' && /^\d+(?:\.\d+)?$/.test(number)) return Number(number) * (unit === 's' ? 1_000 : 1)
   const interval = INTERVAL.exec(text)
@@ -57,9 +67,12 @@ function parseMilliseconds(text: string, unit: string): number | null {
   return (((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000
 }
 
-/** 1973 in ms, and the year 5138 in seconds. A smaller number counts seconds. */
+/** Timestamps below this are interpreted as seconds. The threshold is the year 1973 in ms, or 5138 in seconds. */
 const DEADLINE_MS_MIN = 1e11
-/** 2001 in seconds. A smaller number is probably a time to live in the wrong column, and its entry would be skipped as expired. */
+/**
+ * The year 2001 in Unix seconds. A smaller number is rejected, because it is probably a TTL in the wrong column and its entry would be
+ * skipped as expired.
+ */
 const DEADLINE_SECONDS_MIN = 1e9
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|[+-][\d:]+)?)?$/
 
@@ -69,7 +82,7 @@ function parseDeadline(text: string, timeZone: TimeZone | undefined): number {
   const [, day = '', time = '00:00', zone] = TIME.exec(text) ?? []
   const local = Date.parse(`${day}T${time}Z`)
   const offset = zone === undefined ? undefined : parseUtcOffset(zone)
-  // `Date.parse` takes 30 February for a day in March.
+  // Check the day explicitly, because `Date.parse` rolls 30 February over into March.
   if (Number.isNaN(local) || !new Date(day).toISOString().startsWith(day) || offset === null)
     throw new InvalidEntryError(
       `expiresAt ${quoted(text)} is neither seconds or milliseconds since 1970 nor a time such as 2030-01-31T12:00:00Z`,

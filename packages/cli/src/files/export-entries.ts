@@ -1,4 +1,5 @@
-// Writes the entries of a scan to a file. A file that is not whole never looks whole (docs/operations/files.md, "What an export holds").
+// Writes scanned entries to a file, such that an incomplete export cannot be mistaken for a complete one (docs/operations/files.md, "What
+// an export holds").
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'
@@ -24,7 +25,7 @@ export interface ExportCounts {
 }
 
 export interface ExportSource {
-  /** Its codec is `raw`. */
+  /** Must use the `raw` codec. */
   readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
@@ -38,10 +39,10 @@ export interface ExportDeps extends ExportSource {
   readonly refusals: Pick<RefusalReporter, 'add'>
 }
 
-/** An export collects this many characters for one write. */
+/** The number of characters to buffer before each write. */
 const WRITE_CHARACTERS = 65_536
 
-/** Changes `counts` as it goes on. */
+/** Updates `counts` as it progresses. */
 export async function exportEntries(deps: ExportDeps): Promise<void> {
   const { destination, counts, format } = deps
   const write = async (text: string): Promise<void> => {
@@ -54,7 +55,8 @@ export async function exportEntries(deps: ExportDeps): Promise<void> {
     for await (const line of linesOf(deps)) {
       if (text.length < WRITE_CHARACTERS) text += line
       else {
-        // A pipe cannot take back what it got. Each write but the last ends within a line, so that an import sees where one is missing.
+        // Output sent to a pipe cannot be retracted. So every write except the last ends mid-line, which lets an import detect a truncated
+        // export.
         await write(text + line.slice(0, 1))
         text = line.slice(1)
       }

@@ -1,4 +1,4 @@
-// The members of a JSON line and the columns of CSV: their names, and the fields that both formats read alike.
+// The field names for JSON lines and CSV columns, and parsers for the fields that both formats treat alike.
 import type { CodecName } from '@quorate/client'
 import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
 import { codecNames } from './stored-value.ts'
@@ -23,28 +23,30 @@ const byName = new Map<string, Field>(
   fields.flatMap((field) => [[field, field] as const, [normalizeName(field), field] as const]),
 )
 
-/** Returns the field of a name in any letter case: `expiresAt`, `Expires At`, `EXPIRES_AT`. */
+/** Looks up a field by name, ignoring case and separators: `expiresAt`, `Expires At`, `EXPIRES_AT`. */
 export const fieldOf = (name: string): Field | undefined =>
   byName.get(name) ?? byName.get(normalizeName(name))
 
-/** Whether an unknown name may mean a time to live. If such a field were ignored, its entries would never expire. */
+/** Returns whether an unknown field name suggests an expiry. If such a field were ignored, the entries would never expire. */
 export const resemblesExpiryField = (name: string): boolean =>
   /^p?ttl|ttl$|^exp$|expir|deadline|until|tolive|lifetime|maxage/.test(normalizeName(name))
 
 export const EXPIRY_FIELDS = 'expiresAt, ttl, ttlMs or ttlSeconds'
 
-/** An empty cell is missing, and so is NULL as databases write it. */
+/** The values that mean "missing": an empty cell, and the ways in which databases write NULL. */
 const MISSING = new Set<unknown>([undefined, null, '', '\\N', 'NULL', 'null'])
 
 export const isMissing = (given: unknown): boolean => MISSING.has(given)
 
-/** Returns a field as text. An array or object is only hinted at: it is never valid, and may be nested too deeply to print. */
+/**
+ * Returns a field as a string. Arrays and objects become a placeholder, because they are never valid and may be nested too deeply to print.
+ */
 export function textOf(given: unknown): string {
   if (typeof given === 'object' && given !== null) return Array.isArray(given) ? '[…]' : '{…}'
   return String(given).trim()
 }
 
-/** @throws UnfitError */
+/** @throws InvalidEntryError */
 export function codecOf({ codec }: RawFields, otherwise: CodecName): CodecName {
   if (isMissing(codec)) return otherwise
   const name = codecNames.find((one) => one === textOf(codec).toLowerCase())
@@ -53,11 +55,11 @@ export function codecOf({ codec }: RawFields, otherwise: CodecName): CodecName {
   return name
 }
 
-/** The truth values of JSON, spreadsheets, PostgreSQL (`t`, `f`), MySQL and SQLite (`1`, `0`). */
+/** The boolean spellings of JSON, spreadsheets, PostgreSQL (`t`, `f`), MySQL and SQLite (`1`, `0`). */
 const TRUE = /^(?:true|t|yes|1)$/i
 const FALSE = /^(?:false|f|no|0)$/i
 
-/** Another value only causes a warning, because earlier releases imported files with any column of this name. */
+/** A non-boolean value only causes a warning, because earlier releases accepted files with arbitrary content in an `evict` column. */
 export function evictOf({ evict }: RawFields, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
   if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
   if (FALSE.test(textOf(evict))) return { evict: false }

@@ -15,11 +15,11 @@ export interface FileFlags extends ClientOptions, SelectionFlags {
   readonly format?: FormatName
   readonly delimiter?: string
   readonly decimal?: DecimalMark
-  /** Bytes a second, as a `Pace` counts them; 0 = no limit. */
+  /** The rate in bytes per second, as charged by `EntryRateLimiter`, or 0 for no limit. */
   readonly rate: number
 }
 
-/** `rate` is the default, in entries a second. */
+/** `rate` is the default for `--rate`, in entries per second. */
 export const addFileOptions = (command: Command, rate: number): Command =>
   addSelection(addClientOptions(command))
     .addOption(
@@ -43,11 +43,11 @@ const byExtension: Readonly<Record<string, FormatName>> = {
 
 export const extensionOf = (file: string): string => path.extname(file).toLowerCase()
 
-/** Returns the format that the flags or the file's name ask for. */
+/** Returns the format implied by the flags or the file extension. */
 export const formatOf = (file: string, { format, delimiter, decimal }: FileFlags): FormatName | undefined =>
   format ?? byExtension[extensionOf(file)] ?? ((delimiter ?? decimal) === undefined ? undefined : 'csv')
 
-/** Also takes bytes with a unit, as `backup` and `restore` do. */
+/** Parses a number of entries per second, or a byte rate with a unit as in `backup` and `restore`. */
 function parseEntryRate(text: string): number {
   const [, entries] = /^(\d{1,9})(?:\/s)?$/.exec(text) ?? []
   if (entries !== undefined) return Number(entries) * ENTRY_BYTES_MIN

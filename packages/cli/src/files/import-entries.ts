@@ -1,4 +1,5 @@
-// Imports a file: reads all of it before anything changes, then writes the last line of each key (docs/operations/files.md, "What an import does").
+// Imports a file in two passes. The first reads the whole file without changing anything, and the second writes the last line for each key
+// (docs/operations/files.md, "What an import does").
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { limits, QuorateError } from '@quorate/protocol'
@@ -14,18 +15,18 @@ import type { RefusalReporter } from './refusal-reporter.ts'
 import { ShardClocks } from './shard-clocks.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
-/** Each line that has been dealt with is in exactly one count besides `lines`. */
+/** Each processed line is included in exactly one counter besides `lines`. */
 export interface ImportCounts {
-  /** Lines of the file, without its header and empty lines. A row of CSV counts once. */
+  /** Lines in the file, excluding the header and empty lines. A CSV row is one line. */
   lines: number
   /** With `--check`: the entries that an import would try to write. */
   written: number
-  /** Keys that existed, and were kept. */
+  /** Existing keys that were kept. */
   present: number
   expired: number
-  /** Entries of Keyv that were cleared before the export, or whose generation the file lacks. */
+  /** Keyv entries cleared before the export, or whose generation is not in the file. */
   cleared: number
-  /** Lines whose key comes again in a later line. */
+  /** Lines whose key reappears in a later line. */
   superseded: number
   locks: number
   /** Lines that `--prefix` and `--except` exclude. */
@@ -51,7 +52,7 @@ export const emptyImportCounts = (): ImportCounts => ({
 export interface ImportDeps {
   readonly file: EntryFile
   readonly select: KeySelection
-  /** `indexFile` fills this. */
+  /** Populated by `indexFile`. */
   readonly generations: SavedGenerations
   readonly counts: ImportCounts
   readonly refusals: Pick<RefusalReporter, 'add'>
@@ -59,7 +60,10 @@ export interface ImportDeps {
 
 type EntryLine = Extract<Line, { type: 'entry' }>
 
-/** Reads the whole file, and counts its lines. @throws HintedError for a fault that concerns more than one line. */
+/**
+ * The first pass: reads the whole file and indexes its lines.
+ * @throws HintedError for an error that affects more than one line.
+ */
 export async function indexFile({ file, select, generations, counts }: ImportDeps): Promise<LastLineIndex> {
   const last = new LastLineIndex(file.bytes)
   for await (const lines of file.lines()) {
@@ -70,7 +74,7 @@ export async function indexFile({ file, select, generations, counts }: ImportDep
   return last
 }
 
-/** Reads the file again, and yields the entries that are to be written. Counts all other lines. */
+/** The second pass: yields the entries to write, and tallies all other lines in `counts`. */
 export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): AsyncGenerator<EntryLine> {
   const { file, select, counts, refusals } = deps
   for await (const lines of file.lines()) {
@@ -88,25 +92,27 @@ export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): A
 }
 
 export interface EntryWriterDeps extends Pick<ImportDeps, 'generations' | 'counts' | 'refusals'> {
-  /** Its codec is `raw`. */
+  /** Must use the `raw` codec. */
   readonly cache: Pick<Cache, 'set' | 'shardMap'>
   readonly call: CallOptions
   readonly rateLimiter: EntryRateLimiter
   readonly replace: boolean
   readonly evict: boolean
-  /** Takes the place of every entry's own deadline, ms. */
+  /** A TTL in ms that overrides each entry's own expiry. */
   readonly ttl: number | undefined
 }
 
-/** Writes that are under way at a time, and their bytes: 8 MiB. */
+/** Limits on the number of writes in flight and on their total size (8 MiB). */
 const WRITES_MAX = 1_024
 const WRITE_BYTES_MAX = 8_388_608
-/** After so many failed writes, the cause lies with the cluster or the token, and the rest would fail too. */
+/** The import stops after this many failed writes, because the cause is then the cluster or the token, and the rest would fail too. */
 const FAILED_MAX = 100
-/** After Ctrl-C, the writes under way get so many ms for their answers. Their outcome is unknown otherwise. */
+/** How long to wait for writes in flight after Ctrl-C. Writes that have not completed by then have an unknown outcome. */
 const GRACE_MS = 2_000
 
-/** No two entries have the same key, so the order in which writes arrive does not matter, even after an unknown outcome. */
+/**
+ * Writes entries concurrently. All keys are distinct, so the order in which writes arrive does not matter, even after an unknown outcome.
+ */
 export class EntryWriter {
   readonly #deps: EntryWriterDeps
   readonly #abortController = new AbortController()
@@ -116,20 +122,20 @@ export class EntryWriter {
   #writes = 0
   #bytes = 0
   #failed = 0
-  /** Once this is set, no further write begins. */
+  /** Once this is set, no new writes are started. */
   #failure: Error | null = null
   #wake: () => void = () => undefined
 
   constructor(deps: EntryWriterDeps) {
     this.#deps = deps
-    // Every write listens to this signal.
+    // Lift the listener limit, because every write in flight listens to this signal.
     setMaxListeners(0, this.#abortController.signal)
     this.#call = { timeout: deps.call.timeout, signal: this.#abortController.signal }
     this.#clocks = new ShardClocks(deps.cache, this.#call)
     this.#keyv = new KeyvWriter(deps.cache, deps.replace)
   }
 
-  /** Settles only when no write is under way. Entries that were written stay if it rejects. */
+  /** Settles only once no writes are in flight. On failure, the entries already written are kept. */
   async writeAll(entries: AsyncIterable<EntryLine>): Promise<void> {
     const { call, rateLimiter } = this.#deps
     let grace: NodeJS.Timeout | undefined
@@ -145,7 +151,7 @@ export class EntryWriter {
         const bytes = sizeOf(entry.key, entry.stored)
         void this.#track(entry, bytes)
         const waitMs = rateLimiter.consumeOne(bytes)
-        // Ctrl-C ends the wait, and the next turn of the loop reports it.
+        // Ctrl-C cuts the sleep short, and the next iteration reports the interruption.
         if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       }
     } finally {
@@ -186,20 +192,21 @@ export class EntryWriter {
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#deps.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
     const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
-    // A generation must not expire. Without a version the line may be any program's own, and gets the `--ttl` that was asked for.
+    // A Keyv generation key must not expire. But a line without a version may be an ordinary application key, so it gets the requested
+    // `--ttl`.
     const role = this.#deps.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
     if (role !== null) return this.#keyv.write(entry, role, options)
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
     if (result.applied) return 'written'
     if (result.value !== undefined || result.valueOmitted === true) return 'present'
-    // The key holds only the mark of a `getOrSet` or of a Redis WATCH, and is missing for every reader.
+    // The key holds only a placeholder from `getOrSet` or a Redis WATCH. Readers treat it as missing, so overwrite it.
     const { applied } = await cache.set(key, stored, { ...options, ifVersion: result.version })
     return applied ? 'written' : 'present'
   }
 
   async #timeLeft(key: Uint8Array, expiresAt: number): Promise<number> {
     const now = await this.#clocks.now(key).catch((error: unknown) => {
-      // Only the question for the clock is in doubt. The entry was not sent.
+      // The outcome is `not-done`, because only the clock request failed and the entry itself was never sent.
       throw error instanceof QuorateError ? new QuorateError(error.code, 'not-done', error.message) : error
     })
     return Math.min(expiresAt - now, limits.ttlMs)

@@ -1,4 +1,4 @@
-// Writes and reads JSON lines, as `quorate scan -o jsonl` prints them (docs/operations/files.md, "JSON lines").
+// Reads and writes JSON lines in the format of `quorate scan -o jsonl` (docs/operations/files.md, "JSON lines").
 import { isUtf8 } from 'node:buffer'
 import type { CodecName } from '@quorate/client'
 import { limits } from '@quorate/protocol'
@@ -36,20 +36,23 @@ export const jsonLines: Format = {
   },
 }
 
-/** JSON would first make an array of numbers of a `Buffer`. */
+/** Converts a `Buffer` to a plain `Uint8Array`, because JSON serialization would first expand a `Buffer` into an array of numbers. */
 const plain = (bytes: Uint8Array | number): Uint8Array | number =>
   typeof bytes === 'number' ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 
 export interface JsonReadOptions {
-  /** The codec of lines that name none. */
+  /** The default codec for lines that do not specify one. */
   readonly codec: CodecName
-  /** The zone of times that name none. */
+  /** The time zone for timestamps without an offset. */
   readonly timeZone?: TimeZone | undefined
-  /** Warns the user, for example of a member that is not read. */
+  /** Reports a warning to the user, for example about an ignored field. */
   readonly note: (text: string) => void
 }
 
-/** Yields the lines of each piece of text. @throws HintedError if the file is cut off, or has an endless line. */
+/**
+ * Yields the lines of each text chunk.
+ * @throws HintedError if the file is truncated or a line is too long.
+ */
 export async function* readJsonLines(
   chunks: AsyncIterable<string>,
   options: JsonReadOptions,
@@ -84,7 +87,10 @@ export async function* readJsonLines(
   yield read(rest)
 }
 
-/** Each part of a value takes a stored byte at least. Millions of parts would take `JSON.parse` gigabytes, so they are counted first. */
+/**
+ * Each element of a value takes at least one stored byte, which bounds their number. The limit is checked before `JSON.parse`, which would
+ * need gigabytes for millions of elements.
+ */
 const ELEMENTS_MAX = limits.valueBytes + 1_000
 
 function isTruncated(json: string): boolean {
@@ -109,7 +115,7 @@ function parseLine(
     line,
     () => {
       fault = collectFields(parseObject(json), given, options)
-      // A database writes a numeric ID as a number.
+      // Accept integer keys, because databases export numeric IDs as JSON numbers.
       if (Number.isSafeInteger(given.key)) return String(given.key)
       const key = typeof given.key === 'string' ? given.key : parseBase64(given.key)
       if (key === null)
@@ -150,10 +156,10 @@ function parseObject(json: string): object {
   return parsed
 }
 
-/** An entry needs a few members. Each unknown one costs a warning, and a line could have a million. */
+/** Limits the fields per line. An entry needs only a few, but a line could have a million, and each unknown field triggers a warning. */
 const MEMBERS_MAX = 16_384
 
-/** Fills `given`. Returns why the line is refused; null if its members are in order. */
+/** Copies the known fields into `given`. Returns why the line is invalid, or null if its fields are acceptable. */
 function collectFields(members: object, given: RawFields, { note }: JsonReadOptions): string | null {
   let fault: string | null = null
   for (const [name, member] of Object.entries(members)) {
@@ -170,26 +176,31 @@ function collectFields(members: object, given: RawFields, { note }: JsonReadOpti
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Whether this is how `scan` shows a lock. */
+/** Returns whether the value has the form in which `scan` prints a lock. */
 const isLock = (value: unknown): boolean =>
   isRecord(value) && 'quorateLock' in value && Object.keys(value).join() === 'quorateLock,ttl,holder'
 
-/** Returns the bytes of `{"base64":"..."}`; null for any other value. @throws UnfitError */
+/**
+ * Decodes `{"base64":"..."}` to bytes, or returns null for any other value.
+ * @throws InvalidEntryError
+ */
 function parseBase64(value: unknown): Uint8Array | null {
   if (!isRecord(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
   const bytes = Buffer.from(value['base64'], 'base64')
-  // Node skips whatever is no base64. PostgreSQL and MySQL begin a new line after 76 characters.
+  // Re-encode to validate, because Node silently skips invalid characters. Newlines are allowed, because PostgreSQL and MySQL wrap base64
+  // at 76 characters.
   if (bytes.toString('base64') !== value['base64'].replaceAll('\n', ''))
     throw new InvalidEntryError(`${quoted(value['base64'])} is not base64 with padding`)
   return bytes
 }
 
-/** The codecs refuse deeper values. */
+/** The codecs reject values that are nested more deeply. */
 const DEPTH_MAX = 100
 
 /**
- * Returns the parsed value with its bytes. The codec `json` has no bytes. `json` is the text that was parsed, and `rounded` gets each
- * decimal in it that has lost digits. @throws UnfitError
+ * Returns the parsed value with its base64 objects converted to bytes, except for the `json` codec, which has no binary type. The `json`
+ * parameter is the source text, and `rounded` is called for each decimal in it that lost precision.
+ * @throws InvalidEntryError
  */
 function reviveValue(
   parsed: unknown,
@@ -211,7 +222,7 @@ function reviveValue(
   }
   const value = revive(parsed, 0)
   for (const token of hasNumber ? roundedNumbersIn(json) : []) {
-    // `JSON.parse` rounds an ID of 64 bits, as programs in other languages write them, without a word.
+    // `JSON.parse` silently rounds the 64-bit IDs that programs in other languages write, so reject them.
     if (hasLargeNumber && (isInteger(token) || !Number.isFinite(Number(token))))
       throw new InvalidEntryError(`the number ${quoted(token)} would lose digits: write it as a string`)
     rounded?.(token)

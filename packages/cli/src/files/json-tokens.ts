@@ -1,10 +1,10 @@
-// Looks at the text of JSON for what `JSON.parse` does not report: how many parts it has, and which numbers it rounds.
+// Scans JSON text for facts that `JSON.parse` does not report: how many elements it has, and which numbers get rounded.
 import { significantDigits } from './csv-cells.ts'
 
 /** Yields each number, comma and opening bracket that is outside of strings. The text need not be valid. */
 function* tokensOf(json: string): Generator<string> {
   let isInString = false
-  // One pattern for a whole string would overflow the stack of the regular expression on millions of escapes.
+  // Track strings with a flag, because a regular expression for a whole string would overflow its stack on millions of escapes.
   for (const [token] of json.matchAll(/\\.|["[{,]|-?\d[\d.eE+-]*/g)) {
     if (token === '"') isInString = !isInString
     else if (!isInString && !token.startsWith('\\')) yield token
@@ -23,12 +23,12 @@ export function hasMoreElementsThan(json: string, max: number): boolean {
   return false
 }
 
-/** A double keeps 15 digits, unless its exponent has three. */
+/** A fast pre-check: a double preserves any number with at most 15 digits, unless its exponent has three digits. */
 const MAY_ROUND = /[\d.]{16}|\d[eE][+-]?\d{3}/
-/** Programs in C print a double with up to 17 digits, such as 0.10000000000000001 for 0.1. */
+/** C programs print a double with up to 17 digits, such as 0.10000000000000001 for 0.1. */
 const DOUBLE_DIGITS = 17
 
-/** Yields the numbers of valid JSON that do not keep their digits, as they are written. */
+/** Yields the source text of each number in valid JSON that loses precision when parsed. */
 export function* roundedNumbersIn(json: string): Generator<string> {
   if (!MAY_ROUND.test(json)) return
   for (const token of tokensOf(json)) if (MAY_ROUND.test(token) && isRounded(token)) yield token

@@ -1,18 +1,20 @@
-// Finds the last line of each key in a file without keeping all keys, so that an import writes each key once (decision 43).
+// Finds the last line for each key in a file without holding all keys in memory, so that an import writes each key only once (decision 43).
 import { HintedError } from '../exit-code.ts'
 
-/** 128 MiB: the filter of a file from 512 MiB on. With 100 million keys, it takes some 300,000 of them for repeated. */
+/**
+ * The maximum Bloom filter size, 128 MiB, used for files of 512 MiB or more. With 100 million keys, it gives about 300,000 false positives.
+ */
 const FILTER_BITS_MAX = 2 ** 30
 const FILTER_BITS_MIN = 2 ** 16
 const HASHES = 4
-/** 256 MiB: the keys that seem repeated, each with what a `Map` needs for it. That is two million keys of 30 bytes. */
+/** The memory budget for possibly repeated keys, including `Map` overhead. 256 MiB holds two million 30-byte keys. */
 const REPEATED_BYTES_MAX = 268_435_456
 const MAP_ENTRY_BYTES = 100
 
 export class LastLineIndex {
-  /** A Bloom filter of all keys so far. It never misses a key, and a key that it claims wrongly only takes a place in `#last`. */
+  /** A Bloom filter of all keys seen so far. It has no false negatives, and a false positive only costs an entry in `#last`. */
   readonly #filter: Uint8Array
-  /** Holds every key that came more than once, with its last line so far. */
+  /** Maps every repeated key to the last line on which it has been seen. */
   readonly #last = new Map<string, number>()
   #bytesLeft: number
 
@@ -22,7 +24,10 @@ export class LastLineIndex {
     this.#bytesLeft = repeatedBytesMax
   }
 
-  /** Takes the lines in their order. @throws HintedError if too many keys are repeated. */
+  /**
+   * Lines must be added in file order.
+   * @throws HintedError if too many keys are repeated.
+   */
   add(key: Uint8Array, line: number): void {
     if (!this.#mark(key)) return
     const name = nameOf(key)
@@ -35,12 +40,12 @@ export class LastLineIndex {
     this.#last.set(name, line)
   }
 
-  /** Call it once all lines are added. */
+  /** Call this only after all lines have been added. */
   isLast(key: Uint8Array, line: number): boolean {
     return (this.#last.get(nameOf(key)) ?? line) === line
   }
 
-  /** Sets the key's bits, and returns true if all were set before. */
+  /** Sets the key's bits in the Bloom filter, and returns true if all were already set. */
   #mark(key: Uint8Array): boolean {
     let [hash, step] = [0x81_1c_9d_c5, key.length]
     for (const byte of key) {

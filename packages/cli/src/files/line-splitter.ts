@@ -1,12 +1,12 @@
-// Splits a text that arrives in pieces into lines. It searches each piece once, so a long line takes linear time.
+// Splits chunked text into lines. Each chunk is scanned only once, so long lines take linear time.
 
 export class TextLineSplitter {
-  /** The beginning of a line whose end has not come yet. */
+  /** The trailing partial line, which a later chunk will complete. */
   rest = ''
-  /** Whether the last piece ended with a CR, which may be the first half of CRLF. */
+  /** Whether the last chunk ended with a CR, which may be the first half of a CRLF. */
   #endedWithCr = false
 
-  /** Returns the lines that end in this piece, without their line ends. */
+  /** Returns the lines completed by this chunk, without line endings. */
   push(piece: string): string[] {
     if (piece === '') return []
     const lines = (this.#endedWithCr && piece.startsWith('\n') ? piece.slice(1) : piece).split(/\r\n|\n|\r/)

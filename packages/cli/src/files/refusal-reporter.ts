@@ -1,4 +1,4 @@
-// Lists the lines that an import refused, and the entries that an export could not write.
+// Reports the lines that an import refused and the entries that an export could not write.
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import { keyName, type OutputFormat, toJson } from '../output.ts'
@@ -7,17 +7,20 @@ import { escapeLine } from '../escape-controls.ts'
 export interface Refusal {
   /** Null in an export. */
   readonly line: number | null
-  /** Null if the line has no key that can be read. A key that is not UTF-8 is `0x` and its hexadecimal digits. */
+  /** Null if the line has no readable key. A key that is not UTF-8 is shown in hex with a `0x` prefix. */
   readonly key: string | null
   readonly reason: string
   /** `unknown` if the entry may have been written. */
   readonly outcome: Outcome
 }
 
-/** The answer and a terminal show at most this many refusals. */
+/** The maximum number of refusals included in the summary or shown on a terminal. */
 const KEPT_MAX = 100
 
-/** Writes each refusal to standard error at once, so that no list grows in memory. A terminal gets only the first ones, at the end. */
+/**
+ * Streams refusals to standard error, so that they do not accumulate in memory. On a terminal, only the first `KEPT_MAX` are printed, at
+ * the end.
+ */
 export class RefusalReporter {
   readonly #context: Pick<CliContext, 'err' | 'screen'>
   readonly #output: OutputFormat
@@ -40,7 +43,7 @@ export class RefusalReporter {
     if (!this.#context.screen.errIsTerminal) this.#print(refusal)
   }
 
-  /** Call it once the line of progress is erased. */
+  /** Call this after the progress line has been erased. */
   end(): void {
     if (!this.#context.screen.errIsTerminal) return
     for (const refusal of this.first) this.#print(refusal)

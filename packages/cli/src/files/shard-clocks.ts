@@ -1,15 +1,15 @@
-// Reads the log clocks of the shards. A deadline becomes a time to live by them, as the clock of this machine may be hours off.
+// Reads the shards' log clocks. They are used to convert expiry times to TTLs, because the local clock may be hours off.
 import type { OperationEvent } from '@quorate/client'
 import { type GroupId, slotOf } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 
-/** A reading is renewed after so many ms of the wall clock: the monotonic clock stands still while a laptop sleeps. */
+/** How long a clock reading stays valid. Its age is measured on the wall clock, because the monotonic clock stops while a laptop sleeps. */
 const READING_MS_MAX = 10_000
 
 export class ShardClocks {
   readonly #cache: Pick<Cache, 'set' | 'shardMap'>
   readonly #call: CallOptions
-  /** `offset`: the log clock minus `performance.now()`. It is too small by the way of the answer, so no entry expires early. */
+  /** `offset` is the log clock minus `performance.now()`. Response latency makes it an underestimate, so no entry expires early. */
   readonly #readings = new Map<GroupId, { readonly offset: number; readonly readAt: number }>()
 
   constructor(cache: Pick<Cache, 'set' | 'shardMap'>, call: CallOptions) {
@@ -17,13 +17,14 @@ export class ShardClocks {
     this.#call = call
   }
 
-  /** Resolves with the log clock of the key's shard, ms. Rejects as a write of the key would, but changes nothing. */
+  /** Resolves with the log clock of the key's shard, in ms. It can fail like a write to the key, but never modifies data. */
   async now(key: Uint8Array): Promise<number> {
     const group = this.#cache.shardMap().slots[slotOf(key)] ?? 0
     const known = this.#offsetOf(group)
     if (known !== undefined) return Math.floor(known + performance.now())
     const measured = await this.#measure(key)
-    // Other writes have asked meanwhile. The answer that travelled fastest gives the largest offset, and the best one.
+    // Concurrent writes may have measured the clock too. Keep the largest offset, which comes from the fastest response and is the most
+    // accurate.
     const offset = Math.max(measured, this.#offsetOf(group) ?? measured)
     this.#readings.set(group, { offset, readAt: Date.now() })
     return Math.floor(offset + performance.now())
@@ -37,7 +38,7 @@ export class ShardClocks {
       : undefined
   }
 
-  /** Asks with a write whose condition cannot hold, because the token may have no right to read. */
+  /** Reads the clock with a write whose condition never matches, because the token may lack read access. */
   async #measure(key: Uint8Array): Promise<number> {
     const offsets: number[] = []
     const observer = ({ position }: OperationEvent): void => {

@@ -1,4 +1,5 @@
-// Between a value in a file and the bytes in the cluster. An export shows a value only if an import makes the same bytes of it (decision 43).
+// Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
+// reproduce the same bytes (decision 43).
 import { type CodecName, resolveCodec } from '@quorate/client'
 import { limits, decodeLockValue } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
@@ -6,7 +7,10 @@ import { type StoredValue, InvalidEntryError } from './entry.ts'
 export const codecNames = ['msgpack', 'json', 'raw'] as const
 const codecs = { msgpack: resolveCodec('msgpack'), json: resolveCodec('json'), raw: resolveCodec('raw') }
 
-/** Returns what a client with this codec stores for the value. @throws UnfitError, or the codec's QuorateError. */
+/**
+ * Encodes a value as a client with this codec would store it.
+ * @throws InvalidEntryError, or the codec's QuorateError.
+ */
 export function encodeStored(value: unknown, codec: CodecName): StoredValue {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return value as number
   const bytes = codecs[codec].encode(value)
@@ -15,26 +19,26 @@ export function encodeStored(value: unknown, codec: CodecName): StoredValue {
   return bytes
 }
 
-/** How one format writes a value, and reads it again. Both throw for a value that the format cannot hold. */
+/** Writes and reads values in one file format. Both methods throw for a value that the format cannot represent. */
 export interface ValueSerializer<Written> {
   write(value: unknown): Written
   read(written: Written, codec: CodecName): unknown
 }
 
-/** Returns the value as the format writes it, with its codec; null if no value of a codec would come back as these bytes. */
+/** Returns the serialized value and its codec, or null if the value would not round-trip to the same bytes. */
 export function formatLossless<Written>(
   stored: StoredValue,
   serializer: ValueSerializer<Written>,
 ): { readonly written: Written; readonly codec: CodecName } | null {
   if (typeof stored === 'number') return { written: serializer.write(stored), codec: 'msgpack' }
-  // JSON begins with ASCII. In MessagePack such a byte is a small integer, which never reaches a codec.
+  // JSON starts with an ASCII byte. In MessagePack that byte would be a small integer, but integers are stored without a codec.
   const codec = (stored[0] ?? 0) < 0x80 ? 'json' : 'msgpack'
   try {
     const written = serializer.write(codecs[codec].decode(stored))
     const again = encodeStored(serializer.read(written, codec), codec)
     return typeof again !== 'number' && Buffer.compare(again, stored) === 0 ? { written, codec } : null
   } catch {
-    // These bytes are not of this codec, or the format cannot hold their value.
+    // The bytes were not written by this codec, or the file format cannot represent the value.
     return null
   }
 }

@@ -1,10 +1,11 @@
-// Collects the warnings about a file. An import reads its file several times, and a file may have a million unknown members.
+// Collects the warnings about a file. They are deduplicated and capped, because an import reads the file several times and a file may have
+// a million unknown fields.
 
-/** An import shows at most this many warnings that differ only in what they quote. */
+/** The maximum number of warnings that differ only in their quoted text. */
 const SIMILAR_MAX = 10
 
 export class Warnings {
-  /** By the text without its quoted parts and digits, so that many warnings of one kind never hide another kind. */
+  /** Groups warnings by their text without quoted strings and digits, so that many warnings of one kind never crowd out another kind. */
   readonly #byKind = new Map<string, Set<string>>()
 
   readonly add = (text: string): void => {

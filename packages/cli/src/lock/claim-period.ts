@@ -3,35 +3,35 @@ import { limits, QuorateError } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 
-/** A run is due after this part of the period: cron starts a little earlier in one hour than in the hour before. */
+/** The next run is due after this fraction of the period, because cron may start a job slightly earlier than it did the previous time. */
 const DUE_FRACTION = 0.9
-/** The record of a start lives for so many periods, so that it is still there if the log clock jumps. */
+/** The start record's TTL in periods. It is more than one, so that the record survives a jump of the log clock. */
 const KEPT_PERIODS = 2
 
 export interface Period {
   /** The name of the lock. */
   readonly name: string
   readonly periodMs: number
-  /** This host's time. */
+  /** The current time on this host's wall clock. */
   readonly wallMs: number
 }
 
 /** The value of the key `NAME:once`. */
 interface StartRecord {
-  /** The time of the host that started the command. */
+  /** The start time, on the clock of the host that ran the command. */
   readonly startedAt: number
   /** The time to live that the key was given. */
   readonly keptMs: number
 }
 
 export interface PeriodClaim {
-  /** Gives the period back, for a command that was never started. Leaves a record alone that another host has written since. */
+  /** Releases the claim if the command was never started. Does nothing if another host has overwritten the record since. */
   undo(): Promise<void>
 }
 
 /**
- * Records a start if a run is due, and resolves with null otherwise. A run must be due by the cluster's clock, and by this host's clock as
- * well: cron on a host whose clock is an hour late asks for the run of an hour ago.
+ * Records a start if a run is due, and resolves with null otherwise. The run must be due by both the cluster's clock and this host's clock.
+ * Otherwise cron on a host whose clock is an hour slow would repeat the previous hour's run.
  */
 export async function claimPeriod(
   cache: Pick<Cache, 'getEntry' | 'set' | 'del'>,
@@ -55,13 +55,13 @@ export async function claimPeriod(
   const written = await cache
     .set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
     .catch((error: unknown) => Promise.reject(explained(error, key)))
-  // The record has expired since it was read, and no other host has written one.
+  // The record expired after it was read and no other host has written a new one, so try again.
   if (!written.applied && written.version === 0) return claimPeriod(cache, call, { name, periodMs, wallMs })
   if (!written.applied) return null
   return {
     async undo() {
       const unchanged = { ...call, ifVersion: written.version }
-      // The earlier record comes back, because it still keeps a host with a late clock from repeating that run.
+      // Restore the previous record, because it still prevents a host with a slow clock from repeating that run.
       const ttl = Math.round((last?.ttl ?? 0) - (performance.now() - readAt))
       if (ttl > 0) await cache.set(key, last?.value, { ...unchanged, ttl, evict: false })
       else await cache.del(key, unchanged)
@@ -69,7 +69,10 @@ export async function claimPeriod(
   }
 }
 
-/** The user of `--once` has not asked for an entry with `evict: false`, and would not understand why there is no room for one. */
+/**
+ * Adds context to an OVERLOADED error. A user of `--once` never requested an entry with `evict: false`, and would be confused by an error
+ * about space for one.
+ */
 function explained(error: unknown, key: string): unknown {
   if (!(error instanceof QuorateError) || error.code !== 'OVERLOADED') return error
   const message = `the command was not run, because its start could not be recorded in ${key}, an entry with evict: false: ${error.message}`

@@ -1,23 +1,28 @@
-// Recovers what the caller of `quorate lock` meant its command to inherit, as far as Node's start-up has left traces of it.
+// Reconstructs the process state that the command of `quorate lock` should inherit from the caller, as far as it can still be detected
+// after Node's start-up.
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import type { Screen } from '../context.ts'
 
-/** Node resets an ignored SIGHUP before any code runs. Bash and zsh leave a trace: `_` names the program that they started. */
+/**
+ * Node resets an ignored SIGHUP before any code runs, so detect `nohup` through `_`, which bash and zsh set to the program that they
+ * started.
+ */
 export const isUnderNohup = (environment: NodeJS.ProcessEnv, screen: Screen): boolean =>
   path.basename(environment['_'] ?? '') === 'nohup' && !screen.outIsTerminal
 
 const OWNER_WRITE = 0o200
 
 /**
- * Returns the descriptors above 2 that this process was started with, as in `3>log`. Call it before this process opens
- * anything. Only Linux lists them.
+ * Returns the inherited file descriptors above 2, such as the one from `3>log`. Call it before this process opens any files. It only works
+ * on Linux.
  */
 export function inheritedDescriptors(): number[] {
   const own = descriptorsOf('self')
   const ofParent = new Set(descriptorsOf(String(process.ppid)).map(({ target }) => target))
-  // The event loop holds both ends of its pipes. So do we with the job server of `make`, but then our parent has that pipe too.
+  // The event loop's own pipes have both ends open in this process. That is also true of the `make` job server pipe, but the parent process
+  // has that pipe too.
   const isOfEventLoop = ({ target, isWritable }: Descriptor): boolean =>
     target.startsWith('anon_inode:') ||
     (target.startsWith('pipe:') &&
@@ -43,7 +48,7 @@ function descriptorsOf(pid: string): Descriptor[] {
   )
 }
 
-/** There may be no /proc, and the descriptor that listed the directory is closed by now. */
+/** Ignores read errors, because /proc may not exist, and the descriptor used to list the directory is already closed. */
 function orNone<T>(read: () => T[]): T[] {
   try {
     return read()

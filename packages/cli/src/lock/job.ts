@@ -1,4 +1,4 @@
-// A job is the command of `quorate lock` with every process that it starts, directly or not (docs/guide/locks.md, "On the command line").
+// A job consists of the command run by `quorate lock` and all of its descendant processes (docs/guide/locks.md, "On the command line").
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type JobMarkers, openProcessTable, type ProcessRow, type ProcessTable } from './process-table.ts'
@@ -7,27 +7,27 @@ import { type JobMarkers, openProcessTable, type ProcessRow, type ProcessTable }
 const GRACE_MS = 10_000
 const STOP_POLL_MS = 50
 
-/** All that another process needs to find a job. */
+/** The information that another process needs to find a job's processes. */
 export interface JobIdentity extends JobMarkers {
-  /** The process of `quorate lock`. No process of the job is older. */
+  /** The `quorate lock` process. No process of the job started before it. */
   readonly wrapper: ProcessRow
   /** Null until the command has been started. */
   readonly command: ProcessRow | null
 }
 
 /**
- * Node cannot adopt orphans or make a cgroup, so no single test finds every process. A process belongs to the job if it has one of the
- * job's marks, if its parent belongs to the job, or if a process of the job founded its process group.
+ * Tracks a job's processes. Node cannot adopt orphans or create a cgroup, so several tests are combined. A process belongs to the job if it
+ * has one of the `JobMarkers`, if its parent belongs to the job, or if a process of the job created its process group.
  */
 export class LockedJob {
   readonly #identity: JobIdentity
   readonly #table: ProcessTable
-  /** The start times of the members at the last scan, by pid. A member stays one when its parent ends. */
+  /** The start times of the job's processes at the last scan, keyed by pid. A process stays in the job after its parent exits. */
   #known: ReadonlyMap<number, number>
-  /** Groups that members have founded. An empty group is dropped, because the system may reuse its number for another group. */
+  /** The process groups created by the job's processes. Empty groups are dropped, because the OS may reuse their ids. */
   #groups: ReadonlySet<number>
 
-  /** Pass `isNew` only just after the command's start: later the number of the command's group may have been reused. */
+  /** Pass `isNew` only right after the command has started, because its process group id may be reused later. */
   constructor(identity: JobIdentity, isNew = false, table: ProcessTable = openProcessTable()) {
     const { command } = identity
     this.#identity = identity
@@ -62,14 +62,14 @@ export class LockedJob {
     return found
   }
 
-  /** Scans twice, because one scan misses a child whose parent forks and ends while the list is being read. */
+  /** Scans twice, because a single scan misses a child whose parent forks and exits while the process list is being read. */
   hasEnded(): boolean {
     return this.scan().length === 0 && this.scan().length === 0
   }
 
   /**
-   * Passes a signal on to the command's process group. If that is the wrapper's group, only the job's processes in it get the signal, and
-   * only if it was not sent to the whole group already.
+   * Forwards a signal to the command's process group. If the command is in the wrapper's group, only the job's processes are signalled, and
+   * only if the signal was not already sent to the whole group.
    */
   forward(signal: NodeJS.Signals, wasSentToGroup: boolean): void {
     const { wrapper, command } = this.#identity
@@ -78,7 +78,7 @@ export class LockedJob {
     if (!wasSentToGroup) for (const { pid, group } of members) if (group === wrapper.group) send(pid, signal)
   }
 
-  /** Sends SIGTERM to every process, and SIGKILL after `graceMs`. Resolves when none is left that this user may signal. */
+  /** Sends SIGTERM to every process, then SIGKILL after `graceMs`. Resolves once all processes that this user may signal have exited. */
   async stop(graceMs: number = GRACE_MS): Promise<void> {
     const killAt = performance.now() + graceMs
     this.#signalAll('SIGTERM')
@@ -89,7 +89,8 @@ export class LockedJob {
   }
 
   /**
-   * Signals whole groups where it can, which also reaches a child that was forked after the scan. Returns false if nobody got the signal.
+   * Signals whole process groups where possible, which also reaches children forked after the scan. Returns false if no process could be
+   * signalled.
    */
   #signalAll(signal: NodeJS.Signals): boolean {
     const targets = new Set(this.scan().map(({ pid, group }) => (this.#groups.has(group) ? -group : pid)))
@@ -97,7 +98,7 @@ export class LockedJob {
   }
 }
 
-/** Returns false if the process or group has ended, or belongs to another user. */
+/** Returns false if the process or group no longer exists, or belongs to another user. */
 function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal)

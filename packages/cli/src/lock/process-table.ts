@@ -8,43 +8,43 @@ export interface ProcessRow {
   readonly parent: number
   /** The process group. */
   readonly group: number
-  /** The start time, in the table's own unit. It tells a process from a later one with the same pid. */
+  /** The start time, in a unit specific to the `ProcessTable`. It distinguishes a process from a later one that reuses its pid. */
   readonly started: number
 }
 
-/** What a process inherits from the command of its job, even after all its ancestors have ended. */
+/** Markers that every process inherits from the job's command. They identify it even after all its ancestors have exited. */
 export interface JobMarkers {
-  /** A random id in the variable `JOBS_VARIABLE`. */
+  /** A random id, stored in the environment variable named by `JOBS_VARIABLE`. */
   readonly id: string
-  /** An open socket. Null where the command gets none. */
+  /** An inherited socket, or null on platforms where the command does not get one. */
   readonly socket: { readonly fd: number; readonly inode: number } | null
 }
 
-/** Holds the ids of all jobs that a process belongs to, with commas between them: locks can be nested. */
+/** Holds the comma-separated ids of all jobs that a process belongs to. There can be several, because locks can be nested. */
 export const JOBS_VARIABLE = 'QUORATE_LOCK_JOBS'
 
 export interface ProcessTable {
-  /** Returns one process, even if it has ended and its parent has not collected it yet. */
+  /** Looks up one process, even if it is a zombie. */
   find(pid: number): ProcessRow | undefined
   /**
-   * Returns the running processes that started at `since` or later. It may leave out those that `isMarked` has denied. Returns null if the
-   * system does not tell.
+   * Returns the running processes that started at or after `since`, or null if the OS cannot list them. Processes for which `isMarked` has
+   * returned false may be omitted.
    */
   list(since: number): readonly ProcessRow[] | null
-  /** Takes a process of the last list. */
+  /** `pid` must come from the most recent call to `list`. */
   isMarked(pid: number, marks: JobMarkers): boolean
 }
 
 export const openProcessTable = (): ProcessTable =>
   process.platform === 'linux' && existsSync('/proc/self/stat') ? procTable() : psTable()
 
-/** How long to wait for a process that is starting another program. The wait blocks the renewals of the lock. */
+/** How long to wait for a process that is in the middle of execve(2). This wait blocks lock renewals. */
 const EXEC_WAIT_MS = 500
 
 export function procTable(): ProcessTable {
-  // A busy host has thousands of processes that are older or unmarked, and the list is read every second.
+  // Cache the pids that are too old or unmarked, because a busy host has thousands of them and the list is read every second.
   let unrelatedPids = new Set<string>()
-  // Sandboxes such as gVisor show no addresses, so every process would seem to be starting a program.
+  // Sandboxes such as gVisor hide memory addresses, which would make every process appear to be in the middle of an exec.
   const showsExec = readStat('self')?.isInExec === false
   return {
     find: (pid) => readStat(String(pid)),
@@ -58,7 +58,7 @@ export function procTable(): ProcessTable {
       })
     },
     isMarked(pid, marks) {
-      // During execve(2) the environment reads as empty. So a missing mark counts only if the process ran one program all the while.
+      // The environment reads as empty during execve(2), so trust a missing marker only if the process did not exec during the check.
       const deadline = performance.now() + EXEC_WAIT_MS
       do {
         const before = readStat(String(pid))
@@ -82,9 +82,9 @@ const hasMark = (pid: number, { id, socket }: JobMarkers): boolean =>
 
 interface Stat extends ProcessRow {
   readonly hasEnded: boolean
-  /** The process has new memory, but no code in it yet. */
+  /** The process is in the middle of an exec: it has a new address space, but no code is mapped yet. */
   readonly isInExec: boolean
-  /** Where the code and the stack are. Linux chooses these places anew for each program. */
+  /** The code and stack addresses, which Linux chooses anew on each exec. */
   readonly addresses: string
 }
 
@@ -98,7 +98,7 @@ function readStat(pid: string): Stat | undefined {
     parent: Number(fields[1]),
     group: Number(fields[2]),
     started: Number(fields[19]),
-    // A process whose first thread has ended shows as a zombie while its other threads still run.
+    // A process whose main thread has exited appears as a zombie while its other threads are still running, so check the thread count too.
     hasEnded: /[ZX]/.test(fields[0] ?? '') && Number(fields[17]) <= 1,
     isInExec: fields[20] !== '0' && fields[23] === '0',
     addresses: fields.slice(23, 26).join(),
@@ -110,7 +110,7 @@ export function psTable(): ProcessTable {
   return {
     find: (pid) => runPs('-p', String(pid))?.[0]?.row,
     list(since) {
-      // With `e`, each command line ends with the environment of its process.
+      // The `e` flag makes `ps` append each process's environment to its command line.
       const lines = runPs('axeww')?.filter(({ row, state }) => row.started >= since && !state.startsWith('Z'))
       commandLines = new Map(lines?.map(({ row, command }) => [row.pid, command]))
       return lines?.map(({ row }) => row) ?? null
@@ -145,7 +145,10 @@ function runPs(...selection: string[]): { row: ProcessRow; state: string; comman
 const hasId = (environment: string, id: string): boolean =>
   new RegExp(`${JOBS_VARIABLE}=[\\w,-]*${id}`).test(environment)
 
-/** A process may end at any time, and another user's process hides its environment and its descriptors. */
+/**
+ * Ignores read errors, because a process may exit at any time, and the environment and descriptors of other users' processes are not
+ * readable.
+ */
 function attempt(read: () => string): string | undefined {
   try {
     return read()

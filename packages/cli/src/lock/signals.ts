@@ -1,18 +1,19 @@
-// Tells a signal to the whole process group, such as Ctrl-C, from a signal to this process alone. Node does not reveal a signal's sender.
+// Distinguishes a signal sent to the whole process group, such as Ctrl-C, from one sent only to this process. Node does not expose a
+// signal's sender.
 import process from 'node:process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { startShell } from './shell.ts'
 
-/** The signals that `quorate lock` passes on to its command. */
+/** The signals that `quorate lock` forwards to its command. */
 export const forwardedSignals: readonly NodeJS.Signals[] =
   process.platform === 'win32'
     ? ['SIGINT', 'SIGTERM']
     : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH']
 
 /**
- * Prints the name of each signal that it gets, and echoes empty lines. A failed `read` is the end of input unless a signal interrupted
- * it.
+ * This script prints the name of each signal that it receives, and answers each input line with an empty line. A failed `read` means EOF,
+ * unless a signal interrupted it.
  */
 const script = [
   ...forwardedSignals.map((signal) => `trap 'echo ${signal}; trapped=1' ${signal.slice('SIG'.length)}`),
@@ -21,19 +22,19 @@ const script = [
 ].join('\n')
 
 /**
- * A shell in this process group. It gets every signal that is sent to the group, and none that is sent to this process. Without a shell,
- * every signal counts as sent to this process alone.
+ * Runs a helper shell in this process group. The shell receives signals sent to the group, but not those sent only to this process. If no
+ * shell is available, every signal is treated as sent only to this process.
  */
 export class GroupSignals {
   readonly #shell = startShell(script, ['quorate-signals'], { stdio: ['pipe', 'pipe', 'ignore'] })
-  /** Signals that the shell has reported, and that nobody has asked about yet. */
+  /** Signals that the shell has reported but `wasSentToGroup` has not yet consumed. */
   readonly #seen = new Set<string>()
   readonly #waiting: (() => void)[] = []
   #hasEnded = false
 
   constructor() {
     this.#shell.once('close', (_, signal) => {
-      // The signal came before the shell had set its traps.
+      // If a signal killed the shell, it arrived before the traps were set, and was still sent to the group.
       if (signal !== null) this.#seen.add(signal)
       this.#hasEnded = true
       for (const resolve of this.#waiting.splice(0)) resolve()
@@ -45,7 +46,8 @@ export class GroupSignals {
   }
 
   /**
-   * Call it once for each signal that this process gets. The shell runs its trap before it echoes a later line, so no timeout is needed.
+   * Call this once for each signal that this process receives. No timeout is needed, because the shell runs its trap before it echoes the
+   * next line.
    */
   async wasSentToGroup(signal: NodeJS.Signals): Promise<boolean> {
     await this.roundTrip()
@@ -58,7 +60,7 @@ export class GroupSignals {
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
-  /** Waits for the shell's end, so that it does not stay as a zombie where nobody collects orphans. */
+  /** Waits for the shell to exit, so that it does not remain a zombie on systems that do not reap orphans. */
   async close(): Promise<void> {
     if (this.#hasEnded) return
     this.#shell.stdin?.end()

@@ -1,4 +1,4 @@
-// The keeper process of `quorate lock`: takes the lock, and holds it until the last process of the job has ended.
+// The supervisor process of `quorate lock`. It acquires the lock and holds it until the job's last process has exited.
 import { EventEmitter, once } from 'node:events'
 import { readSync } from 'node:fs'
 import { Socket } from 'node:net'
@@ -17,17 +17,18 @@ import type { ProcessRow } from './process-table.ts'
 import { forwardedSignals } from './signals.ts'
 import { startWatchdog } from './watchdog.ts'
 
-/** A wrapper that takes longer to answer has been stopped, for example by Ctrl-Z. */
+/** A wrapper that does not respond within this time is assumed to be suspended, for example by Ctrl-Z. */
 const PONG_TIMEOUT_MS = 2_000
-/** Regular scans find the children that have dropped the job's marks, while their parents still live. */
+/** Periodic scans find child processes that have dropped the job's markers, while they can still be traced through their parents. */
 const SCAN_INTERVAL_MS = 1_000
-/** The interval after the last process with the job's socket has ended. The next holder is then waiting for these scans. */
+/** A shorter scan interval for after the job's socket has closed, because only these scans are then delaying the next lock holder. */
 const LAST_SCANS_INTERVAL_MS = 200
-/** As in the client's default name of a holder. */
+/** Matches the limit in the client's default holder name. */
 const HOSTNAME_LENGTH_MAX = 64
 
 export async function runSupervisor(context: CliContext): Promise<ExitCode> {
-  // A service manager signals every process of a service. The lock must stay while the job shuts down.
+  // Ignore these signals, because a service manager sends them to every process of a service, and the lock must stay held while the job
+  // shuts down.
   for (const signal of forwardedSignals) process.on(signal, () => {})
   const wrapper = new WrapperChannel()
   const request = await wrapper.request
@@ -40,7 +41,7 @@ export async function runSupervisor(context: CliContext): Promise<ExitCode> {
     err: (text) => {
       if (!wrapper.cancelled.aborted) void wrapper.send({ type: 'print', text })
     },
-    // Connecting ignores the signal, and the user would wait for its timeout.
+    // `connect` ignores the abort signal, so race against it. Otherwise the user would have to wait for the connect timeout.
     connect: (endpoints, options) =>
       Promise.race([
         context.connect(endpoints, { ...options, ...trust }),
@@ -56,20 +57,20 @@ export async function runSupervisor(context: CliContext): Promise<ExitCode> {
 
 type SignalMessage = Extract<ToSupervisor, { type: 'signal' }>
 
-/** The wrapper as the keeper sees it. Each promise also resolves when the wrapper dies. */
+/** The supervisor's IPC channel to the wrapper process. All of its promises also resolve if the wrapper dies. */
 class WrapperChannel {
   readonly #messages = new EventEmitter()
   readonly #earlySignals: SignalMessage[] = []
   readonly #cancel = new AbortController()
-  /** Aborted when the wrapper gives up or is gone. */
+  /** Aborted when the wrapper cancels or disconnects. */
   readonly cancelled: AbortSignal = this.#cancel.signal
   readonly request: Promise<LockRequest | null> = this.next('request').then((got) => got?.request ?? null)
-  /** Resolves with the command's process; with null if the wrapper died before it could tell. */
+  /** Resolves with the command's process, or with null if the wrapper died before reporting it. */
   readonly started: Promise<ProcessRow | 'never' | null> = Promise.race([
     this.next('started').then((got) => got?.command ?? null),
     this.next('cancel').then((got) => (got === null ? null : 'never')),
   ])
-  /** Resolves with false if the wrapper died before its command. */
+  /** Resolves with true when the command exits, or with false if the wrapper dies first. */
   readonly exited: Promise<boolean> = this.next('exited').then((got) => got !== null)
 
   constructor() {
@@ -84,7 +85,7 @@ class WrapperChannel {
     else disconnected()
   }
 
-  /** Also passes on the signals that arrived together with the news of the command's start. */
+  /** Also forwards the buffered signals that arrived together with the `started` message. */
   forwardSignalsTo(job: LockedJob): void {
     const forward = ({ signal, wasSentToGroup }: SignalMessage): void => job.forward(signal, wasSentToGroup)
     for (const message of this.#earlySignals) forward(message)
@@ -112,7 +113,7 @@ interface LockSupervisorDeps {
 
 class LockSupervisor {
   readonly #deps: LockSupervisorDeps
-  /** True from the moment at which the command may have started. Until then the period of `--once` is given back. */
+  /** True once the command may have started. If the run ends while this is false, the `--once` claim is released. */
   #mayHaveStarted = false
 
   constructor(deps: LockSupervisorDeps) {
@@ -123,11 +124,11 @@ class LockSupervisor {
     const { context, cache, call, request } = this.#deps
     const { name, flags } = request
     if (flags.once === undefined) return this.#lockAndRun()
-    // An aborted write could leave a record that nobody takes back.
+    // Do not let the signal abort the claim, because an aborted write could leave a start record that is never undone.
     const unabortable = { ...call, signal: new AbortController().signal }
     const claim = await claimPeriod(cache, unabortable, { name, periodMs: flags.once, wallMs: Date.now() })
     if (claim === null) {
-      // Cron mails whatever a job prints.
+      // Only print on a terminal, because cron emails any output of a job.
       if (context.screen.errIsTerminal)
         context.err('not run: the command was already started in this period\n')
       return exitCodes.done
@@ -154,8 +155,8 @@ class LockSupervisor {
       this.#mayHaveStarted = true
       void wrapper.send({ type: 'start', token: lock.token })
       const command = await wrapper.started
-      // After an unexpected error the job may still run. Exiting keeps the lock for its `ttl`, and makes the wrapper or
-      // the watchdog stop the job.
+      // After an unexpected error, the job may still be running. Exiting without a release keeps the lock held for its `ttl`, and makes the
+      // wrapper or the watchdog stop the job.
       if (command !== 'never')
         return await this.#guard(lock, command).catch(() => process.exit(exitCodes.failed))
       this.#mayHaveStarted = false
@@ -165,7 +166,10 @@ class LockSupervisor {
     }
   }
 
-  /** Waits for the lock. It is not kept for a stopped wrapper, which would block all other waiters without running anything. */
+  /**
+   * Waits for the lock. If the wrapper is suspended, the lock is released again, because holding it would block other waiters while nothing
+   * runs.
+   */
   async #acquire(): Promise<Lock> {
     const { cache, call, wrapper, request } = this.#deps
     const { ttl, once: period, wait = period === undefined ? Infinity : 0 } = request.flags
@@ -202,7 +206,7 @@ class LockSupervisor {
         while (!lock.signal.aborted && !hasEnded()) await sleep(LAST_SCANS_INTERVAL_MS)
       }
     }
-    // Reading the signal also finds a loss that no timer has noticed yet.
+    // Reading `lock.signal` also detects a lost lock that no timer has noticed yet.
     const isLost = lock.signal.aborted
     if (isLost) {
       context.err(formatError(lock.signal.reason, request.flags.output))
@@ -214,13 +218,13 @@ class LockSupervisor {
   }
 }
 
-/** The socket shows that processes are left even where the system does not list them. */
+/** Watches the socket that the job inherited. While it is open, some of the job's processes remain, even if the OS does not list them. */
 function watchSocket(exists: boolean): { readonly isOpen: boolean; readonly closed: Promise<unknown> } {
   if (!exists) return { isOpen: false, closed: Promise.resolve() }
   const socket = new Socket({ fd: SUPERVISOR_SOCKET_FD, writable: false }).on('error', () => {}).resume()
   return {
     get isOpen() {
-      // The stream may report its end only after the news of the command's exit, so this asks the system.
+      // Read the descriptor directly, because the stream may report EOF only after the command's `exited` message has arrived.
       try {
         return socket.readable && readSync(SUPERVISOR_SOCKET_FD, Buffer.alloc(1)) > 0
       } catch (error) {

@@ -1,4 +1,4 @@
-// Stops a job whose wrapper and keeper have both been killed, for example by `kill -9`: nobody renews its lock any more.
+// Stops a job whose wrapper and supervisor have both been killed, for example by `kill -9`, because its lock is no longer being renewed.
 import process from 'node:process'
 import { binPath } from '../bin-path.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
@@ -7,13 +7,13 @@ import { WATCHDOG_ARGUMENT, WRAPPER_SOCKET_FD } from './messages.ts'
 import { startShell } from './shell.ts'
 
 /**
- * A shell waits, because it needs far less memory than Node. Its standard input ends without a line if the keeper dies. Descriptor 3 ends
- * with the wrapper, which stops the job itself while it lives. The shell sends no signals: shells disagree on how `kill` names a process
- * group.
+ * The watchdog waits in a shell, which needs far less memory than Node. Its standard input reaches EOF without a line if the supervisor
+ * dies. It then waits for descriptor 3 to close, because a live wrapper stops the job itself. Finally it runs Node to send the signals,
+ * because shells differ in the `kill` syntax for process groups.
  */
 const script = `trap '' HUP INT QUIT TERM USR1 USR2; read -r line && exit; read -r line <&3; exec "$@"`
 
-/** Starts the watchdog from the keeper. Returns the function that dismisses it. */
+/** Starts the watchdog from the supervisor process. Returns a function that makes the watchdog exit without stopping the job. */
 export function startWatchdog(job: JobIdentity): () => Promise<void> {
   if (process.platform === 'win32') return () => Promise.resolve()
   const stopJob = [process.execPath, binPath, WATCHDOG_ARGUMENT, JSON.stringify(job)]

@@ -1,4 +1,5 @@
-// The process of `quorate lock` that the user starts. It runs the command while the keeper holds the lock, and ends as the command does.
+// The wrapper is the `quorate lock` process that the user starts. It runs the command while the supervisor process holds the lock, and
+// exits with the command's status.
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
@@ -27,12 +28,18 @@ import { JOBS_VARIABLE, openProcessTable } from './process-table.ts'
 import { forwardedSignals, GroupSignals } from './signals.ts'
 
 const isUnix = process.platform !== 'win32'
-/** Node closes inherited descriptors up to this one in its children, unless they are named. Higher ones pass by themselves. */
+/**
+ * Node closes inherited descriptors up to this number in child processes, unless they are listed in `stdio`. Higher ones are passed on
+ * automatically.
+ */
 const CLOSED_FD_MAX = 16
-/** The job's socket gets the first free descriptor from here, because scripts choose low numbers themselves. */
+/** The job's socket gets the first free descriptor at or above this number, because scripts use low numbers for their own redirections. */
 const JOB_SOCKET_FD_MIN = 100
 
-/** Resolves with the exit code. Kills this process instead if it got a signal that ended the command, or the wait for the lock. */
+/**
+ * Resolves with the exit code. If this process received a signal that ended the command or the wait for the lock, it kills itself with that
+ * signal instead.
+ */
 export async function runWrapper(
   context: CliContext,
   name: string,
@@ -41,26 +48,31 @@ export async function runWrapper(
 ): Promise<ExitCode> {
   if (context.signal.aborted) return exitCodes.interrupted
   const ca = readCaOfDescriptor(flags)
-  // Node makes a pipe non-blocking for everybody who shares it, and does not undo that if it dies of a signal.
+  // Restore blocking mode. Node makes a pipe non-blocking for all processes that use it, and does not undo this when killed by a signal.
   for (const stream of [process.stdout, process.stderr]) handleOf(stream)?.setBlocking?.(true)
   const wrapper = new Wrapper(context, { name, flags, ca }, command)
   const status = await wrapper.run()
-  // Bash ends a script at Ctrl-C only if the running step died of the signal. SIGQUIT would write a core dump of Node.
+  // Re-raise the signal, because bash only aborts a script on Ctrl-C if the current command was killed by it. SIGQUIT is excluded because
+  // it would make Node dump core.
   const signal = [...wrapper.received].find((one) => status === statusOf(one) && one !== 'SIGQUIT')
-  // An exit code stays one, as with the JVM's 143 after SIGTERM. But 130 after Ctrl-C should end the script too.
+  // If the command exited with a code, such as the JVM's 143 after SIGTERM, pass it on unchanged. The exception is 130 after Ctrl-C, which
+  // should abort the calling script too.
   const isExitCode = wrapper.hasExitCode && signal !== 'SIGINT'
   if (isUnix && signal !== undefined && !isExitCode)
     process.removeAllListeners(signal).kill(process.pid, signal)
-  // The only exit code that is not one of ours.
+  // The cast is needed because the command's status is the only exit code that does not come from `exitCodes`.
   return status as ExitCode
 }
 
-/** The keeper has none of the caller's descriptors. It reads an ordinary file itself. */
+/**
+ * Reads `--tls-ca` if it refers to a file descriptor, because the supervisor does not inherit the caller's descriptors. The supervisor
+ * reads regular files itself.
+ */
 function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
   if (tlsCa === undefined || !/^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(tlsCa)) return null
   try {
     const text = decodeText(readFileSync(tlsCa))
-    // The client would take any other text for a path.
+    // The client would interpret any non-PEM text as a file path.
     if (!text.includes('-----BEGIN ')) throw new Error(`${tlsCa} is not a certificate in PEM form`)
     return text
   } catch (error) {
@@ -68,7 +80,10 @@ function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
   }
 }
 
-/** Node would pass high descriptors on to the keeper, where they would outlive the job's copies. /dev/null takes their places. */
+/**
+ * Replaces inherited descriptors with /dev/null. Otherwise Node would pass the high ones to the supervisor, which would keep them open
+ * after the job has closed them.
+ */
 function startSupervisor(token: string | undefined, inherited: readonly number[]): ChildProcess {
   const own = ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])] as const
   const devNullFd = openSync(devNull, 'r')
@@ -89,7 +104,7 @@ function startSupervisor(token: string | undefined, inherited: readonly number[]
 
 class Wrapper {
   readonly received: Set<NodeJS.Signals> = new Set()
-  /** True once the command has exited by itself. */
+  /** True if the command exited with a code rather than being killed by a signal. */
   hasExitCode = false
   readonly #context: CliContext
   readonly #command: readonly string[]
@@ -98,8 +113,9 @@ class Wrapper {
   readonly #descriptors = inheritedDescriptors()
   readonly #table = openProcessTable()
   /**
-   * At a terminal the command stays in our process group, so that prompts and Ctrl-Z work. Elsewhere we may be under `nohup` without
-   * knowing. The command cannot inherit an ignored SIGHUP from Node, so a session of its own shields it from a hang-up.
+   * Whether the command runs in its own session. On a terminal it stays in our process group, so that prompts and Ctrl-Z work. Otherwise we
+   * may be running under an undetected `nohup`. The command cannot inherit an ignored SIGHUP from Node, so a separate session protects it
+   * from a hang-up.
    */
   readonly #isDetached: boolean
   readonly #supervisor: ChildProcess
@@ -122,7 +138,7 @@ class Wrapper {
     this.#environment = launch.environment ?? process.env
     const hasTerminal = screen.inIsTerminal || screen.outIsTerminal || screen.errIsTerminal
     this.#isDetached = isUnix && (!hasTerminal || isUnderNohup(this.#environment, screen))
-    // The token's file may be a pipe or standard input, which only this process can read.
+    // Read the token in the wrapper, because the token file may be a pipe or standard input that only this process can read.
     const { token } = resolveAccess(flags)
     const { tokenFile: _, ...supervisorFlags } = flags
     this.#supervisor = startSupervisor(token, this.#descriptors)
@@ -139,7 +155,7 @@ class Wrapper {
     this.#send({ type: 'request', request: { name, flags: supervisorFlags, ca, screen, job: this.#job } })
   }
 
-  /** Resolves with the status as a shell shows it. */
+  /** Resolves with the exit status as a shell would report it. */
   async run(): Promise<number> {
     for (const signal of forwardedSignals) process.on(signal, () => void this.#onSignal(signal))
     try {
@@ -157,7 +173,7 @@ class Wrapper {
     return (this.#supervisor.stdio[SUPERVISOR_SOCKET_FD] as Socket | undefined) ?? null
   }
 
-  /** Resolves when the wrapper may exit. Rejects if the keeper ends without `done`. */
+  /** Resolves when the wrapper may exit. Rejects if the supervisor exits without sending `done`. */
   #followSupervisor(): Promise<ExitCode> {
     return new Promise((resolve, reject) => {
       const supervisor = this.#supervisor
@@ -165,7 +181,7 @@ class Wrapper {
         supervisor.once('exit', (code, signal) => end(signal ?? `exit code ${code}`)),
       )
       supervisor.on('error', reject)
-      // Unlike `exit`, this event comes after the last message.
+      // Unlike `exit`, `disconnect` is always emitted after the last message.
       supervisor.once('disconnect', () => {
         void ended.then((how) =>
           reject(new Error(`the helper process that holds it exited (${String(how)})`)),
@@ -175,9 +191,10 @@ class Wrapper {
         if (message.type === 'print') this.#context.err(message.text)
         else if (message.type === 'start') this.#start(message.token)
         else if (message.type === 'detach') resolve(exitCodes.done)
-        // A keeper that outlived us would keep an outer lock, and stay as a zombie where nobody collects orphans.
+        // Wait for the supervisor to exit. If it outlived us, it would keep an enclosing `quorate lock` held, and remain a zombie on
+        // systems that do not reap orphans.
         else if (message.type === 'done') void ended.then(() => resolve(message.code))
-        // The shell must have set its traps before the command starts.
+        // Delay the `pong` until the helper shell has set its signal traps, which must happen before the command starts.
         else void Promise.resolve(this.#groupSignals?.roundTrip()).then(() => this.#send({ type: 'pong' }))
       })
     })
@@ -200,7 +217,7 @@ class Wrapper {
     try {
       child = spawn(program, args, { env, stdio: this.#stdio(), detached: this.#isDetached })
     } catch (error) {
-      // Node throws some errors, such as ENOTDIR, and emits others.
+      // `spawn` throws some errors synchronously, such as ENOTDIR, and emits others as events.
       return this.#cannotStart(error as NodeJS.ErrnoException)
     }
     const { pid } = child
@@ -238,12 +255,13 @@ class Wrapper {
   async #onSignal(signal: NodeJS.Signals): Promise<void> {
     const wasWaiting = this.#state.phase === 'waiting'
     if (signal !== 'SIGWINCH') this.received.add(signal)
-    // These signals end the wait whoever sent them, and the command must not start while we ask the shell.
+    // These signals cancel the wait for the lock regardless of how they were sent. Cancel right away, so that the command cannot start
+    // while we query the helper shell.
     if (wasWaiting && signal !== 'SIGWINCH' && signal !== 'SIGHUP')
-      // After SIGTERM the other commands exit 130 too.
+      // Exit with 130 on SIGTERM, like the other `quorate` commands.
       return this.#cancel(signal === 'SIGTERM' ? exitCodes.interrupted : statusOf(signal))
     const wasSentToGroup = (await this.#groupSignals?.wasSentToGroup(signal)) ?? false
-    // A hang-up goes to the whole group. A SIGHUP to this process alone asks the command to reload.
+    // A real hang-up is sent to the whole process group. A SIGHUP sent only to this process is a reload request for the command.
     const mayBeNohup = wasSentToGroup || isUnderNohup(this.#environment, this.#context.screen)
     if (signal === 'SIGHUP' && this.#isDetached && mayBeNohup) return void this.received.delete(signal)
     if (this.#state.phase === 'started')
@@ -257,7 +275,7 @@ class Wrapper {
     this.#send({ type: 'cancel' })
   }
 
-  /** A dead keeper shows in `#followSupervisor`, so a failure to send needs no handling. */
+  /** Send errors are ignored, because `#followSupervisor` detects a dead supervisor. */
   #send(message: ToSupervisor): void {
     if (this.#supervisor.connected) this.#supervisor.send(message, () => {})
   }
@@ -265,6 +283,6 @@ class Wrapper {
 
 const statusOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
 
-/** Node has no public way to a stream's descriptor or blocking mode. */
+/** Node has no public API for a stream's file descriptor or blocking mode. */
 const handleOf = (stream: object | null): { fd?: number; setBlocking?(on: boolean): void } | undefined =>
   stream === null ? undefined : Reflect.get(stream, '_handle')

@@ -1,15 +1,15 @@
-// Judges from a node's status whether it lives and is ready.
+// Derives a node's liveness and readiness from its status.
 import type { NodeStatus } from '@quorate/node'
 import { type HealthCheck, healthCheck, replicaCheck, type ShardMap } from '@quorate/protocol'
 
 export interface NodeHealth {
-  /** The process lives and its node has not halted. */
+  /** Passes if the process is running and the node has not halted. */
   readonly alive: HealthCheck
-  /** What the node needs to do its part. It is ready if all of them are ok. */
+  /** The readiness checks. The node is ready if all of them pass. */
   readonly ready: readonly HealthCheck[]
 }
 
-/** Makes the checks of `/readyz`, by the same names, from the status that a node gives its clients, as far as that has them. */
+/** Reproduces the `/readyz` checks under the same names, as far as the status from the client port has the necessary data. */
 export function evaluateHealth(status: NodeStatus, map: Pick<ShardMap, 'groups'>): NodeHealth {
   const { state, lowOnSpace, shards, dirId } = status
   const placed = map.groups.filter(({ replicas }) => replicas.some(({ node }) => node === dirId))

@@ -1,4 +1,4 @@
-// Asks nodes at their ports for operators for what those tell in JSON.
+// Fetches JSON reports from the nodes' operator ports.
 import process from 'node:process'
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
@@ -19,11 +19,11 @@ import { findOperatorPorts } from './operator-ports.ts'
 export interface ReportOptions extends OutputOptions, AccessFlags {
   readonly node?: readonly string[]
   readonly endpoints?: readonly string[]
-  /** Milliseconds. */
+  /** The timeout in ms. */
   readonly timeout: number
 }
 
-/** A thousand events with long facts. */
+/** The maximum response length, which is enough for a thousand events with long fields. */
 const lengthMax = 16_777_216
 const timeoutMsDefault = 5000
 const nodeHint = 'use --node to specify the operator ports, which nodes open with --http'
@@ -51,7 +51,7 @@ export function addReportOptions(command: Command): Command {
   return addOutputOption(addAccessOptions(command))
 }
 
-/** Resolves with the answers of the nodes that gave one, and tells of the others. Rejects if there is none. */
+/** Resolves with the reports of the nodes that responded, and prints an error for each other node. Rejects if no node responded. */
 export async function fetchReports(
   context: CliContext,
   options: ReportOptions,
@@ -125,7 +125,7 @@ async function fetchReport(
   access: Access,
 ): Promise<unknown> {
   const { tls: given } = access
-  // A port that speaks TLS answers this as a mistake. The token waits until that is known.
+  // Probe with plain HTTP, which a TLS port answers with 400. The token is not sent until we know whether the port uses TLS.
   const probe = await request(address, '/healthz', signal, null)
   if (probe.status === upgradeRequired) throw new Error(`${address} is a client port, not an operator port`)
   const isSecure = probe.status === badRequest

@@ -1,4 +1,5 @@
-// Checks the health of one node at one of its ports. Probes use this: they have little time and must not depend on other nodes.
+// Checks the health of a single node through one of its ports. It is meant for probes, which have short timeouts and must not depend on
+// other nodes.
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, isLoopback, isWildcard } from '@quorate/transport'
@@ -8,14 +9,14 @@ import type { Health } from '../health.ts'
 import { probeHttp } from './probe-http.ts'
 import type { NodeHealth } from './evaluate-health.ts'
 
-/** Resolves with `degraded` if the node lives but is not ready. */
+/** Resolves with `degraded` if the node is alive but not ready. */
 export async function healthOfNode(
   address: string,
   timeoutMs: number,
   aborted: AbortSignal,
   access: Access = {},
 ): Promise<Health> {
-  // `AbortSignal.any` with `AbortSignal.timeout` may never end if the garbage collector runs meanwhile (nodejs/node#57736).
+  // Use a plain timer, because `AbortSignal.any` with `AbortSignal.timeout` may never fire after a garbage collection (nodejs/node#57736).
   const end = new AbortController()
   const abort = (): void => end.abort()
   const timer = setTimeout(abort, timeoutMs)
@@ -40,9 +41,9 @@ async function probe(address: string, signal: AbortSignal, { tls, token }: Acces
   const credentials = tls === undefined || tls === false ? null : new Credentials(tls)
   const answer = await probeHttp(address, signal, credentials?.context ?? null)
   if (typeof answer === 'object') return answer
-  // Most probes ask the port for operators, so the protocol of clients is loaded only here.
+  // Import the client protocol lazily, because most probes use the operator port.
   const { probeClientPort } = await import('./probe-client-port.ts')
-  // A probe on the node's own machine names no authority. It believes whoever listens there, and tells him no token.
+  // A probe on the node's own machine usually has no CA. It then skips certificate verification on loopback, and therefore sends no token.
   const skipsVerification = answer === 'tls' && credentials === null
   const secure = {
     credentials: credentials ?? new Credentials({}),
@@ -60,10 +61,10 @@ async function probe(address: string, signal: AbortSignal, { tls, token }: Acces
   })
 }
 
-/** Returns where the node of this machine or container listens, from the settings in its environment. */
+/** Returns the address of the node on this machine or in this container, based on its environment variables. */
 export function localNodeAddress(environment: NodeJS.ProcessEnv, otherwise: string): string {
   const { QUORATE_HTTP, QUORATE_LISTEN } = environment
   const address = parseAddress(QUORATE_HTTP ?? QUORATE_LISTEN ?? otherwise.replace(/^quorates:\/\//, ''))
-  // A node that listens on every address of its machine is reached at localhost.
+  // If the node listens on a wildcard address, connect to localhost.
   return isWildcard(address) ? `localhost${address.slice(address.lastIndexOf(':'))}` : address
 }

@@ -1,4 +1,4 @@
-// Finds the operator ports of a cluster's nodes. Each node tells its own in its status, which it serves at its client port.
+// Discovers the operator ports of a cluster's nodes. Each node reports its operator port in the status that it serves on its client port.
 import { networkInterfaces, hostname } from 'node:os'
 import { isLoopback, isWildcard } from '@quorate/transport'
 import { type ClientOptions, openCache } from '../client-options.ts'
@@ -8,7 +8,7 @@ import { clientAddresses, devDefaults, httpAddresses } from '../dev/plan.ts'
 
 export interface OperatorPorts {
   readonly addresses: readonly string[]
-  /** For each node that cannot be asked, a line that says why. */
+  /** An explanation for each node that cannot be queried. */
   readonly missing: readonly string[]
 }
 
@@ -37,7 +37,8 @@ function portOf(node: ListedNode): { readonly address: string } | { readonly why
   }
   const host = clientAddress.slice(0, clientAddress.lastIndexOf(':'))
   if (isWildcard(httpAddress)) return { address: host + httpAddress.slice(httpAddress.lastIndexOf(':')) }
-  // The same loopback port on this machine would belong to another node, or to a stranger that must not get our token.
+  // A remote node's loopback port is unusable. On this machine it would belong to another node, or to an unknown process that must not
+  // receive our token.
   if (isLoopback(httpAddress) && !isLoopback(clientAddress) && !isOwnHost(host))
     return { why: `its operator port ${httpAddress} is open only on its own machine` }
   return { address: httpAddress }

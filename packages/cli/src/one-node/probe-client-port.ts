@@ -1,4 +1,4 @@
-// Asks one node for its status at its port for clients. No other node is dialled, whatever the map says.
+// Requests one node's status through its client port. It never connects to other nodes in the shard map.
 import { asError, type Network } from '@quorate/runtime'
 import type { NodeStatus } from '@quorate/node'
 import {
@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { evaluateHealth, type NodeHealth } from './evaluate-health.ts'
 
-/** Rejects with the reason why no answer came: the network's error, or bytes that no node sends to clients. */
+/** Rejects on a network error, or if the response is not a valid frame of the client protocol. */
 export function probeClientPort(address: string, signal: AbortSignal, network: Network): Promise<NodeHealth> {
   return new Promise((resolve, reject) => {
     let map: ShardMap | null = null

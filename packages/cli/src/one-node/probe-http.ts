@@ -1,4 +1,4 @@
-// Asks a node at its port for operators whether it lives and is ready.
+// Queries a node's liveness and readiness through its operator port.
 import { get, type IncomingMessage } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import type { SecureContextOptions } from 'node:tls'
@@ -6,25 +6,26 @@ import { healthCheck } from '@quorate/protocol'
 import { isLoopback } from '@quorate/transport'
 import type { NodeHealth } from './evaluate-health.ts'
 
-/** Room for a line for each of a thousand shards, and more. */
+/** More than enough for one line per shard with a thousand shards. */
 const bodyBytesMax = 1_048_576
 
-/** The status with which a port for TLS answers plain HTTP. */
+/** The status that a TLS port returns for a plain HTTP request. */
 export const badRequest = 400
 
-/** The status with which a port for WebSocket answers plain HTTP. */
+/** The status that a WebSocket port returns for an ordinary HTTP request. */
 export const upgradeRequired = 426
 
 /**
- * `credentials`: for a port that speaks TLS; null for those that Node has. On this machine any certificate will do: it need not name
- * loopback, and the question has no secret. If a port for clients or peers answers, resolves with what it speaks. Rejects with the error of the network.
+ * `credentials` are used if the port requires TLS; null selects Node's defaults. On loopback any certificate is accepted, because it may
+ * not list a loopback name and the request contains no secret. If the address turns out to be a client or peer port, resolves with its
+ * transport, `plain` or `tls`. Rejects on a network error.
  */
 export async function probeHttp(
   address: string,
   signal: AbortSignal,
   credentials: SecureContextOptions | null,
 ): Promise<NodeHealth | 'plain' | 'tls'> {
-  // A probe is told an address, and need not be told what the node was told.
+  // Detect TLS by trying plain HTTP first, so that a probe needs only the address and not the node's settings.
   let health = await request(address, '/healthz', signal, null)
   const isSecure = health.status === badRequest
   const tls = isSecure ? (credentials ?? {}) : null
@@ -36,12 +37,12 @@ export async function probeHttp(
   const checks = [...body.matchAll(/^\[([+-])\] ([^:\n]+): (.*)$/gm)].map(
     ([, mark, name = '', detail = '']) => healthCheck(name, mark === '+', detail),
   )
-  // The status decides whether the node is ready; the lines only say why.
+  // The HTTP status determines readiness. The lines in the body only give the reasons.
   const agrees = checks.length > 0 && checks.every(({ ok }) => ok) === (status === 200)
   return { alive, ready: agrees ? checks : [healthCheck('ready', status === 200, body.trim())] }
 }
 
-/** With a `token` the other side has to prove itself on this machine, too. */
+/** If a `token` is sent, the server's certificate is verified even on loopback. */
 export function request(
   address: string,
   path: string,

@@ -1,4 +1,5 @@
-// The way of every change of the plan: look, say what would happen, ask, change, and wait if that is wanted.
+// The common flow of every change to the cluster plan: fetch the state, explain the effect, prompt for confirmation, apply the change, and
+// optionally wait.
 import type { ClusterView, PlanChange } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
@@ -28,13 +29,13 @@ export interface ChangeOptions extends ClientOptions, ConfirmOptions {
 
 export interface ClusterChangeRequest {
   readonly change: PlanChange
-  /** The change is refused if the cluster is not as it was when a plan with this basis was made. */
+  /** Identifies the cluster state that a saved plan was based on. The change is refused if the state has changed since. */
   readonly basis?: string
-  /** Says in plain words what follows from the change. `after` is the cluster with the moves that would follow. */
+  /** Returns sentences that explain the effect of the change. `after` is a preview of the cluster, including the resulting moves. */
   readonly explain?: (after: OperatorOverview) => readonly string[]
-  /** True for what moves nothing and can be taken back at once: nobody is asked. */
+  /** Skips the confirmation prompt, for changes that move nothing and can be undone immediately. */
   readonly skipsConfirmation?: boolean
-  /** What `-o name` prints. */
+  /** The text that `-o name` prints. */
   readonly name?: string
 }
 
@@ -84,7 +85,7 @@ export function changeCluster(
     if (options.output === 'table') context.err(sentences.map((sentence) => `${sentence}\n`).join(''))
     const refused = isNew && !skipsConfirmation ? await confirmOrExitCode(context, options) : null
     if (refused !== null) return refused
-    // A change that is made already is not made again, but may still be waited for.
+    // If the change is already in effect, do not apply it again, but still honour `--wait`.
     const changed = isNew ? await cache.admin.apply(change, { ...call, ...condition }) : before.view
     const { view, code } = options.wait
       ? await waitForMoves(context, options, cache, before.sizes)
@@ -96,7 +97,7 @@ export function changeCluster(
 }
 
 /**
- * Prints what would happen. `rebalance apply` takes this JSON.
+ * Prints a preview of the change. `rebalance apply` accepts this JSON.
  * @json rebalance plan, --dry-run
  */
 export async function printPlan(
@@ -132,8 +133,8 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
 }
 
 /**
- * Tells what a smaller limit evicts. Only the bytes are known beforehand: the forecast's count and time assume entries of average size, but
- * the least recently used ones may be far smaller or larger.
+ * Describes how much a lower size limit will evict. Only the byte count is reliable: the forecast's entry count and duration assume
+ * average-sized entries, but the least recently used entries may be much smaller or larger.
  */
 function explainLimit({ forecast }: ClusterView): string[] {
   if (forecast === undefined) return []
@@ -145,7 +146,7 @@ function explainLimit({ forecast }: ClusterView): string[] {
       ]
 }
 
-/** Tells of moves that the change asks for, and that nobody makes: with `--replace-after 0` replicas do not follow by themselves. */
+/** Points out moves that the change calls for but that will not happen, because `--replace-after 0` disables automatic replica moves. */
 function explainManualMoves(view: ClusterView): string[] {
   const moves = view.next.length > 0 ? [] : suggestedMoves(view)
   if (moves.length === 0) return []
@@ -154,7 +155,7 @@ function explainManualMoves(view: ClusterView): string[] {
   ]
 }
 
-/** Compares what operators set, and what follows from it. */
+/** Returns whether the operator settings or the resulting planned moves differ. */
 function differs(before: ClusterView, after: ClusterView): boolean {
   return settingsIn(before) !== settingsIn(after)
 }

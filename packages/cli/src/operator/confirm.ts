@@ -1,4 +1,4 @@
-// Asks a person before the cluster is changed.
+// Prompts the user for confirmation before the cluster is changed.
 import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { Option, type Command } from 'commander'
@@ -13,16 +13,16 @@ export const addYes = (command: Command): Command =>
   command.addOption(new Option('-y, --yes', 'do not ask for confirmation; required without a terminal'))
 
 /**
- * Called before a person is asked whether to go on, and before tokens are shown. @throws QuorateError for somebody whom the cluster only lets
- * look.
+ * Called before prompting for confirmation and before listing tokens.
+ * @throws QuorateError if the caller may only view the cluster.
  */
 export function requireAdmin({ onlyLooks }: Pick<ClusterView, 'onlyLooks'>): void {
   if (onlyLooks !== undefined) throw new QuorateError('NOT_ALLOWED', 'not-done', onlyLooks)
 }
 
 /**
- * Resolves with null if the command may go on, else with its exit code. Only a clear yes is one.
- * @throws UsageError without a terminal: a script has to say that it means it.
+ * Resolves with null if the command may proceed, or else with its exit code. Only an explicit yes confirms.
+ * @throws UsageError if there is no terminal, because scripts must pass `--yes`.
  */
 export async function confirmOrExitCode(
   { screen, prompt, err, signal }: Pick<CliContext, 'screen' | 'prompt' | 'err' | 'signal'>,
@@ -36,7 +36,7 @@ export async function confirmOrExitCode(
     )
   const answer = await prompt('Continue? [y/N] ')
   if (/^\s*y(?:es)?\s*$/i.test(answer ?? '')) return null
-  // Nobody has ended the line of the question.
+  // Without an answer, the cursor is still on the prompt line, so add a newline.
   err(`${answer === null ? '\n' : ''}nothing was changed\n`)
   return signal.aborted ? exitCodes.interrupted : exitCodes.failed
 }

@@ -1,4 +1,4 @@
-// Waits until the moves of a cluster are done, and shows how far they are.
+// Waits for a cluster's moves to finish, and shows their progress.
 import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { ClientOptions } from '../client-options.ts'
@@ -12,8 +12,8 @@ import type { Sizes } from './sizes.ts'
 import { pluralize } from './sizes.ts'
 
 /**
- * Shows a bar on a terminal, a line for each step elsewhere, and with `-o jsonl` an object for each step. Ctrl-C ends only the waiting.
- * Returns the last view; null after Ctrl-C.
+ * Shows a progress bar on a terminal, or else one line per step (one object with `-o jsonl`). Ctrl-C stops the wait but not the moves.
+ * Returns the final view, or null after Ctrl-C.
  */
 export async function followMoves(
   context: CliContext,
@@ -54,7 +54,7 @@ export async function followMoves(
   return null
 }
 
-/** Judges what is left when nothing moves any more. Returns why not all was done; null if it was. */
+/** Called once all movement has stopped. Returns why some moves did not complete, or null if all did. */
 export function unfinishedReason({ nodes, next, paused, waits, slots }: ClusterView): string | null {
   if (paused && next.length > 0) return `moves are paused with ${next.length} left: quorate rebalance resume`
   const slotsLeft = slots?.left ?? 0
@@ -65,7 +65,7 @@ export function unfinishedReason({ nodes, next, paused, waits, slots }: ClusterV
   return full === undefined ? null : `${full.name} still hosts ${pluralize(full.replicas, 'replica')}`
 }
 
-/** Waits for the moves, says what is left if anything is, and returns the exit code. */
+/** Waits for the moves, reports any that did not finish, and returns the exit code. */
 export async function waitForMoves(
   context: CliContext,
   options: Pick<ClientOptions, 'output'>,

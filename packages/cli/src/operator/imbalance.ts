@@ -1,4 +1,4 @@
-// Finds the shard that has far more than its share of the bytes or of the work, and slots of it that could go elsewhere.
+// Finds a shard with a disproportionate amount of data or traffic, and suggests moving some of its slots.
 import type { PlanChange } from '@quorate/client'
 import { pluralize } from './sizes.ts'
 
@@ -7,25 +7,28 @@ export interface ShardLoad {
   readonly slots: number
   readonly weight: number
   readonly bytes: number
-  /** Reads and changes, per second. */
+  /** Reads and writes per second. */
   readonly work: number
 }
 
 export interface SlotSuggestion {
   readonly change: PlanChange
-  /** Says why, as a sentence. */
+  /** A sentence that explains the suggestion. */
   readonly why: string
 }
 
 type LoadMetric = 'bytes' | 'work'
 
-/** Below that a shard is left alone: slots differ by chance, and moves cost something too. */
+/** A shard is only rebalanced above this multiple of its expected load, because some imbalance is random and moves have a cost too. */
 const RATIO_MIN = 1.5
-/** Less than that is no burden, however uneven: 64 MB, and 500 operations a second. */
+/** An excess below 64 MB or 500 operations per second is ignored, however large the ratio is. */
 const SURPLUS_MIN: Readonly<Record<LoadMetric, number>> = { bytes: 64_000_000, work: 500 }
 const NAMES: Readonly<Record<LoadMetric, string>> = { bytes: 'bytes', work: 'work' }
 
-/** Returns the move that evens the cluster out most, bytes first; null if no shard has far more than its weight gives it. */
+/**
+ * Returns the move that best evens out the load, considering bytes before traffic. Returns null if no shard far exceeds the load expected
+ * for its weight.
+ */
 export function suggestSlotMove(shards: readonly ShardLoad[]): SlotSuggestion | null {
   return suggestBy('bytes', shards) ?? suggestBy('work', shards)
 }
@@ -38,7 +41,7 @@ function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSugges
   if (source === undefined || !(ratio(source) >= RATIO_MIN)) return null
   const surplus = source[metric] - expectedLoad(source)
   if (surplus < SURPLUS_MIN[metric]) return null
-  // A shard that has more than its share of the other kind would be the next to give slots away, perhaps the same ones.
+  // The target must not be overloaded on the other metric either. Otherwise it would be the next to give up slots, possibly the same ones.
   const isFree = (one: ShardLoad): boolean =>
     one[metric] < expectedLoad(one) && one[metric === 'bytes' ? 'work' : 'bytes'] <= expectedOtherLoad(one)
   const [target] = shards.filter(isFree).toSorted((one, other) => ratio(one) - ratio(other))
@@ -53,7 +56,7 @@ function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSugges
   }
 }
 
-/** Returns what each shard would have if its weight alone decided. */
+/** Returns a function that gives the load a shard would have if load were proportional to weight. */
 function expectedLoadBy(metric: LoadMetric, shards: readonly ShardLoad[]): (shard: ShardLoad) => number {
   const all = shards.reduce((sum, one) => sum + one[metric], 0)
   const weights = shards.reduce((sum, { weight }) => sum + weight, 0)

@@ -1,10 +1,10 @@
-// Asks the nodes that live what they know of the cluster, before a copy of the meta group goes on alone.
+// Fetches the shard maps of the surviving nodes before the meta group is recovered from a single replica.
 import type { MapNode, ShardMap } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import type { Access } from '../access.ts'
 import type { CliContext } from '../context.ts'
 
-/** A node that is alive answers within milliseconds. */
+/** A short timeout is enough, because a live node responds within milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000
 
 export interface SilentNode {
@@ -14,11 +14,11 @@ export interface SilentNode {
 
 export interface KnownMaps {
   readonly maps: readonly ShardMap[]
-  /** Nodes that did not tell their map, and why. */
+  /** The nodes that did not return their map, with the reasons. */
   readonly silent: readonly SilentNode[]
 }
 
-/** `map`: what is known so far. Nodes of which only others know are asked, too. `excluded`: names of those that are not asked. */
+/** Queries the nodes in `map`, and any further nodes that appear in the newer maps they return. Nodes named in `excluded` are skipped. */
 export async function fetchKnownMaps(
   context: Pick<CliContext, 'connect' | 'signal'>,
   map: ShardMap,
@@ -42,7 +42,7 @@ export async function fetchKnownMaps(
   }
 }
 
-/** Resolves with the reason where there is no answer. */
+/** Resolves with the node's shard map, or with an error message if the node does not respond. */
 async function fetchMap(
   context: Pick<CliContext, 'connect' | 'signal'>,
   { clientAddress }: MapNode,

@@ -1,14 +1,14 @@
-// Finds what people name: nodes in any letter case, shards, labels.
+// Resolves user input: node names (case-insensitively), shards and labels.
 import type { ClusterView, NodeView, ShardMap } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
 import { closestMatch } from '../config/closest-match.ts'
 import { UsageError } from '../exit-code.ts'
 
-/** @throws UsageError that names the node which was probably meant. */
+/** @throws UsageError if there is no such node, with the closest name as a suggestion. */
 export function resolveNode({ nodes }: Pick<ClusterView, 'nodes'>, input: string): NodeView {
   const exact = nodes.find(({ name, dirId }) => name === input || dirId === input)
-  // Two names may differ in their letter case alone.
+  // Accept a case-insensitive match only if it is unique, because two names may differ only in case.
   const [alike, ...others] = nodes.filter(({ name }) => name.toLowerCase() === input.toLowerCase())
   const found = exact ?? (others.length === 0 ? alike : undefined)
   if (found !== undefined) return found
@@ -20,7 +20,7 @@ export function resolveNode({ nodes }: Pick<ClusterView, 'nodes'>, input: string
   )
 }
 
-/** Parses the number of a shard. `meta` is the group that keeps the shard map. */
+/** Parses a shard number, or `meta` for the group that stores the shard map. */
 export function parseShard(text: string): number {
   if (text.toLowerCase() === 'meta') return META_GROUP
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected a shard number, or meta.')
@@ -37,7 +37,7 @@ export function checkShard({ groups }: ShardMap, shard: number): void {
   )
 }
 
-/** Formats ascending numbers: `1 to 7, 9`. The ids of retired shards are missing. */
+/** Formats ascending numbers as ranges, such as `1 to 7, 9`. Gaps occur where shards have been retired. */
 function formatRanges(numbers: readonly number[]): string {
   const runs: [number, number][] = []
   for (const number of numbers) {
@@ -48,7 +48,7 @@ function formatRanges(numbers: readonly number[]): string {
   return runs.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`)).join(', ')
 }
 
-/** Parses `3=n1,n2,n4`: who shall host a shard. */
+/** Parses `3=n1,n2,n4` into a shard and the nodes that should host it. */
 export function parseMove(text: string): { readonly group: number; readonly nodes: readonly string[] } {
   const [, shard = '', nodes = ''] = /^\s*([^=]*?)\s*=\s*(.+?)\s*$/.exec(text) ?? []
   if (nodes === '') throw new InvalidArgumentError('Expected SHARD=NODE,NODE,..., such as 3=n1,n2,n4.')
@@ -56,14 +56,14 @@ export function parseMove(text: string): { readonly group: number; readonly node
 }
 
 /**
- * Parses labels as people type them: `zone=a`, `Zone = a`, `zone=a,host=h1`. A label without a value is taken away: `zone=`, or `zone-` as
- * for kubectl. Names become small letters.
+ * Parses labels such as `zone=a`, `Zone = a` or `zone=a,host=h1`. Both `zone=` and kubectl-style `zone-` remove a label. Label names are
+ * lowercased.
  */
 export function parseLabels(words: readonly string[]): Readonly<Record<string, string | null>> {
   const parts = words
     .join(' ')
     .replaceAll(/\s+=/g, '=')
-    // What follows a sign is its value, unless it has a sign of its own.
+    // Treat the word after `= ` as the value, unless it contains its own `=` and so starts the next label.
     .replaceAll(/=\s+(?=[^\s=,]+(?:[\s,]|$))/g, '=')
     .split(/[\s,]+/)
     .filter((part) => part !== '')

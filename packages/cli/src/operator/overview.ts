@@ -1,4 +1,4 @@
-// Looks at a cluster as operators see it: the plan, and the bytes that its moves copy.
+// The operator's overview of a cluster: its plan, and how many bytes the planned moves will copy.
 import type { ClusterView, Labels, MoveView } from '@quorate/client'
 import { type ListedNode, listNodes } from '../cluster-status.ts'
 import { shardName } from '../cluster-tables.ts'
@@ -18,12 +18,12 @@ export async function fetchOverview(cache: Cache, call: CallOptions): Promise<Op
   return { view, nodes, sizes: sizesOf(nodes) }
 }
 
-/** A move, as `quorate moves -o json` tells it. */
+/** A move, as printed by `quorate moves -o json`. */
 export interface MoveRecord extends MoveView {
   readonly state: 'under way' | 'next'
   /** Bytes to copy. */
   readonly bytes: number
-  /** The current step of the shard's leader; null if unknown. */
+  /** The step that the shard's leader is on; null if unknown. */
   readonly step: string | null
 }
 
@@ -41,15 +41,15 @@ export function moveRecords({ view, nodes, sizes }: OperatorOverview): MoveRecor
   ]
 }
 
-/** Returns how much is still to move: replicas that change their nodes, and slots that change their shards. */
+/** Returns the number of pending replica moves plus the number of slots still to move. */
 export const leftToMove = ({ next, slots }: Pick<ClusterView, 'next' | 'slots'>): number =>
   next.length + (slots?.left ?? 0)
 
 const signed = (names: readonly string[], sign: string): string[] => names.map((name) => `${sign}${name}`)
 
 /**
- * Puts the steps that lie before a shard into one: from the nodes that host it to those that shall in the end. What passes a node on the way is
- * copied to it all the same.
+ * Merges each shard's pending steps into a single move from its current nodes to its final nodes. The byte total still includes copies to
+ * intermediate nodes.
  */
 function merged(steps: readonly MoveRecord[]): MoveRecord[] {
   const groups = new Set(steps.map(({ group }) => group))
@@ -67,7 +67,7 @@ function merged(steps: readonly MoveRecord[]): MoveRecord[] {
   })
 }
 
-/** Formats moves, those under way first. A shard has at most one line of each kind. */
+/** Formats a table of running moves followed by planned moves. Each shard has at most one row of each kind. */
 export function moveTable(overview: OperatorOverview, color: boolean): string {
   const records = moveRecords(overview)
   const [started, next] = [true, false].map((isStarted) =>
@@ -89,7 +89,7 @@ export function moveTable(overview: OperatorOverview, color: boolean): string {
   return rows.length === 0 ? '' : formatTable([['SHARD', 'MOVES', 'COPIES', 'WHY', 'STATE'], ...rows], color)
 }
 
-/** Says in one sentence what moves; null if nothing does. */
+/** Summarises the moves in one sentence, or returns null if there are none. */
 export function summaryOf(moves: readonly MoveView[], sizes: Sizes): string | null {
   if (moves.length === 0) return null
   const bytes = bytesToCopy(moves, sizes)
@@ -105,6 +105,6 @@ export const labelText = (labels: Labels): string =>
     .toSorted()
     .join(',')
 
-/** Orders `n2` before `n10`. */
+/** Compares names in natural order, so `n2` comes before `n10`. */
 export const byName = (one: string, other: string): number =>
   one.localeCompare(other, 'en', { numeric: true })

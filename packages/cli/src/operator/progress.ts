@@ -1,4 +1,4 @@
-// Measures how far the moves of a cluster are: what is left against what there was at first.
+// Measures the progress of a cluster's moves by comparing the remaining work with the initial work.
 import type { ClusterView, MoveView } from '@quorate/client'
 import { byName } from './overview.ts'
 import { bytesToCopy, pluralize, humanBytes, humanDuration, type Sizes } from './sizes.ts'
@@ -20,24 +20,24 @@ export interface MoveProgress {
 }
 
 interface PendingMove {
-  /** The shard and the nodes that shall host it. */
+  /** Identifies the move by its shard and target nodes. */
   readonly key: string
   readonly bytes: number
   readonly hasStarted: boolean
 }
 
 /**
- * Compares each view with the one before. Plans change on the way: a move that was never begun and has become another one is forgotten, and
- * one that comes back was not done.
+ * Derives progress by comparing each cluster view with the previous one. The plan can change over time, so a move that is replaced before
+ * it starts is dropped, and a move that reappears is no longer considered done.
  */
 export class ProgressMeter {
   readonly #sizes: Sizes
   readonly #startMs: number
-  /** By shard. */
+  /** The unfinished moves, keyed by shard. */
   #open: ReadonlyMap<number, PendingMove> = new Map()
-  /** Bytes of the moves that are done, by their keys. */
+  /** The size in bytes of each completed move, keyed by `PendingMove.key`. */
   readonly #done = new Map<string, number>()
-  /** Slots that have moved or will. */
+  /** The total number of slots to move, including those already moved. */
   #slots = 0
 
   constructor(sizes: Sizes, startMs: number) {
@@ -57,7 +57,7 @@ export class ProgressMeter {
     const bytesDone = sumOf(this.#done.values())
     const bytes = bytesDone + sumOf([...open.values()].map((move) => move.bytes))
     const moves = this.#done.size + open.size
-    // Empty shards move too: then moves tell the pace.
+    // If no bytes have been copied, as with empty shards, measure progress by the number of moves instead.
     const fraction = bytesDone > 0 ? bytesDone / bytes : this.#done.size / Math.max(1, moves)
     const elapsedMs = nowMs - this.#startMs
     return {
@@ -72,7 +72,7 @@ export class ProgressMeter {
     }
   }
 
-  /** What was done is forgotten by the cluster when nothing of it is left. */
+  /** Tracks the slot total locally, because the cluster resets its `done` count once no slots are left to move. */
   #slotProgress(slots: ClusterView['slots']): Pick<MoveProgress, 'slots' | 'slotsDone'> {
     const left = slots?.left ?? 0
     this.#slots = Math.max(this.#slots, left + (slots?.done ?? 0))
@@ -82,7 +82,7 @@ export class ProgressMeter {
   #openMove(move: MoveView, hasStarted: boolean): PendingMove {
     const key = `${move.group} ${move.nodes.toSorted(byName).join()}`
     const known = this.#open.get(move.group)
-    // After a change of the leader nobody knows any more who comes.
+    // After a leader change, the cluster no longer reports which nodes are being added, so reuse the size computed earlier.
     const isKnown = move.coming.length === 0 && known?.key === key
     return { key, bytes: isKnown ? known.bytes : bytesToCopy([move], this.#sizes), hasStarted }
   }
@@ -96,7 +96,6 @@ const sumOf = (numbers: Iterable<number>): number => {
 
 const barLength = 20
 
-/** Draws the bar for a terminal. */
 export function formatProgressBar(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, slots = 0, slotsDone = 0 } = progress
   const fraction =
@@ -105,7 +104,7 @@ export function formatProgressBar(progress: MoveProgress): string {
   return `[${'#'.repeat(filled)}${'-'.repeat(barLength - filled)}] ${formatProgress(progress)}${timeLeft(progress)}`
 }
 
-/** Says how far the moves are, in a form that changes only when something has happened. */
+/** Describes the progress of the moves. The text changes only when the moves do, so callers can skip duplicates. */
 export function formatProgress(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, waits, slots = 0, slotsDone = 0 } = progress
   if (moves + slots === 0) return waits === null ? 'no moves in progress' : `blocked: ${waits}`

@@ -1,4 +1,4 @@
-// Watches for a second what each shard does, and suggests slots to move if one does far more than the others.
+// Samples each shard's load for one second, and suggests slot moves if one shard is far busier than the others.
 import { META_GROUP } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { listNodes, type ShardSummary, summariseShards } from '../cluster-status.ts'
@@ -30,7 +30,7 @@ export async function suggestSlots(
   return suggestSlotMove(loads)
 }
 
-/** Counters begin anew with another leader: then nothing is known of the time between. */
+/** Returns 0 after a leader change, because the new leader's counters are not comparable with the old ones. */
 function workBetween(before: ShardSummary | undefined, now: ShardSummary): number {
   if (before === undefined || before.leader !== now.leader || before.term !== now.term) return 0
   const reads = now.hits + now.misses - before.hits - before.misses

@@ -1,4 +1,4 @@
-// Says what a change of shards does to their slots, and shows how many each has and will have.
+// Explains how a shard change affects slots, and shows each shard's current and planned slot count.
 import type { ClusterView } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { type Cell, formatTable } from '../table.ts'
@@ -6,11 +6,11 @@ import { pluralize } from './sizes.ts'
 
 type SlotsView = NonNullable<ClusterView['slots']>
 
-/** Two digits tell enough, also of few slots. */
+/** Keeps two significant digits, so that a small number of slots does not round to 0 %. */
 const percent = (fraction: number): string =>
   `${fraction < 0.1 ? Number((fraction * 100).toPrecision(2)) : Math.round(fraction * 100)} %`
 
-/** Says in sentences what moves, beside the least that could, and what becomes of the shards. */
+/** Describes how many slots will move compared with the minimum possible, and which shards will be created or retired. */
 export function explainSlots({ slots }: Pick<ClusterView, 'slots'>): string[] {
   if (slots === undefined) return []
   const { left, least, shards, spread, waits } = slots
@@ -34,7 +34,7 @@ export function explainSlots({ slots }: Pick<ClusterView, 'slots'>): string[] {
   ]
 }
 
-/** Formats what moves now, and the shards whose slots change. Empty if nothing does. */
+/** Formats the shards whose slot count will change, and the slot moves in progress. Returns an empty string if there are none. */
 export function slotTable({ slots }: Pick<ClusterView, 'slots'>, color: boolean): string {
   if (slots === undefined) return ''
   const rows = slots.shards

@@ -1,9 +1,9 @@
-// What an operator can order where nothing moves by itself, as the nodes run with `--replace-after 0`.
+// Suggests manual moves for clusters in which `--replace-after 0` has disabled automatic moves.
 import type { ClusterView, PlanChange } from '@quorate/client'
 
 type ManualMove = NonNullable<PlanChange['moves']>[number]
 
-/** Returns one move for each shard: the last of its steps, which leads to where the shard shall be. */
+/** Returns only the last step of each shard's moves, which gives the shard's final placement. */
 export const suggestedMoves = ({ possible }: ClusterView): ManualMove[] => [
   ...new Map(possible.map(({ group, nodes }) => [group, { group, nodes }])).values(),
 ]

@@ -1,16 +1,16 @@
-// Looks at a cluster for all who have the page open: one look serves them all, and nobody looks when nobody asks.
+// Polls the cluster for the status page. One poll serves all viewers, and no polling happens while there are no viewers.
 import type { Cache, CallOptions } from '../context.ts'
 import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import type { Sample } from '../top/sample.ts'
 import { type SharedOverview, buildOverview } from './overview.ts'
 
-/** A node that hangs is shown as such after this time. */
+/** A node that does not respond within this time is shown as unreachable. */
 const POLL_TIMEOUT_MS = 2000
-/** The connection to the cluster is closed when nobody has asked for so long. */
+/** The cluster connection is closed after this long without a request from the page. */
 const IDLE_MS = 15_000
-/** For so long nobody is told that the plan cannot be seen, as it is while the meta group elects a leader. */
+/** An unreadable cluster plan is only reported after this long, because it is also unreadable while the meta group elects a leader. */
 const PLAN_GRACE_MS = 10_000
-/** Pages do not ask at the same moment, and one that is a little early must not get the old picture. */
+/** The cached overview expires this much early, so that a browser that polls slightly ahead of time still gets fresh data. */
 const EARLY_MS = 100
 
 export class PageClusterMonitor {
@@ -26,18 +26,18 @@ export class PageClusterMonitor {
     this.#connect = connect
   }
 
-  /** True while somebody has the page open. */
+  /** True while the status page is open in any browser. */
   get hasViewers(): boolean {
     return this.#cache !== null
   }
 
-  /** Does something else for a viewer, with the same connection. */
+  /** Runs another request from the page on the monitor's cluster connection. */
   async withClient<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
     this.#resetIdleTimer()
     return work(await this.#connected(), { timeout: POLL_TIMEOUT_MS, signal: this.#closed.signal })
   }
 
-  /** Resolves with a picture that is a second old at most, or older for a large cluster. Rejects if the cluster cannot be reached. */
+  /** Resolves with an overview that is at most one second old, or older for a large cluster. Rejects if the cluster is unreachable. */
   poll(): Promise<SharedOverview> {
     this.#resetIdleTimer()
     if (this.#last !== null) {
@@ -48,7 +48,7 @@ export class PageClusterMonitor {
     return this.#pendingPoll
   }
 
-  /** Begins the look that a browser is going to ask for, while the browser still loads the page. That question reports a failure. */
+  /** Starts a poll while the browser is still loading the page. Errors are ignored, because the browser's own request will report them. */
   prefetch(): void {
     this.poll().catch(() => undefined)
   }

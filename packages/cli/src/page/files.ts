@@ -1,11 +1,11 @@
-// The files of the page, as a browser loads them. `scripts/package.mjs` makes them.
+// Serves the static files of the status page, which `scripts/package.mjs` builds.
 import { readFile } from 'node:fs/promises'
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { Reply } from '../serve/http-port.ts'
 
-/** The same path from `src` and from what it is compiled to. */
+/** This relative path works from both `src` and the compiled output. */
 const directory = new URL('../../../../dist/page/', import.meta.url)
 
 const types: Readonly<Record<string, string>> = {
@@ -16,7 +16,7 @@ const types: Readonly<Record<string, string>> = {
   'icon.svg': 'image/svg+xml',
 }
 
-/** The page loads from its own server alone, runs no script that stands in its text, and is shown in no frame. */
+/** The content security policy allows only same-origin resources, and forbids inline scripts and framing. */
 const policy = [
   "default-src 'none'",
   "script-src 'self'",
@@ -28,7 +28,10 @@ const policy = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** A browser would keep its connections, and a port has few. Each answer to the page gives its connection back to scrapers and probes. */
+/**
+ * Every response closes its connection. The port accepts only a few connections, and a browser's keep-alive would take them from scrapers
+ * and probes.
+ */
 export const pageHeaders: OutgoingHttpHeaders = {
   connection: 'close',
   'content-security-policy': policy,
@@ -38,10 +41,10 @@ export const pageHeaders: OutgoingHttpHeaders = {
   'x-frame-options': 'DENY',
 }
 
-/** A browser asks for HTML where a person has typed an address; programs do not. */
+/** Detects browser navigation: browsers request HTML when a user opens a URL, but other programs do not. */
 export const wantsPage = ({ accept = '' }: IncomingHttpHeaders): boolean => accept.includes('text/html')
 
-/** Returns the file that a path names; null if there is none. `secret`: with which the page gives orders. */
+/** Returns the static file for a path, or null if there is none. `secret` is embedded in the page to authorize its actions. */
 export async function pageFile(path: string, secret: string | null = null): Promise<Reply | null> {
   const name = path === '/' ? 'index.html' : path.replace(/^\/page\//, '')
   const type = Object.hasOwn(types, name) ? types[name] : undefined
@@ -51,7 +54,7 @@ export async function pageFile(path: string, secret: string | null = null): Prom
   return { status: 200, body, type, headers: { ...pageHeaders, 'content-encoding': 'gzip' } }
 }
 
-/** Files by name, as they are sent: a node compresses each only once, however many people open the page. */
+/** Gzipped files by name, so that each file is compressed only once, however many users open the page. */
 const gzipCache = new Map<string, Buffer>()
 
 async function gzipFile(name: string): Promise<Buffer> {

@@ -1,4 +1,4 @@
-// Answers the page where it asks for keys.
+// Handles the status page's key lookup and search requests.
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import type { Reply } from '../serve/http-port.ts'
@@ -6,10 +6,10 @@ import { pageHeaders } from './files.ts'
 import { inspectKey, searchKeys } from './keys.ts'
 import type { PageClusterMonitor } from './cluster-monitor.ts'
 
-/** The clusters in which a search is under way: a second one at the same time would ask all shards once more. */
+/** The monitors with a search in progress. Only one search runs at a time, because each one queries all shards. */
 const searched = new WeakSet<PageClusterMonitor>()
 
-/** Returns null for a path that does not ask for keys. */
+/** Returns null if `path` is not a key route. */
 export async function handleKeyRequest(
   path: string,
   query: URLSearchParams,

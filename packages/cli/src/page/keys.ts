@@ -1,19 +1,19 @@
-// Looks at keys for the page. A search is bounded in time and in what it brings, and says what it has not looked at.
+// Key lookup and search for the status page. A search is limited in duration and result count, and reports where it stopped.
 import type { FoundKeys, KeyPreview } from '@quorate/page'
 import { limits } from '@quorate/protocol'
 import type { Cache, CacheEntry, CallOptions } from '../context.ts'
 import { formatValue, keyName } from '../output.ts'
 
-/** One more than the page lists, so that it can say that there are more. */
+/** One more than the page displays, to detect whether more keys exist. */
 const KEYS_MAX = 51
-/** A search looks at so many slots at a time, and stops between them when its time is over. */
+/** A search scans this many slots per batch, and checks its time limit between batches. */
 const SLOT_BATCH_SIZE = 4096
 const SEARCH_MS = 1000
-/** Letters of a value in a list, and where one key is looked at: 16 KiB. */
+/** The maximum characters of a value shown in a list. `VALUE_MAX` (16 KiB) applies when viewing a single key. */
 const PREVIEW_MAX = 100
 const VALUE_MAX = 16_384
 
-/** Searches from a slot on for keys that begin with `prefix`. The key that is `prefix` itself comes first, wherever it lies. */
+/** Searches for keys with `prefix`, starting at `slot`. An exact match is listed first, regardless of its slot. */
 export async function searchKeys(
   cache: Cache,
   call: CallOptions,

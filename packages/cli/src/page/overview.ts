@@ -1,4 +1,4 @@
-// Makes the picture that the page shows of what the nodes have told.
+// Builds the status page's cluster overview from the nodes' status reports.
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
@@ -7,15 +7,15 @@ import type { ClusterInfo } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 
 const POLL_INTERVAL_MS = 1000
-/** Each look asks every node, so that the page of a large cluster looks less often. */
+/** Each poll queries every node, so the interval grows with the size of the cluster. */
 const POLL_INTERVAL_MS_PER_NODE = 10
 
-/** What is the same for all who look. */
+/** The fields of the overview that are the same for all viewers. */
 export type SharedOverview = Omit<ClusterOverview, 'showsKeys' | 'servedBy' | 'demo'>
 
 /**
- * `before` is what an earlier picture was made of; null for the first one, which has no rates. `reportsMissingPlan`: whether it is a finding that the
- * plan cannot be seen.
+ * `before` is the sample of the previous overview, or null for the first overview, which then has no rates. `reportsMissingPlan` controls
+ * whether an unreadable cluster plan is listed as a finding.
  */
 export function buildOverview(
   info: ClusterInfo,
@@ -23,7 +23,8 @@ export function buildOverview(
   now: Sample,
   reportsMissingPlan: boolean,
 ): SharedOverview {
-  // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
+  // The plan is always unreadable while the meta group has no leader. Another finding reports that outage, so advice about the plan would
+  // only mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   const found = runChecks(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
@@ -38,7 +39,7 @@ export function buildOverview(
     nodes: info.nodes.map((node) => {
       if (node.state === 'unreachable') return unreachableNode(node.id)
       const earlier = before?.nodes.find(({ id }) => id === node.id)
-      // The counters of a node begin at 0 when it starts, so only two looks at the same life are compared.
+      // A node's counters reset when it restarts, so only compare samples from the same run.
       const isSameRun = earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
       return {
         ...nodeOverview(node, rates.get(node.id)),
@@ -49,14 +50,14 @@ export function buildOverview(
   }
 }
 
-/** Returns null if there was no request. */
+/** Returns the mean request latency between two samples, or null if there were no requests. */
 function requestMs(before: NodeStatus, now: NodeStatus): number | null {
   const [from, to] = [requestsOf(before), requestsOf(now)]
   const count = to.count - from.count
   return count <= 0 ? null : (to.sumMs - from.sumMs) / count
 }
 
-/** Returns null for a node of an older version. */
+/** Returns null for older nodes, which do not report `busyMs`. */
 const busyFraction = (
   { busyMs: from }: NodeStatus,
   { busyMs: to }: NodeStatus,
@@ -89,7 +90,7 @@ function nodeOverview(
   }
 }
 
-/** What the page shows while no node answers. */
+/** Returns the overview to show while no node is reachable. */
 export function unreachableOverview(names: readonly string[], reason: string): SharedOverview {
   const finding: FindingOverview = {
     level: 'wrong',

@@ -1,5 +1,5 @@
-// The token with which whoever may read a node's data directory administers the cluster through that node. Without it nobody could create
-// the first token, or one after all were lost.
+// A token file that lets anyone who can read a node's data directory administer the cluster through that node. It is needed to create the
+// first token, or a new one after all others have been lost.
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -9,10 +9,13 @@ import type { NodeEvent } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 
 export const ADMIN_TOKEN_FILE = 'admin-token'
-/** A shorter one was cut off, or typed by somebody. */
+/** A shorter secret is replaced, because it must have been truncated or typed by hand. */
 const SECRET_LENGTH_MIN = 32
 
-/** Whoever could read the file could read all entries beside it, too. Deleted while the node is stopped, it is made anew. */
+/**
+ * The token is stored in the data directory, because anyone who can read it there can also read all entries. If the file is deleted while
+ * the node is stopped, a new token is generated.
+ */
 export class AdminToken {
   readonly secret: string
   readonly #file: string
@@ -27,7 +30,9 @@ export class AdminToken {
     this.secret = this.#isNew ? randomBytes(32).toString('base64url') : known
   }
 
-  /** Called once the directory is this node's own: another process may run there, and people use its token. */
+  /**
+   * Call this only once this node owns the data directory. Until then another process may be running there, and its token may be in use.
+   */
   write(): void {
     if (!this.#isNew) return
     try {

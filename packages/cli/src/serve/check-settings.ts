@@ -1,15 +1,15 @@
-// Checks the settings of `quorate serve` against each other, before anything is opened.
+// Checks that the settings of `quorate serve` are consistent, before any file or port is opened.
 import { isLoopback } from '@quorate/transport'
 import { type EffectiveConfig, checkMutuallyExclusive } from '../config/effective.ts'
 import { UsageError } from '../exit-code.ts'
 import type { ServeFlags } from './options.ts'
 import { checkTlsSettings } from './tls-options.ts'
 
-/** @throws UsageError for settings that contradict each other, and for addresses that others may reach without consent. */
+/** @throws UsageError if settings conflict, or if an unprotected address is exposed to the network without the user's consent. */
 export function checkServeSettings(effective: EffectiveConfig): void {
   checkMutuallyExclusive(effective, 'bootstrap', 'join')
   checkTlsSettings(effective)
-  // The parser of each setting has made its value of this type; some settings are missing.
+  // The cast is safe because each setting's parser produces the matching type. Some settings may be unset.
   const { id, bootstrap, listen, peerListen, advertise, peerAdvertise, http, redis, ...access } =
     effective.values as Partial<ServeFlags>
   const { redisCluster, insecureNetwork, tlsCert, tlsOptional, tokens } = access
@@ -33,8 +33,8 @@ export function checkServeSettings(effective: EffectiveConfig): void {
 }
 
 /**
- * Refuses addresses that other machines may reach, unless `isAllowed`: the node asks everybody for a token over TLS, or the user consents.
- * Addresses are keyed by flag: `--listen`.
+ * Rejects non-loopback addresses unless `isAllowed`, which means that the node requires both TLS and tokens, or that the user has opted in.
+ * `addresses` is keyed by flag, such as `--listen`.
  * @throws UsageError
  */
 function rejectExposedAddresses(
@@ -50,7 +50,7 @@ function rejectExposedAddresses(
       )
 }
 
-/** @throws UsageError if two addresses are the same; port 0 is a different port each time. */
+/** @throws UsageError if two addresses are the same. Port 0 is exempt, because the OS assigns a different port each time. */
 function rejectDuplicateAddresses(addresses: Readonly<Record<string, string | undefined>>): void {
   const seen = new Map<string, string>()
   for (const [flag, address] of Object.entries(addresses)) {

@@ -1,26 +1,25 @@
-// Guards against DNS rebinding: the owner of a web page lets the page's own name point at this port. The browser then takes the
-// port for the page's server and shows the page its answers. It still sends the page's name in `Host`, so the guard refuses
-// unknown names.
+// Guards against DNS rebinding, in which a malicious site points its own host name at this port so that the browser lets the site read the
+// responses. The browser still sends the site's name in `Host`, so the guard rejects unknown names.
 import { isIP } from 'node:net'
 import { onceForEach, sanitizeName } from '@quorate/transport'
 import { InvalidArgumentError } from 'commander'
 
 /**
- * Names that the owner of a web page cannot have. `.internal` is kept for private networks: clouds name their machines below it,
- * and containers their host.
+ * Names that a malicious site cannot own. `.internal` is reserved for private networks: cloud providers use it for their machines, and
+ * container runtimes for the host.
  */
 const ALWAYS_ALLOWED = ['localhost', '.internal']
 const WILDCARD = '*'
 
-/** Returns the host as a browser writes it, without the port: `127.1` is `127.0.0.1`. Null if the text is no host. */
+/** Normalizes a host as a browser would and drops the port, so `127.1` becomes `127.0.0.1`. Returns null if the text is not a host. */
 function hostOf(authority: string): string | null {
   const host = /^([^\s/\\?#@]+?)\.?(?::\d+)?$/.exec(authority)?.[1]
   if (host === undefined) return null
-  // No browser asks for `db.5`, but other programs do.
+  // Accept names that are invalid in a URL, such as `db.5`. Browsers never send them, but other programs do.
   return URL.canParse(`http://${host}`) ? new URL(`http://${host}`).hostname : host.toLowerCase()
 }
 
-/** Parses `cache1.example.com`, `.example.com` for every name below it, or `*` for every name; drops a port. */
+/** Parses a name such as `cache1.example.com`, `.example.com` for all its subdomains, or `*` for any name. A port is ignored. */
 function parseHostName(text: string): string {
   if (text === WILDCARD) return text
   const name = hostOf(text.replace(/^\*\./, '.'))
@@ -34,20 +33,20 @@ function parseHostName(text: string): string {
 export const parseHostNames = (text: string): string[] =>
   text.split(',').map((name) => parseHostName(name.trim()))
 
-/** Refuses requests for names that this node does not have. `refused` is called once for each name. */
+/** Rejects requests whose `Host` is not one of this node's names. `refused` is called once per rejected name. */
 export class HostGuard {
   readonly #names: ReadonlySet<string>
   readonly #refused: (host: string) => void
 
-  /** `own` are addresses or names of this node, `allowed` is the result of `parseHostNames`. */
+  /** `own` lists this node's addresses and names. `allowed` is the result of `parseHostNames`. */
   constructor(own: readonly string[], allowed: readonly string[], refused: (host: string) => void) {
     this.#names = new Set([...ALWAYS_ALLOWED, ...own.map(hostOf).filter((name) => name !== null), ...allowed])
     this.#refused = onceForEach(refused)
   }
 
-  /** Returns the text of an answer with status 403; null if the request may pass. */
+  /** Returns the body of a 403 response, or null if the request is allowed. */
   refusalOf(host: string | undefined): string | null {
-    // Browsers always send a host; old load balancers do not.
+    // Allow a missing `Host` header, because browsers always send one but old load balancers do not.
     if (!host || this.#isAllowed(hostOf(host))) return null
     const shown = sanitizeName(host)
     this.#refused(shown)
@@ -56,7 +55,7 @@ export class HostGuard {
 
   #isAllowed(name: string | null): boolean {
     if (name === null) return false
-    // A page cannot make an address point elsewhere, as it can a name.
+    // IP addresses are always allowed, because only names can be rebound.
     if (isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return true
     const domains = name.split('.').map((_, index, labels) => `.${labels.slice(index + 1).join('.')}`)
     return [name, ...domains, WILDCARD].some((one) => this.#names.has(one))

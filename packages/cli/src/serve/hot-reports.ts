@@ -1,4 +1,4 @@
-// `GET /hot`: the busiest and the largest keys, counted while somebody waits for the answer.
+// `GET /hot`: reports the busiest and the largest keys, sampled while the request is pending.
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { keyName } from '../output.ts'
@@ -7,7 +7,7 @@ import { json, type ReportRequest, type Report, type ReportDeps } from './report
 
 const secondsDefault = 10
 export const secondsMax = 60
-/** Requests that may wait at one time. Each holds a connection, of which probes and scrapers need some, too. */
+/** The maximum number of concurrent requests. Each one holds a connection, and some connections must remain for probes and scrapers. */
 export const waitingMax = 16
 
 export class HotReports {
@@ -43,10 +43,10 @@ const withPrefix = <T extends { readonly prefix: Uint8Array }>(one: T) => ({
   prefix: keyName(one.prefix),
 })
 
-/** `T` with text in the place of bytes. */
+/** `T` with all byte arrays replaced by strings. */
 type Readable<T> = T extends Uint8Array ? string : { [Field in keyof T]: Readable<T[Field]> }
 
-/** Writes keys as the commands do. */
+/** Converts the report's keys to strings in the same way as the CLI commands. */
 function readable(report: HotReport): Readable<HotReport> {
   const { busiestKeys, busiestPrefixes, largestKeys, largestPrefixes } = report
   return {

@@ -1,4 +1,4 @@
-// A port that answers HTTP: its limits, whom it refuses before it looks at a request, and the headers of all answers.
+// An HTTP listener with its limits, its origin and host checks, and the headers common to all responses.
 import { messageOf, openSockets } from '@quorate/runtime'
 import {
   type NetworkTls,
@@ -14,12 +14,12 @@ import type { HostGuard } from './host-guard.ts'
 const connectionsMax = 64
 const headersTimeoutMs = 5000
 const requestTimeoutMs = 10_000
-/** How often requests that take too long are looked for. */
+/** How often to check for requests that have timed out. */
 const checkMs = 500
 const headerBytesMax = 8192
 
 export interface HttpPort {
-  /** The address as bound: with the real port after port 0. */
+  /** The bound address. If port 0 was requested, it contains the assigned port. */
   readonly address: string
   close(): Promise<void>
 }
@@ -32,16 +32,16 @@ export interface Reply {
 }
 
 export interface HttpPortDeps {
-  /** `host:port`. */
+  /** The address to listen on, as `host:port`. */
   readonly address: string
   readonly pages: OriginGuard
   readonly hosts: HostGuard
-  /** Null for answers that are not encrypted. */
+  /** Null for plain HTTP. */
   readonly tls: NetworkTls | null
   readonly answer: (request: IncomingMessage) => Promise<Reply>
 }
 
-/** Listens. Rejects with the error of the network, `EADDRINUSE` for instance. */
+/** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
 export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
   const { address, pages, hosts, tls } = deps
   const options = {
@@ -56,7 +56,7 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
       const refusal =
         (isSameOrigin(headers) ? null : pages.refusalOf(headers)) ?? hosts.refusalOf(headers.host)
       if (refusal !== null) {
-        // Closes the connection: a browser would keep it for more such requests, and only few are allowed.
+        // Close the connection, because a browser would keep it alive and the port allows only a few.
         response.setHeader('connection', 'close')
         return send(request, response, { status: 403, body: refusal })
       }
@@ -80,8 +80,8 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
 }
 
 /**
- * A browser names the origin of this port's own page when that page loads a module or sends a POST. The scheme may be `https` although
- * the port has no TLS, behind a proxy. `HostGuard` decides under which names the page may be.
+ * Browsers send `Origin` even for this port's own page, when it loads a module or sends a POST request. With a proxy in front, the scheme
+ * may be `https` although the port has no TLS. The host name itself is validated by `HostGuard`.
  */
 const isSameOrigin = ({ origin, host }: IncomingHttpHeaders): boolean =>
   host !== undefined && (origin === `http://${host}` || origin === `https://${host}`)
@@ -96,7 +96,7 @@ async function listen(server: Server, address: string): Promise<string> {
       resolve()
     })
   })
-  // A later error of one connection ends that connection, not the process.
+  // Ignore later errors, so that a failing connection does not crash the process.
   server.on('error', () => undefined)
   const { port: chosen } = server.address() as AddressInfo
   return `${address.slice(0, address.lastIndexOf(':'))}:${chosen}`
@@ -121,7 +121,7 @@ function send(
     'content-type': type ?? 'text/plain; charset=utf-8',
     'content-length': Buffer.byteLength(body),
     'cache-control': 'no-store',
-    // Without this a page could load the answer as a script, and learn whether there was one.
+    // Without this header, another site could load the response as a script and detect that it exists.
     'x-content-type-options': 'nosniff',
     ...(status === 405 ? { allow: 'GET, HEAD' } : {}),
     ...(status === 401 ? { 'www-authenticate': 'Bearer' } : {}),

@@ -1,12 +1,12 @@
-// A client of the cluster inside of a node, for those who reach the cluster by another port of this node.
+// A cluster client that runs inside a node, on behalf of users of the node's Redis and operator ports.
 import { type Cache, type Codec, connect, QuorateError } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer, createWebSocketNetwork, Credentials } from '@quorate/transport'
 import type { ServeFlags } from './options.ts'
 
 /**
- * Connects to the cluster as a client with this token. Without TLS the token travels as it came to this port, which the operator has
- * allowed. While the cluster changes over to TLS, some nodes speak none yet, and others speak nothing else.
+ * Connects to the cluster as a client with the given token. Without TLS, the token is forwarded unencrypted, just as the operator allowed
+ * it to arrive. `tlsOptional` covers a migration to TLS, during which some nodes do not support TLS yet and others require it.
  */
 export async function connectInternalClient(
   address: string,
@@ -22,6 +22,6 @@ export async function connectInternalClient(
     token: () => token,
     direct: true,
   })
-  // No near cache: these ports promise linearizable reads, which do not depend on clocks.
+  // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
   return connect([address], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
 }

@@ -1,8 +1,8 @@
-// Tells requests from this machine. Without tokens only these are told of keys and clients: more people may reach the port for operators than
-// that for clients.
+// Detects requests from the local machine. If tokens are disabled, only local requests may see keys and clients, because the operator port
+// may be more widely reachable than the client port.
 import type { IncomingMessage } from 'node:http'
 
-/** A proxy that says for whom it asks is no program of this machine. */
+/** A request with forwarding headers came through a proxy, so it is not treated as local. */
 export function isLocalRequest({ socket, headers }: Pick<IncomingMessage, 'socket' | 'headers'>): boolean {
   const isForwarded = headers['x-forwarded-for'] !== undefined || headers.forwarded !== undefined
   return !isForwarded && /^(?:::ffff:)?127\.|^::1$/.test(socket.remoteAddress ?? '')

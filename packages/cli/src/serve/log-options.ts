@@ -1,4 +1,4 @@
-// Formats and levels of a node's log, by the names that flags and files use.
+// The names of the log formats and levels, as used in flags and config files.
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const

@@ -1,4 +1,4 @@
-// The log of a node: one line per event, as JSON or for a person to read.
+// A node's log, with one line per event in JSON or a human-readable format.
 import { isError } from '@quorate/runtime'
 import type { NodeEvent } from '@quorate/node'
 import { pino } from 'pino'
@@ -11,13 +11,13 @@ export interface LogOptions {
   readonly pretty: boolean
   readonly color: boolean
   readonly level: LogLevel
-  /** Writes whole lines at once, so that nothing logged before the process ends is lost. */
+  /** Writes each complete line immediately, so that no output is lost when the process exits. */
   readonly write: (line: string) => void
 }
 
 export async function createLog(options: LogOptions): Promise<(event: NodeEvent) => void> {
   const { node, pretty, color, level } = options
-  // Escapes control characters, because peers and clients decide some of what is logged.
+  // Escape control characters, because some logged text comes from peers and clients.
   const write = (line: string): void => options.write(escapeJson(line))
   const logger = pino(
     {
@@ -31,7 +31,7 @@ export async function createLog(options: LogOptions): Promise<(event: NodeEvent)
   return ({ code, ...fields }) => logger[levelOf(code)]({ code, ...serializableFields(fields) })
 }
 
-/** Formats lines for people; its library is loaded only here. */
+/** Returns a writer for human-readable lines. `pino-pretty` is imported lazily, because only this format needs it. */
 async function prettyWriter(
   colorize: boolean,
   write: (line: string) => void,
@@ -50,7 +50,10 @@ async function prettyWriter(
   }
 }
 
-/** Turns facts into what JSON can show: the fields of an Error are not enumerable, which would give `{}`, and JSON has no bigint. */
+/**
+ * Converts errors and bigints to strings. An Error would serialize as `{}` because its fields are not enumerable, and JSON does not support
+ * bigint.
+ */
 export function serializableFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [

@@ -1,4 +1,4 @@
-// The text of `/metrics`. Every measure is read when somebody asks; nothing is kept up to date for it.
+// Renders `/metrics`. All values are read at scrape time, so nothing is updated between scrapes.
 import type { NodeMeasures, QuorateNode } from '@quorate/node'
 import { buildVersion } from '@quorate/runtime'
 import { durationBoundsMs, type Durations } from '@quorate/storage'
@@ -7,14 +7,14 @@ import { type MetricDefinition, metricDefinitions } from './node-metrics.ts'
 
 export interface Metrics {
   readonly contentType: string
-  /** Renders the text. Requests that arrive meanwhile share the answer. */
+  /** Renders the metrics. Concurrent requests get the same result. */
   render(): Promise<string>
 }
 
 type Description = Pick<MetricDefinition, 'name' | 'help' | 'labels'>
 
 interface Histogram extends Description {
-  /** Upper bounds of the buckets, all of them among `durationBoundsMs`. */
+  /** The upper bounds of the buckets, which must be a subset of `durationBoundsMs`. */
   readonly boundsMs: readonly number[]
   readonly read: (measures: NodeMeasures) => readonly {
     readonly labels: Readonly<Record<string, string>>
@@ -34,7 +34,8 @@ const histograms: readonly Histogram[] = [
     name: 'quorate_client_request_seconds',
     help: 'Time from the arrival of a request to its reply, excluding refused requests',
     labels: ['kind'],
-    // Each bucket is a series of its own for each kind and node. The last two are the default timeout and the longest.
+    // Use few buckets, because each one is a separate time series per kind and node. The last two bounds are the default and maximum
+    // timeouts.
     boundsMs: [0.5, 1, 2.5, 5, 10, 50, 250, 1000, 5000, 60_000],
     read: ({ clients }) =>
       Object.entries(clients.durations).map(([kind, durations]) => ({ labels: { kind }, durations })),
@@ -56,7 +57,7 @@ const buildInfo: Description = {
   labels: ['version', 'nodejs'],
 }
 
-/** Every metric that a node serves, besides those that prom-client has for each process. */
+/** All metrics that a node exposes, apart from prom-client's default process metrics. */
 export const metricDescriptions: readonly (Description & { readonly type: string })[] = [
   { ...ready, type: 'gauge' },
   { ...buildInfo, type: 'gauge' },
@@ -68,7 +69,7 @@ export function createMetrics(node: Pick<QuorateNode, 'measures' | 'readiness'>,
   const registry = new Registry()
   registry.setDefaultLabels({ node: name })
   collectDefaultMetrics({ register: registry, prefix: 'quorate_' })
-  // One reading for all metrics of an answer; null between two answers.
+  // A snapshot shared by all metrics of one scrape. It is null between scrapes.
   let measures: NodeMeasures | null = null
   const current = (): NodeMeasures | null => measures
   for (const definition of metricDefinitions) register(registry, definition, current)
@@ -103,7 +104,7 @@ function register(
     const measures = current()
     return measures === null ? [] : read(measures)
   }
-  // Both kinds are reset first: a shard that has left this node, or changed its role, would stay as it was.
+  // Reset before collecting. Otherwise a shard that has moved away or changed its role would keep a stale series.
   const metric =
     type === 'gauge'
       ? new Gauge({
@@ -141,7 +142,7 @@ function buildGauge(): Gauge {
   return gauge
 }
 
-/** Makes a histogram of the classes into which the node counts by itself; the library's own would need every duration. */
+/** Builds a histogram from the node's own bucket totals, because prom-client's histogram would have to observe every duration. */
 function histogramMetric(histogram: Histogram, current: () => NodeMeasures | null): Metric {
   const { name, help } = histogram
   const metric = {

@@ -1,11 +1,11 @@
-// Chooses the exit code of a node, which tells its supervisor to start it again, or to leave it down until somebody has looked.
+// Chooses a node's exit code, which indicates to the service manager whether to restart the node or to wait for an operator.
 import { isError } from '@quorate/runtime'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 
-/** Errors with which every start would end the same way. */
+/** Errors that would recur on every restart. */
 const permanentErrors = new Set(['WRONG_IDS', 'NEWER_FORMAT', 'DAMAGED', 'LOG_ENDED', 'RESTORED', 'REMOVED'])
 
-/** Errors of a machine that had too little of something, which may be over at the next start. */
+/** Resource exhaustion errors, which may have cleared by the next start. */
 const transientErrors = new Set(['NO_SPACE', 'ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM'])
 
 export function exitCodeForFailedStart(error: unknown): ExitCode {
@@ -13,8 +13,8 @@ export function exitCodeForFailedStart(error: unknown): ExitCode {
 }
 
 /**
- * Returns the exit code of a node that halted. It could not keep a promise, so somebody has to look at its data first, unless the
- * machine only ran short of something.
+ * Returns the exit code for a halted node. The node could not keep its guarantees, so an operator must inspect its data before a restart,
+ * unless the cause was resource exhaustion.
  */
 export function exitCodeForHalt(error: unknown): ExitCode {
   for (let cause = error; isError(cause); { cause } = cause)

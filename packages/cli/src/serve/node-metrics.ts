@@ -1,4 +1,4 @@
-// The metrics of a node, each with its place in the node's measures. `npm run fix` lists them in docs/operations/metrics.md.
+// Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/operations/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 
@@ -43,7 +43,7 @@ const perShard = (
     shards.map((shard) => ({ labels: { shard: shardLabel(shard.group) }, value: value(shard) })),
 })
 
-/** Defines a counter with one sample per token whose clients were held back. */
+/** Defines a counter with one sample for each token whose clients were throttled. */
 const perThrottledToken = (
   name: string,
   help: string,
@@ -289,7 +289,10 @@ const nearDefinitions: readonly MetricDefinition[] = [
   },
 ]
 
-/** `group` and `role` are labels. Every other field needs a metric, so a new counter does not compile without one. */
+/**
+ * The type requires a metric for every field of `ShardMeasures` except the labels `group` and `role`, so a new field without a metric does
+ * not compile.
+ */
 const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag', MetricDefinition> = {
   state: perShard(
     'gauge',

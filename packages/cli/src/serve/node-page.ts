@@ -1,4 +1,4 @@
-// The page that a node serves at its port for operators. Whoever looks sees the cluster with the rights of his own token.
+// The status page that a node serves on its operator port. Each viewer sees the cluster with the rights of their own token.
 import type { IncomingMessage } from 'node:http'
 import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
@@ -10,7 +10,9 @@ import { PageClusterMonitor } from '../page/cluster-monitor.ts'
 import { isLocalRequest } from './local-request.ts'
 import type { Reply } from './http-port.ts'
 
-/** Those who look with the same token share a connection to the cluster. More tokens than this are asked to wait. */
+/**
+ * The maximum number of distinct tokens in use at once, each with its own cluster connection. Viewers with further tokens must retry later.
+ */
 const TOKENS_MAX = 8
 
 const apiPaths: ReadonlySet<string> = new Set(['/page/picture', '/page/keys', '/page/key'])
@@ -31,7 +33,7 @@ export class NodePage {
     this.#connect = connect
   }
 
-  /** Returns null for paths that are not of the page, and for programs that ask for `/`. */
+  /** Returns null for paths that do not belong to the status page, and for non-browser requests to `/`. */
   async answer(request: IncomingMessage): Promise<Reply | null> {
     const { headers } = request
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)

@@ -1,5 +1,5 @@
-// The port for operators: whether the node lives and is ready, its metrics, and a page that shows the cluster. It only reads;
-// nothing that a client says is kept.
+// The operator port, which serves liveness and readiness checks, metrics and the cluster status page. It is read-only and stores nothing
+// from requests.
 import type { IncomingMessage } from 'node:http'
 import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
 import { bearerOf, type NetworkTls, OriginGuard } from '@quorate/transport'
@@ -20,25 +20,25 @@ import {
 } from './reports.ts'
 
 export interface OperatorHttpDeps {
-  /** `host:port`. */
+  /** The address to listen on, as `host:port`. */
   readonly address: string
   readonly name: string
   readonly node: ReportDeps['node'] & Pick<QuorateNode, 'measures' | 'readiness' | 'halted'>
-  /** Names and addresses under which this node is known, besides `address`. */
+  /** This node's other names and addresses, in addition to `address`. */
   readonly ownNames: readonly string[]
-  /** Further names, as `parseHostNames` gives them. */
+  /** Additional allowed host names, as returned by `parseHostNames`. */
   readonly allowHosts: readonly string[]
   readonly allowOrigins: readonly string[]
-  /** Null for answers that are not encrypted. */
+  /** Null for plain HTTP. */
   readonly tls: NetworkTls | null
   readonly log: (event: NodeEvent) => void
   readonly events: ReportDeps['events']
   readonly redisClients: ReportDeps['redisClients']
-  /** Connects to the cluster with the token of somebody who looks at the page. */
+  /** Connects to the cluster with the token of a status page viewer. */
   readonly connect: (token: string | null) => Promise<Cache>
 }
 
-/** Listens. Rejects with the error of the network, `EADDRINUSE` for instance. */
+/** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
 export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort> {
   const { address, name, node, log, tls } = deps
   const metrics = createMetrics(node, name)
@@ -83,7 +83,8 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
     case '/readyz':
       return readiness(node.readiness(), query.has('verbose'))
     case '/metrics':
-      // Names of nodes and sizes of shards are for those who are let in. The other answers are for probes, which have no token.
+      // Metrics require authorization, because they reveal node names and shard sizes. The health checks above are open, because probes
+      // have no token.
       if (!node.admits(token)) return unauthorizedReply
       return { status: 200, body: await metrics.render(), type: metrics.contentType }
     default:
@@ -96,7 +97,10 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
   }
 }
 
-/** Answers the page with the same reports as others, in an array: that of `quorate dev` gets those of all nodes. */
+/**
+ * Serves a regular report to the status page, wrapped in an array. The page expects an array because under `quorate dev` it receives the
+ * reports of all nodes.
+ */
 async function reportOfPage(path: string, request: ReportRequest, deps: ReportDeps): Promise<Reply | null> {
   if (path !== '/page/events' && path !== '/page/hot') return null
   const report = await handleReport(path.slice('/page'.length), request, deps)
@@ -115,7 +119,7 @@ const fallbackReply = (path: string): Reply =>
         body: `not found; available paths: /healthz, /readyz?verbose, /metrics, ${reportPaths.join(', ')}\n`,
       }
 
-/** Answers with one line per check if asked for, and the verdict last. */
+/** Builds the `/readyz` response: one line per check if `verbose` is set, followed by the verdict. */
 export function readiness(checks: readonly ReadinessCheck[], verbose: boolean): Reply {
   const failing = checks.filter(({ ok }) => !ok)
   const lines = checks.map(({ name, ok, detail }) => `[${ok ? '+' : '-'}] ${name}: ${detail}\n`)

@@ -55,7 +55,7 @@ export interface ServeFlags extends TlsFlags, TuningFlags {
 
 export const shardsMax = 1024
 
-/** Settings of a node that tests make small. They have flags of the same name, which `--help` does not show. */
+/** Tuning settings that tests set to small values. Each has a flag of the same name that is hidden from `--help`. */
 export const settingNames = [
   'segmentBytes',
   'retainBytes',
@@ -203,7 +203,7 @@ const nodeSettings: readonly Setting[] = [
   },
 ]
 
-/** The settings for web pages that may connect, and for names by which browsers may ask. */
+/** The settings for the allowed web origins and `Host` names. */
 export const webSettings: readonly Setting[] = [
   {
     path: 'allowOrigin',

@@ -1,4 +1,4 @@
-// Keeps the last events of a node in memory, so that somebody who has no access to its log can ask what has happened.
+// Keeps a node's recent events in memory, so that users without access to its log can query them.
 import type { NodeEvent } from '@quorate/node'
 import type { LoggedEvent } from '@quorate/page'
 import { escapeJson } from '../escape-controls.ts'
@@ -7,16 +7,19 @@ import { serializableFields } from './log.ts'
 import { type LogLevel, logLevels } from './log-options.ts'
 
 const eventsMax = 1000
-/** When a node dies, a large cluster tells of hundreds of new leaders at level debug. They must not push all else out. */
+/**
+ * Debug events have their own limit. When a node of a large cluster dies, hundreds of leader changes are logged at that level, and they
+ * must not evict all other events.
+ */
 const debugEventsMax = 500
-/** Clients and peers decide how long some facts are. */
+/** Fields are truncated to this length, because clients and peers control the size of some of them. */
 const fieldLengthMax = 1000
 
-/** What was asked: events after a moment, in ms since 1970, or after an earlier answer. */
+/** Selects the events after a Unix time in ms, or after the cursor from an earlier response. */
 interface EventsQuery {
   readonly after: number | string
   readonly level: LogLevel
-  /** False for somebody who must not see what others did. */
+  /** Whether to include events that identify a caller. It is false if the requester may not see other users' actions. */
   readonly withCallers: boolean
 }
 
@@ -25,7 +28,7 @@ interface BufferedEvent {
   readonly time: number
   readonly level: LogLevel
   readonly identifiesCaller: boolean
-  /** The line that the log has of it. */
+  /** The event as a JSON log line. */
   readonly json: string
 }
 
@@ -34,12 +37,12 @@ export class RecentEvents {
   readonly #now: () => number
   readonly #buffer: BufferedEvent[] = []
   readonly #startedAt: number
-  /** No event after this moment is missing. */
+  /** The buffer contains every event after this time. */
   #completeSince: number
   #number = 0
   #debug = 0
 
-  /** `now`: ms since 1970. */
+  /** `now` returns the Unix time in ms. */
   constructor(node: string, now: () => number) {
     this.#node = node
     this.#now = now
@@ -78,21 +81,24 @@ export class RecentEvents {
       node: this.#node,
       /** No event after this time is missing: the start of the process, or later if events were dropped. */
       since: isoTime(this.#completeSince),
-      /** Pass it as the parameter `since` to get only newer events, and none twice. */
+      /** Pass this as the `since` parameter to get only newer events, without duplicates. */
       next: this.#cursor,
-      /** The oldest first. */
+      /** Oldest first. */
       events: [] as LoggedEvent[],
     })
-    // The events are JSON already, and go between the last brackets.
+    // The events are already serialized, so splice them into the empty `events` array.
     return `${empty.slice(0, -2)}${events.map(({ json }) => json).join(',')}]}`
   }
 
-  /** Names this process and its newest event. Clocks may be set back, and many events share a millisecond. */
+  /**
+   * Identifies this process and its newest event. A timestamp would not work, because clocks can go backwards and many events can occur in
+   * one millisecond.
+   */
   get #cursor(): string {
     return `${this.#startedAt}-${this.#number}`
   }
 
-  /** A mark of an earlier process says nothing of this one, all of whose events are new. */
+  /** If the cursor is from before a restart, all events of the current process are new. */
   #isAfter(cursor: string): (one: BufferedEvent) => boolean {
     const [startedAt, number] = cursor.split('-').map(Number)
     return startedAt === this.#startedAt ? (one) => one.number > (number ?? 0) : () => true
@@ -118,7 +124,7 @@ function truncateFields(fields: Readonly<Record<string, unknown>>): Record<strin
   )
 }
 
-/** Returns null for what JSON cannot hold. An event must never make the node fail that tells it. */
+/** Returns null if the value cannot be serialized, because logging an event must never crash the node. */
 function jsonOf(value: unknown): string | null {
   try {
     return JSON.stringify(value) ?? ''

@@ -1,4 +1,4 @@
-// The port for Redis clients. It speaks TLS where all other ports do.
+// The port for Redis clients. It uses TLS whenever the node's other ports do.
 import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
@@ -14,9 +14,9 @@ import { connectInternalClient } from './internal-client.ts'
 import type { ServeFlags } from './options.ts'
 
 export interface RedisPortDeps {
-  /** `host:port`. */
+  /** The address to listen on, as `host:port`. */
   readonly address: string
-  /** True for the port of --redis-cluster. */
+  /** True if this is the --redis-cluster port. */
   readonly isCluster?: boolean
   readonly flags: Pick<
     ServeFlags,
@@ -28,7 +28,7 @@ export interface RedisPortDeps {
 
 type AddressResolver = RedisServerOptions['endpointOf']
 
-/** Connections at one time, as Redis has it. The limit of open files may have room for less. */
+/** The maximum number of concurrent connections, the same as in Redis. The open file limit may reduce it. */
 const CONNECTIONS_MAX = 10_000
 
 export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
@@ -36,7 +36,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   const { clientAddress } = node
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
   const advertised = new Map(redisAdvertise.map((one) => [one.name, parseHostPort(one.address)]))
-  /** The ports of one node are as far apart as those of any other. */
+  /** Derives another node's Redis address by assuming that all nodes have the same offset between client port and Redis port. */
   const atSamePortOffset = (own: string): AddressResolver => {
     const distance = parseHostPort(own).port - parseHostPort(clientAddress).port
     return (other) => {
@@ -44,7 +44,8 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
       return { host, port: port + distance }
     }
   }
-  // Other nodes may not have the port of --redis-cluster yet, so clients are led there only if --redis-advertise tells its addresses.
+  // Other nodes may not have a --redis-cluster port yet, so clients are only directed to that port if --redis-advertise lists its
+  // addresses.
   const toPort = atSamePortOffset(address)
   const addressOfNode: AddressResolver = (other) => advertised.get(other.name) ?? toPort(other)
   const { tlsCert: cert, tlsKey: key, tlsOptional: isOptional = false } = flags
@@ -88,7 +89,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   })
 }
 
-/** Estimates the numbers of the cluster from the shards of this node, as all shards are of about the same size. */
+/** Extrapolates cluster-wide statistics from this node's shards, because all shards are roughly the same size. */
 function estimateClusterStats(measures: NodeMeasures | null): KeyspaceStats {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
   const sum = (name: 'keys' | 'bytes' | 'slots' | 'hits' | 'misses' | 'evictions' | 'expiries'): number =>
@@ -105,14 +106,14 @@ function estimateClusterStats(measures: NodeMeasures | null): KeyspaceStats {
   }
 }
 
-/** A node that was silent for so long answers no client either: the others have its shards by then. */
+/** A peer that has been silent for this long is considered unavailable to clients too. Other nodes have taken over its shards by then. */
 const PEER_DOWN_MS = 1_000
-/** The silence of the peers is looked up again after this time: otherwise each answer would look through all shards. */
+/** How long the set of silent peers is cached. Without the cache, every reply would iterate over all shards. */
 const REFRESH_INTERVAL_MS = 100
 
-/** Returns a function that tells by a node's name whether this node has not heard it lately. */
+/** Returns a function that checks whether the named peer has recently been silent. */
 function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
-  /** The first moment at which this node could hear anybody. */
+  /** When peers first became known. A peer that has never made contact is considered silent since this time. */
   let startedAt = Infinity
   let refreshedAt = -Infinity
   let silent = new Set<string>()
@@ -123,7 +124,7 @@ function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string
       const peers = node.measures()?.peers ?? []
       if (peers.length > 0) startedAt = Math.min(startedAt, now)
       const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < PEER_DOWN_MS
-      // A node that came back with an empty directory is there twice for a while.
+      // A node that rejoined with an empty data directory is listed twice for a while, so its name is up if either entry is active.
       const present = new Set(peers.filter(({ heardMsAgo }) => isActive(heardMsAgo)).map((peer) => peer.name))
       silent = new Set(peers.map((peer) => peer.name).filter((one) => !present.has(one)))
     }

@@ -1,4 +1,4 @@
-// The answers in JSON of the port for operators. docs/operations/monitoring.md lists them; fields are only ever added.
+// The JSON reports of the operator port. They are listed in docs/operations/monitoring.md and fields may only be added.
 import type { QuorateNode } from '@quorate/node'
 import type { RedisServer } from '@quorate/redis'
 import { escapeJson } from '../escape-controls.ts'
@@ -9,21 +9,20 @@ export interface ReportDeps {
   readonly name: string
   readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'tokenName'>
   readonly events: Pick<RecentEvents, 'answer'>
-  /** Returns the clients of the ports for Redis clients. */
+  /** Returns the clients connected to the Redis ports. */
   readonly redisClients: () => readonly RedisClient[]
   readonly hot: { answer(request: ReportRequest, deps: ReportDeps): Promise<Report> }
 }
 
 type RedisClient = ReturnType<RedisServer['clients']>[number]
 
-/** Clients that one answer names. A node may have twenty thousand. */
+/** The maximum number of clients listed in one response. A node may have twenty thousand. */
 const clientsMax = 1000
 
-/** What somebody asked for, and the token that he has. */
 export interface ReportRequest {
   readonly query: URLSearchParams
   readonly token: string | undefined
-  /** It comes from this machine. */
+  /** Whether the request came from the local machine. */
   readonly isLocal: boolean
 }
 
@@ -43,7 +42,7 @@ const handlers: Readonly<Record<string, ReportHandler>> = {
 
 export const reportPaths: readonly string[] = Object.keys(handlers)
 
-/** Returns null for a path that is no report. */
+/** Returns null if `path` is not a report. */
 export function handleReport(
   path: string,
   request: ReportRequest,
@@ -55,7 +54,7 @@ export function handleReport(
   return localOnlyPaths.has(path) && !maySeeDetails(request, deps) ? localOnlyReply : handler(request, deps)
 }
 
-/** Where nobody needs a token, keys and addresses of clients are for programs of this machine. */
+/** These reports expose keys and client addresses, so they are restricted to local requests if tokens are disabled. */
 const localOnlyPaths: ReadonlySet<string> = new Set(['/clients', '/hot'])
 
 const maySeeDetails = ({ isLocal }: ReportRequest, { node }: ReportDeps): boolean =>
@@ -114,7 +113,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
     escapeJson(
       JSON.stringify({
         node: name,
-        /** Number of all connected clients. */
+        /** Total number of connected clients. */
         connections: clients.length,
         /** Up to 1,000 clients, those with the most requests first. */
         clients: shown,
@@ -123,7 +122,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
   )
 }
 
-/** Returns a time in ms since 1970, or the `next` of an earlier answer as it is; null for anything else. */
+/** Parses a timestamp into Unix ms, or returns the `next` cursor of an earlier response unchanged. Returns null for anything else. */
 function parseSince(text: string): number | string | null {
   if (text === '') return 0
   if (/^\d+-\d+$/.test(text) && text.length > '2026-12'.length) return text

@@ -1,4 +1,4 @@
-// Runs one node until it is told to stop or halts by itself.
+// Runs one node until a stop is requested or the node halts.
 import { isError } from '@quorate/runtime'
 import type { NodeEvent, QuorateNode } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
@@ -6,36 +6,42 @@ import { type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { exitCodeForFailedStart, exitCodeForHalt } from './node-exit-code.ts'
 
-/** What a node needs of its process; tests pass in their own. */
+/** The process facilities that a node depends on. Tests supply their own implementation. */
 export interface Process {
   readonly log: (event: NodeEvent) => void
-  /** Called when the node has started: from now on its data directory is its own. */
+  /** Called once the node has started and owns its data directory. */
   readonly started?: () => void
-  /** Prints one line for a person. */
+  /** Prints a human-readable error line. */
   readonly err: (text: string) => void
-  /** Calls back with the reason when the process is asked to stop, at most once; and if it is asked again, to stop at once. */
+  /**
+   * Registers the shutdown callbacks. `stop` is called at most once, with the reason. `hurry` is called on a repeated request, to stop
+   * without waiting.
+   */
   readonly onStop: (stop: (reason: string) => void, hurry: () => void) => void
-  /** How long a stop may wait for copies that take the place of those here. */
+  /** How long a shutdown may wait for other nodes to replace this node's replicas. */
   readonly stopTimeoutMs: number
   /** Resolves after this many milliseconds. */
   readonly delay: (milliseconds: number) => Promise<void>
 }
 
-/** A further port. It is open before the node starts and until it has stopped, so that operators can watch both. */
+/** An additional port. It opens before the node starts and closes after it stops, so that operators can observe start-up and shutdown. */
 export interface Port {
   readonly code: 'http_listening' | 'redis_listening'
-  /** It closes before the node stops, whom it needs for the commands under way. */
+  /** Closes the port before the node stops, because the port needs the node to finish its commands in flight. */
   readonly closesFirst?: true
   readonly open: (node: QuorateNode) => Promise<OpenPort>
 }
 
 interface OpenPort {
   readonly address: string
-  /** May be called again. */
+  /** Safe to call more than once. */
   close(): Promise<void>
 }
 
-/** Handing over, syncing and closing take well under a second on a healthy disk. A sick disk must not hold up a restart for longer. */
+/**
+ * Transferring leadership, syncing and closing take well under a second on a healthy disk. This deadline keeps a failing disk from blocking
+ * a restart.
+ */
 export const stopDeadlineMs = 10_000
 
 export async function runNode(
@@ -62,9 +68,9 @@ export async function runNode(
 }
 
 interface Signals {
-  /** Resolves with the reason when the node is to stop. */
+  /** Resolves with the reason when a stop is requested. */
   readonly stopRequested: Promise<string>
-  /** Resolves when it is to stop without waiting for others. */
+  /** Resolves when the node should stop without waiting for its replicas to be replaced. */
   readonly fastStopRequested: Promise<void>
 }
 
@@ -124,7 +130,7 @@ async function runUntilStopped(
     process.delay(stopDeadlineMs).then(() => false),
   ])
   process.log({ code: stopped ? 'stopped' : 'stop_overdue' })
-  // Nothing acknowledged is at risk, as that is on disk. The exit code still says that the node did not stop in order.
+  // Acknowledged writes are safe, because they are on disk. The exit code still reports the unclean shutdown.
   if (!stopped) process.err(`error: the node did not stop within ${stopDeadlineMs} ms\n`)
   return stopped ? exitCodes.done : exitCodes.failed
 }

@@ -1,4 +1,4 @@
-// Composes a node of real parts and runs it in this process.
+// Builds a node with its real dependencies and runs it in this process.
 import {
   createNode,
   type NodeEvent,
@@ -50,7 +50,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
     peerListen,
     ...(advertise === undefined ? {} : { advertise }),
     ...(peerAdvertise === undefined ? {} : { peerAdvertise }),
-    // Without a list of nodes no cluster is formed: the user may have mounted the wrong directory, and would not expect a new cluster.
+    // Without `--bootstrap`, never form a new cluster. The user may simply have mounted the wrong data directory.
     bootstrap: bootstrap ?? [],
     join: join ?? [],
     ...(flags.labels === undefined ? {} : { labels: flags.labels }),
@@ -85,14 +85,14 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   return runNode(node, own, ports)
 }
 
-/** Writes a flight recording of every replica after `kill -USR2 PID`; the log has their paths. */
+/** Writes a flight recording of every replica on `kill -USR2 PID`. The file paths are logged. */
 function onRecordSignal(node: QuorateNode, log: (event: NodeEvent) => void): void {
   process.on('SIGUSR2', () => {
     node.record().catch((error: unknown) => log({ code: 'flight_recording_failed', reason: String(error) }))
   })
 }
 
-/** Opens the port for operators. The HTTP server and the library for metrics are loaded only here. */
+/** Defines the operator port. The HTTP server and the metrics library are imported only when it opens. */
 const httpOf = (
   address: string,
   flags: ServeFlags,
@@ -118,7 +118,7 @@ const httpOf = (
   },
 })
 
-/** Opens a port for Redis clients, whose commands a client of this node carries out, and adds it to `servers`. */
+/** Defines a Redis port, which is added to `servers` when it opens. Its commands are executed by a client inside this node. */
 const redisOf = (
   address: string,
   isCluster: boolean,
@@ -136,7 +136,7 @@ const redisOf = (
   },
 })
 
-/** Creates the node. Settings that contradict each other were typed, so they are a mistake of usage. */
+/** Creates the node. Conflicting settings come from user input, so they are reported as a usage error. */
 function checkedNode(options: NodeOptions): QuorateNode {
   try {
     return createNode(options)
@@ -159,18 +159,18 @@ function processOf(context: CliContext, flags: ServeFlags, log: (event: NodeEven
     log,
     err: context.err,
     delay: (milliseconds) => sleep(milliseconds, undefined, { ref: false }),
-    // The other nodes of `quorate dev` stop as well.
+    // Under `quorate dev`, do not wait for replacement replicas, because the other nodes are stopping too.
     stopTimeoutMs: flags.stopOnStdinEnd ? 0 : flags.stopTimeout,
     onStop: (stop, fastStop) => {
       onStopSignals({
         stop,
         fastStop,
         force: () => process.exit(exitCodes.interrupted),
-        // SIGHUP does not ask for an end: it tells services to read their settings again, and `nohup` protects from it.
+        // Do not stop on SIGHUP. By convention it makes a service reload its settings, and `nohup` users expect it to be ignored.
         onHangup: () => log({ code: 'hangup_ignored' }),
       })
       if (!flags.stopOnStdinEnd) return
-      // `quorate dev` holds the other end of the pipe, which closes however that process dies.
+      // `quorate dev` holds the other end of the pipe, so stdin ends when that process dies for any reason.
       const parentEnded = () => stop('parent ended')
       process.stdin.on('end', parentEnded).on('error', parentEnded).resume()
     },

@@ -1,4 +1,4 @@
-// The settings of `quorate serve` for TLS, and what a node makes of them.
+// The TLS settings of `quorate serve`, and their conversion to node options.
 import type { NodeTls } from '@quorate/node'
 import { Credentials, type NetworkTls } from '@quorate/transport'
 import { parseDirectory } from '../arguments.ts'
@@ -49,7 +49,7 @@ export const tlsSettings: readonly Setting[] = [
   },
 ]
 
-/** @throws UsageError for a certificate without its key or its authority, and for files that would not be used. */
+/** @throws UsageError if a certificate is given without its key or CA, or if a given file would not be used. */
 export function checkTlsSettings(effective: EffectiveConfig): void {
   const given = new Map(
     effective.all.flatMap(({ setting, value, source }) =>
@@ -61,7 +61,7 @@ export function checkTlsSettings(effective: EffectiveConfig): void {
   checkAllOrNone(effective, ['tls.cert', 'tls.key'])
   if (given.has('tls.optional')) checkAllOrNone(effective, ['tls.optional', 'tls.cert'])
   if (hasPeers) checkAllOrNone(effective, ['tls.cert', 'tls.peerCert'])
-  // Clients have the same variable. Whoever has exported it for them may start a node without TLS.
+  // Clients use QUORATE_TLS_CA too, so a user who has exported it must still be able to start a node without TLS.
   else if (given.has('tls.cert') || given.get('tls.ca') !== 'environment QUORATE_TLS_CA')
     checkAllOrNone(effective, ['tls.cert', 'tls.ca'])
 }
@@ -76,7 +76,7 @@ export function tlsOf(flags: TlsFlags): NodeTls | null {
   return { cert, key, ...(ca === undefined ? {} : { ca }), ...peers, optional }
 }
 
-/** Returns the same for the port of operators, who are met as clients are. */
+/** Returns the TLS settings for the operator port, which uses the same certificate as the client port. */
 export function networkTlsOf(flags: TlsFlags): NetworkTls | null {
   const tls = tlsOf(flags)
   if (tls === null) return null

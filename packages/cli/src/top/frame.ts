@@ -1,13 +1,13 @@
-// Draws one picture of `quorate top`.
+// Renders one frame of `quorate top`.
 import { shardName } from '../cluster-tables.ts'
 import { movingSlotsTable } from '../moving-slots.ts'
 import { type Cell, formatTable } from '../table.ts'
 import type { Rates } from './sample.ts'
 
-/** Lines besides nodes and shards: headings, the empty line between, and the line of the prompt. */
+/** Screen lines reserved for the headings, the blank line between the tables and the prompt. */
 const reservedLines = 5
 
-/** Draws all nodes, and as many of the busiest shards as fit into `rows` lines; all shards if `rows` is null. */
+/** Renders all nodes, and as many of the busiest shards as fit in `rows` lines. If `rows` is null, all shards are shown. */
 export function renderFrame({ nodes, shards, slots }: Rates, rows: number | null, color: boolean): string {
   const moving = movingSlotsTable(slots ?? null, color)
   const taken = nodes.length + reservedLines + moving.split('\n').length - 1

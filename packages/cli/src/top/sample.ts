@@ -1,11 +1,11 @@
-// Computes what happened in a cluster between two samples of its status.
+// Computes a cluster's activity rates from two status samples.
 import { type ListedNode, summariseShards } from '../cluster-status.ts'
 import type { MovingSlots } from '../moving-slots.ts'
 
 export interface Sample {
   readonly atMs: number
   readonly nodes: readonly ListedNode[]
-  /** Null or left out while no slot moves. */
+  /** Null or undefined if no slots are moving. */
   readonly moving?: MovingSlots | null
 }
 
@@ -74,7 +74,7 @@ function nodeRates(
   const { id, state, shards } = node
   const leads = shards.filter(({ role }) => role === 'leader').length
   const now = node.state === 'unreachable' ? null : node
-  // The counters of a node begin at 0 when it starts, so only two samples of the same life are compared.
+  // A node's counters reset when it restarts, so only compare samples from the same run.
   const then =
     before === undefined || before.state === 'unreachable' || before.boot !== now?.boot ? null : before
   return {

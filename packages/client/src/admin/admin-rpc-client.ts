@@ -1,4 +1,4 @@
-// Takes an operation of an administrator to a node, and brings back the answer.
+// Sends admin operations to a node and returns the response.
 import { type ClusterView, type ErrorCode, type Operation, QuorateError, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { AdminOptions } from '../api/admin.ts'
@@ -20,7 +20,10 @@ export interface AdminContext {
   readonly timeoutMs: number
 }
 
-/** After these, another node or the same one later may do what is asked. What a node says weighs more than that another one is silent. */
+/**
+ * The errors that can be retried, on another node or later. The highest-priority error is reported, because an explicit refusal is more
+ * informative than a missing response.
+ */
 const retryablePriorities: ReadonlyMap<ErrorCode, number> = new Map([
   ['TIMEOUT', 0],
   ['CANNOT_CONNECT', 1],
@@ -28,7 +31,7 @@ const retryablePriorities: ReadonlyMap<ErrorCode, number> = new Map([
   ['PROTOCOL_VERSION', 1],
   ['WRONG_CLUSTER', 1],
   ['UNKNOWN_COMMAND', 2],
-  // A node may take operations from some addresses only: the same node, or another one, may have another address here.
+  // A node may accept admin operations only on some addresses, so another address of the same or a different node may work.
   ['NOT_ALLOWED', 3],
   ['OVERLOADED', 4],
   ['NO_LEADER', 4],
@@ -41,12 +44,14 @@ const timedOut: Refusal = { code: 'TIMEOUT', outcome: 'not-done', message: 'no n
 
 const neverSent = (): boolean => false
 
-/** What came of an attempt: the view, null after an operation that has none, or why there is no answer. */
+/** The result of one attempt: the cluster view (null if the operation returns none), or the reason for the failure. */
 type AttemptResult = { readonly view: ClusterView | null; readonly address: string } | Refusal
 
 export class AdminRpcClient {
   readonly #context: AdminContext
-  /** Every node was asked, and none takes changes from here: the first one that answers tells as much as the others. */
+  /**
+   * True once all nodes have been tried and none accepts changes from this client. After that, the first read-only view is as good as any.
+   */
   #isReadOnly = false
 
   constructor(context: AdminContext) {
@@ -54,8 +59,10 @@ export class AdminRpcClient {
   }
 
   /**
-   * Carries out an operation. A change goes to a node that has just answered a view, as one that a silent node takes ends as `unknown`; and once
-   * only, as made twice it could undo what somebody else did in between. @throws QuorateError
+   * Executes an operation. A change is only sent to a node that has just returned a view, because sending it to an unresponsive node would
+   * make its outcome `unknown`. It is never resent after an unknown outcome, because a repeat could undo another operator's change in
+   * between.
+   * @throws QuorateError
    */
   async operate(operation: Operation, { timeout, signal }: AdminOptions): Promise<ClusterView | null> {
     const json = encodeOperation(operation)
@@ -77,8 +84,8 @@ export class AdminRpcClient {
   }
 
   /**
-   * Asks for a view, one node after the other, connected ones first. A node that takes changes from here tells more than others. Returns
-   * the failure that says most if none has a view.
+   * Requests a view from each node in turn, starting with the connected ones. It prefers a node that accepts changes from this client,
+   * because that view is more complete. If no node returns a view, returns the most informative failure.
    */
   async #fetchView(scope: DeadlineScope, json: string): Promise<AttemptResult> {
     const { links, topology } = this.#context
@@ -86,7 +93,7 @@ export class AdminRpcClient {
     let readOnlyAnswer: AttemptResult | null = null
     for (const address of new Set([...links.connected, ...topology.allAddresses()])) {
       if (scope.remainingMs <= 0) break
-      // The others are asked only if this one has no view: the first node mostly has.
+      // Query the nodes sequentially, because the first one usually returns a view.
       const answer = await this.#request(scope, address, json, true)
       if (!('view' in answer)) failures.push(answer)
       else if (answer.view?.onlyLooks === undefined || this.#isReadOnly) return answer
@@ -103,7 +110,7 @@ export class AdminRpcClient {
     throw errorOf({ code: 'UNKNOWN_COMMAND', outcome: 'not-done', message })
   }
 
-  /** Asks one node. Returns a failure after which it makes sense to go on, and throws any other. */
+  /** Sends the request to one node. Retryable failures are returned, and all others are thrown. */
   async #request(
     scope: DeadlineScope,
     address: string,
@@ -121,8 +128,8 @@ export class AdminRpcClient {
   }
 
   /**
-   * Resolves with a node's answer. If it does not connect soon, the question has not left, and another node may have it. A view is not waited
-   * for long either; a change that has left waits for its answer until the deadline.
+   * Resolves with a node's response. If the node does not connect quickly, the request is still unsent and can safely go to another node.
+   * View requests also time out early, but a change that has been sent waits for its response until the deadline.
    */
   async #answerOf(scope: DeadlineScope, address: string, json: string, isView: boolean): Promise<NodeAnswer> {
     const { runtime, links, timeoutMs } = this.#context
@@ -160,7 +167,7 @@ function encodeOperation(operation: Operation): string {
   throw argumentInvalid(`the change is too large: the limit is ${limits.operationBytes} bytes as JSON`)
 }
 
-/** Lets a pause end at the deadline, so that the failure of the last round is told. */
+/** Ignores a timeout during the backoff, so that the error from the preceding attempts is reported instead. */
 function ignoreTimeout(error: unknown): void {
   if (!(error instanceof QuorateError) || error.code !== 'TIMEOUT') throw error
 }

@@ -1,4 +1,4 @@
-// Reads a node's answer to an operation of an administrator, and makes errors of refusals.
+// Parses a node's response to an admin operation, and converts refusals to errors.
 import {
   type ClusterView,
   type ErrorCode,
@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import { REPLACED_HINT } from '../calls/failures.ts'
 
-/** Why an operation brought no view. */
+/** The reason why an admin operation failed. */
 export interface Refusal {
   readonly code: ErrorCode
   readonly outcome: Outcome
@@ -17,7 +17,7 @@ export interface Refusal {
   readonly cause?: unknown
 }
 
-/** The codes that refusals have for users: those of other operations where these say the same. */
+/** Maps admin refusal codes to public error codes, reusing the general codes where the meaning is the same. */
 const codes: Readonly<Record<OperationRefusal, ErrorCode>> = {
   BAD_REQUEST: 'ARGUMENT_INVALID',
   UNKNOWN_NODE: 'UNKNOWN_NODE',
@@ -31,7 +31,10 @@ const codes: Readonly<Record<OperationRefusal, ErrorCode>> = {
   UNKNOWN: 'TIMEOUT',
 }
 
-/** The answer comes from another process, maybe a newer one: what has the wrong form proves nothing, so its outcome is `unknown`. */
+/**
+ * Validates the response, because it may come from a newer version. A malformed response proves nothing about the operation, so the outcome
+ * is `unknown`.
+ */
 export function parseAdminAnswer(json: string): { readonly view: ClusterView | null } | Refusal {
   const { ok, view, code, message } = fieldsOf(json)
   if (ok === true && (view === null || isView(view))) return { view }
@@ -52,7 +55,7 @@ export function parseAdminAnswer(json: string): { readonly view: ClusterView | n
   return { code: codes[code as OperationRefusal], outcome, message }
 }
 
-/** Nodes of 02fa112 take a setting that came later for a mistake. */
+/** Nodes of version 0.2.0 reject the newer `maxBytes` setting as a bad request. */
 const isUnsupportedSetting = (message: string): boolean => message === 'there is no setting maxBytes'
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {

@@ -1,4 +1,4 @@
-// `cache.admin`: checks what is asked for, and makes operations of it.
+// Implements `cache.admin`, which validates arguments and turns calls into admin operations.
 import {
   type ClusterView,
   type Copies,
@@ -13,7 +13,7 @@ import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
 
-/** As many as the hash has, so that nobody can try all secrets. */
+/** A token secret is as long as its hash, so that it cannot be brute-forced. */
 const TOKEN_BYTES = 32
 
 export class ClusterAdmin implements Admin {
@@ -35,7 +35,7 @@ export class ClusterAdmin implements Admin {
 
   async apply(change: PlanChange, options: ApplyOptions = {}): Promise<ClusterView> {
     const { basis } = options
-    // A basis that is something else would be lost in JSON, and the change made unconditionally.
+    // A non-string basis could be dropped by JSON serialization, and the change would then be applied unconditionally.
     if (basis !== undefined && typeof basis !== 'string')
       throw argumentInvalid(
         `basis must be the basis string returned by view() or plan(), got ${String(basis)}`,
@@ -65,7 +65,7 @@ export class ClusterAdmin implements Admin {
     labels: Readonly<Record<string, string | null>>,
     options?: AdminOptions,
   ): Promise<ClusterView> {
-    // A computed key: a node may be called `__proto__`.
+    // A computed key is safe even if the node is named `__proto__`.
     return this.apply({ labels: { [checkedNode(node)]: labels } }, options)
   }
 
@@ -144,7 +144,7 @@ export class ClusterAdmin implements Admin {
   }
 }
 
-/** Returns true if nothing moves any more, neither replicas nor slots. What is paused does not count. */
+/** Returns true if no replica or slot moves are running or pending. Pending moves are ignored while moves are paused. */
 function isSettled({ underWay, next, paused, slots }: ClusterView): boolean {
   const moving = underWay.length + (slots?.underWay.length ?? 0)
   return moving === 0 && (paused || next.length + (slots?.left ?? 0) === 0)

@@ -1,4 +1,4 @@
-// What administrators ask of a cluster: how it is, what would move, and changes of it.
+// The admin API, for inspecting a cluster, previewing moves and making changes.
 import type { ClusterView, Copies, PlanChange, Right } from '@quorate/protocol'
 import type { OperationOptions } from './options.ts'
 
@@ -11,7 +11,7 @@ export interface ApplyOptions extends AdminOptions {
   readonly basis?: string | undefined
 }
 
-/** What a token allows. */
+/** A token's rights. */
 export interface Grant {
   /** `read` allows reading entries, `write` changing them, and `admin` changing the cluster and its tokens. No right includes another. */
   readonly rights: readonly Right[]
@@ -23,7 +23,7 @@ export interface Grant {
 export interface SettledOptions {
   /** Ends the wait with `ABORTED`. The moves continue. */
   readonly signal?: AbortSignal
-  /** How long to wait, ms. Default: as long as it takes. */
+  /** How long to wait, in ms. Default: no limit. */
   readonly timeout?: number | undefined
   /** Receives the current view about twice a second. Its `underWay` and `next` list the remaining moves. */
   readonly onProgress?: ((view: ClusterView) => void) | undefined
@@ -65,11 +65,11 @@ export interface Admin {
   pause(options?: AdminOptions): Promise<ClusterView>
   /** Lets moves begin again after `pause`. */
   resume(options?: AdminOptions): Promise<ClusterView>
-  /** Drops the moves that you ordered, and undoes the running ones where still possible. Automatic moves continue; `pause` stops those. */
+  /** Drops the moves that you requested, and undoes running ones where still possible. Automatic moves continue; `pause` stops them. */
   cancel(options?: AdminOptions): Promise<ClusterView>
   /**
-   * Asks a shard's leader to hand over to `node`, which must have a copy. The default is the node with the longest log. The handover
-   * finishes shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
+   * Transfers a shard's leadership to `node`, which must have a copy. The default is the node with the longest log. The transfer finishes
+   * shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
    */
   transferLeader(shard: number, node?: string, options?: AdminOptions): Promise<void>
   /**

@@ -1,4 +1,4 @@
-// Applies what is said in a census. Each report is legal in one state only, and may come late and again.
+// Applies the reports of a slot reconciliation. Each report is legal in only one state, and may arrive late or more than once.
 import { type GroupId, limits, META_GROUP, type ShardMap } from '@quorate/protocol'
 import type { Refusal } from '../refusal.ts'
 import type { Reconciliation, ReconciliationReport, ReconcilingShard } from './reconciliation.ts'
@@ -23,8 +23,8 @@ export function applyReconciliationReport(
 }
 
 /**
- * Opens a census, if there is none, and ends all moves: what is still open in them may be at either shard, and both are asked. No slot moves
- * before the census has ended, so that the map is right about all others.
+ * Opens a reconciliation if none is open, and ends all slot moves. Their undecided slots may be at either shard, so both shards are
+ * queried. No slot moves until the reconciliation ends, so the map stays correct for all other slots.
  */
 function onShardRecovered({ map, slots }: SlotFields, shard: ReconcilingShard, number: number): SlotResult {
   const { reconciliation, moves } = slots
@@ -74,14 +74,14 @@ function onShardReconciled(
   }
 }
 
-/** Returns the census of a recovered meta group, which may have lost any move: every shard is asked for every slot. */
+/** Returns the reconciliation for a recovered meta group. The group may have lost any move, so every shard is queried about every slot. */
 export function fullReconciliation(map: ShardMap, number: number): Reconciliation | null {
   const shards = shardsOf(map).map((group) => ({ group, recoveryId: 0 }))
   if (shards.length === 0) return null
   return { number, shards, slots: Array.from({ length: limits.slots }, (_, slot) => slot) }
 }
 
-/** Why a command about shards has to wait; null if it need not. */
+/** Returns the refusal for a command that has to wait for an open reconciliation, or null. */
 export const refusedByReconciliation = ({ slots }: SlotFields, type: string): Refusal | null =>
   slots.reconciliation !== null && (type === 'moveSlots' || type === 'retireShard') ? 'CENSUS_OPEN' : null
 

@@ -1,4 +1,4 @@
-// What an operator asks of shards and slots, as a new plan of where slots shall be. A mistake is refused before anything is proposed.
+// Turns an operator's request about shards and slots into a new slot plan. Invalid input is refused before anything is proposed.
 import {
   validateMaxBytes,
   type GroupId,
@@ -31,7 +31,7 @@ interface SlotPlanDraft {
   lastShard: GroupId
 }
 
-/** `maxBytes`: what the cluster keeps; 0 = no limit. */
+/** `maxBytes` is the cluster's size limit; 0 means no limit. */
 export function changeSlotPlan(
   fields: SlotFields,
   plan: SlotPlan,
@@ -48,21 +48,22 @@ export function changeSlotPlan(
   const { size } = draft.slots.weights
   if (size + draft.leaving.size > SHARDS_MAX) badRequest(`a cluster can have at most ${SHARDS_MAX} shards`)
   const fault = size > before ? validateMaxBytes(maxBytes, size) : null
-  // A cluster whose shards have less already was made so on purpose.
+  // Refuse only if this change causes the violation. If the shards were already below their minimum size, that was deliberate.
   if (fault !== null && validateMaxBytes(maxBytes, before) === null)
     throw new PlanRefusedError('UNSAFE', fault)
   return planOf(fields, plan, draft)
 }
 
 /**
- * Returns the plan without what is still to be done. What is under way is given back, as nothing wants it at its target any more. Shards that
- * have given all of their slots away are still retired: nobody would want them empty.
+ * Returns the plan with its pending slot moves cancelled. Moves in flight are then rolled back, because the plan no longer assigns their
+ * slots to the target. Leaving shards that have already given up all their slots are still retired, because an empty shard is useless.
  */
 export function withoutSlotMoves(fields: SlotFields, plan: SlotPlan): SlotPlan {
   if (plan === noSlotPlan) return plan
   const { map, slots } = fields
   const lastShard = lastGroupOf(fields)
-  // What moves to such a shard may still arrive there, and would be stuck. One that was not opened yet never will be.
+  // Do not retire a shard with an incoming move, because slots may still arrive and be stuck there. A shard that has not been opened yet
+  // never will be.
   const isEmpty = (shard: GroupId): boolean =>
     shard <= lastShard && !map.slots.includes(shard) && slots.moves.every(({ to }) => to !== shard)
   return {
@@ -74,7 +75,7 @@ export function withoutSlotMoves(fields: SlotFields, plan: SlotPlan): SlotPlan {
   }
 }
 
-/** Whether all slots are where they shall be, and none is on its way. */
+/** Whether every slot is at its planned shard, and none is in transit. */
 export const areOrdersDone = ({ map, slots: { moves } }: SlotFields, { orders }: SlotPlan): boolean =>
   moves.every(({ slots }) => slots.length === 0) &&
   orders.every(({ to, slots }) => slots.every((slot) => map.slots[slot] === to))
@@ -92,7 +93,7 @@ const changeHandlers: {
     draft.slots.add(shards, checkedWeight(weight))
   },
   remove: ({ shard }, draft) => {
-    // Asked again, as nobody knew whether it had happened.
+    // Accept a repeated request, which may be a retry after an unknown outcome.
     if (draft.leaving.has(shard)) return
     requireShard(shard, draft)
     if (draft.slots.weights.size === 1) throw new PlanRefusedError('UNSAFE', 'cannot remove the last shard')
@@ -120,7 +121,7 @@ const changeHandlers: {
         draft.slots.owners[requireInteger(slot, 0, limits.slots - 1, 'a slot')] = to
       return
     }
-    // A shard that is being removed gives its slots away by itself.
+    // A shard that is being removed is refused as a source, because its slots move away automatically.
     const source = requireShard(from, draft)
     if (source === to) badRequest('the source and target shard must differ')
     draft.slots.move(
@@ -136,10 +137,10 @@ const changeHandlers: {
   },
 }
 
-/** Begins from where slots are to be by the plan so far: a change takes nothing back that was asked before. */
+/** Starts from the slot owners that the existing plan will produce, so that a new change does not undo earlier requests. */
 function draftOf(map: ShardMap, lastGroup: GroupId, plan: SlotPlan): SlotPlanDraft {
   const lastShard = Math.max(lastGroup, plan.lastShard)
-  // One that is still to be opened leaves too: it would else come back with the next change.
+  // Keep a leaving shard in the set even if it has not been opened yet. Otherwise the next change would bring it back.
   const isToOpen = (shard: GroupId): boolean => shard > lastGroup && shard <= plan.lastShard
   const leaving = new Set(
     plan.leaving.filter((shard) => isToOpen(shard) || map.groups.some(({ group }) => group === shard)),
@@ -154,11 +155,11 @@ function draftOf(map: ShardMap, lastGroup: GroupId, plan: SlotPlan): SlotPlanDra
   return { slots, leaving, lastShard }
 }
 
-/** Returns how many shards there will be once all that was asked for is done. */
+/** Returns the number of shards once the plan has been fully executed. */
 export const plannedShards = (fields: SlotFields, plan: SlotPlan): number =>
   draftOf(fields.map, lastGroupOf(fields), plan).slots.weights.size
 
-/** Returns the shard that each slot shall have. */
+/** Returns the planned owner of each slot. */
 export function plannedOwners(map: ShardMap, { orders }: SlotPlan): Uint32Array {
   const owners = new Uint32Array(map.slots)
   for (const { to, slots } of orders) for (const slot of slots) owners[slot] = to
@@ -173,7 +174,7 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
   const lastBefore = Math.max(lastGroupOf(fields), plan.lastShard)
   const weights = [...slots.weights].filter(([, weight]) => weight !== 1)
   const orders = new Map<GroupId, number[]>()
-  // A slot that is on its way may arrive although it shall stay: then the order brings it back.
+  // A slot in transit needs an order even if it should stay, because the move may still complete and the order then brings the slot back.
   const moving = new Set(moves.flatMap((move) => move.slots))
   for (const [slot, to] of slots.owners.entries()) {
     if (to === map.slots[slot] && !moving.has(slot)) continue
@@ -186,7 +187,7 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
     weights: Object.fromEntries(weights),
     formerWeights: {
       ...(plan.orders.length === 0 ? plan.weights : plan.formerWeights),
-      // A new shard had no other weight before.
+      // A new shard has no former weight, so record its initial weight.
       ...Object.fromEntries(weights.filter(([shard]) => shard > lastBefore)),
     },
     lastShard,
@@ -195,7 +196,7 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
   }
 }
 
-/** Returns the shard if it is there, or will be, and may have slots. */
+/** Returns the shard id if the shard exists or is planned, and is not being removed. Throws otherwise. */
 function requireShard(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
   if (typeof shard === 'number' && slots.weights.has(shard)) return shard
   if (leaving.has(shard as GroupId)) return badRequest(`shard ${formatInput(shard)} is being removed`)

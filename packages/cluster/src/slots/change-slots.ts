@@ -1,4 +1,4 @@
-// Applies commands about shards and the slots that move between them. Each is legal in one state only, and may come late and again.
+// Applies the commands that open and retire shards and move slots. Each is legal in only one state, and may arrive late or more than once.
 import {
   type DirId,
   validateShardMap,
@@ -14,10 +14,10 @@ import { applyReconciliationReport, refusedByReconciliation } from './change-rec
 import type { SlotCommand, SlotReport } from './slot-command.ts'
 import type { SlotFields, SlotResult } from './slot-fields.ts'
 
-/** Most shards at a time. Those that were retired do not count. */
+/** The maximum number of shards, excluding retired shards. */
 export const SHARDS_MAX = 1_024
 
-/** Applies a command; `number` is the one that its log entry gives, and becomes the id of a move that it opens. */
+/** Applies a command. `number` is the unique number of its log entry, and becomes the id of any move that it opens. */
 export function changeSlots(
   fields: SlotFields,
   command: SlotCommand | SlotReport,
@@ -50,7 +50,7 @@ function executeSlotCommand(fields: SlotFields, command: SlotCommand | SlotRepor
       return withOpenMove(fields, command.move, (move) => recordMovedSlots(fields, move, command))
     case 'moveEnded':
       return withOpenMove(fields, command.move, (move) =>
-        // Nobody would carry on with a slot that is still open, and one side would keep it frozen for ever.
+        // Refuse while slots are undecided, because no leader would finish moving them and they would stay frozen forever.
         move.slots.length > 0
           ? { refused: 'MOVE_OPEN' }
           : withMoves(
@@ -65,7 +65,9 @@ function executeSlotCommand(fields: SlotFields, command: SlotCommand | SlotRepor
   }
 }
 
-/** Opens a shard without slots. Its id was never used before, so that what a retired shard left behind is never taken for its own. */
+/**
+ * Opens a shard without slots. Shard ids are never reused, so data left over from a retired shard cannot be mistaken for the new shard's.
+ */
 function openShard({ map, slots }: SlotFields, nodes: readonly DirId[]): SlotResult {
   const refused = validateNodes(map, nodes)
   if (refused !== null) return { refused }
@@ -77,21 +79,24 @@ function openShard({ map, slots }: SlotFields, nodes: readonly DirId[]): SlotRes
   const group: MapGroup = { group: lastGroup, replicas, founders, change: null, foundedAt: 0 }
   const nextIncarnation = map.nextIncarnation + nodes.length
   const next = { ...map, nextIncarnation, groups: [...map.groups, group] }
-  // A map that could not be sent to anybody is not taken.
+  // Refuse the command if the new map could not be sent to other nodes.
   if (validateShardMap(next) !== null) return { refused: 'TOO_MANY_SHARDS' }
   return { map: next, slots: { ...slots, lastGroup } }
 }
 
 function validateNodes(map: ShardMap, nodes: readonly DirId[]): Refusal | null {
   if (nodes.length === 0) return 'NO_NODES'
-  // While a change of members is open, a group has the replicas from before it and those from after it.
+  // Allow only half the limit, because a group has both its old and its new replicas during a membership change.
   if (nodes.length > limits.configurationReplicas / 2) return 'TOO_MANY_NODES'
   if (new Set(nodes).size < nodes.length) return 'DUPLICATE_NODE'
   if (nodes.some((dirId) => map.nodes.every((node) => node.dirId !== dirId))) return 'UNKNOWN_NODE'
   return nodes.some((dirId) => map.leaving.includes(dirId)) ? 'NODE_LEAVES' : null
 }
 
-/** Removes a shard that has no slots. Its replicas are over for good, as the map was made after they were minted and has them no more. */
+/**
+ * Removes a shard that has no slots. This permanently removes its replicas, because the new map postdates their incarnations and omits
+ * them.
+ */
 function retireShard(fields: SlotFields, group: GroupId): SlotResult {
   const { map, slots } = fields
   if (!isShard(map, group)) return { refused: 'UNKNOWN_GROUP' }
@@ -103,7 +108,10 @@ function retireShard(fields: SlotFields, group: GroupId): SlotResult {
   }
 }
 
-/** Returns the highest id that a group ever had. The record has it only once a shard was opened or retired. */
+/**
+ * Returns the highest group id ever used. Also checks the map, because `slots.lastGroup` is set only once a shard has been opened or
+ * retired.
+ */
 export const lastGroupOf = ({ map, slots }: SlotFields): GroupId =>
   Math.max(slots.lastGroup, map.groups.at(-1)?.group ?? META_GROUP)
 
@@ -113,13 +121,13 @@ function validateMove(
 ): Refusal | null {
   if (from === to || !isShard(map, from) || !isShard(map, to)) return 'UNKNOWN_GROUP'
   if (slots.length === 0) return 'NO_SLOTS'
-  // An open move is the only one of its source. So no slot is in two of them. And what has come to a shard leaves it only once the move
-  // has ended: its source may still have to delete it, which nobody would know behind the next move.
+  // A shard has at most one outgoing move, so no slot is in two moves. A shard also sends no slots during an incoming move, because that
+  // move's source may still have rows to purge, which a second move would hide.
   if (moves.some((move) => move.from === from || move.to === to || move.to === from)) return 'MOVE_OPEN'
   return slots.some((slot) => map.slots[slot] !== from) ? 'NOT_OWNED' : null
 }
 
-/** Notes what became of slots. Those that are not open in the move any more were reported before. */
+/** Records which slots were accepted or returned. Slots that are no longer open in the move were already reported, and are ignored. */
 function recordMovedSlots(
   fields: SlotFields,
   move: SlotMove,

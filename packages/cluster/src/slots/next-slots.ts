@@ -1,4 +1,4 @@
-// Decides which commands about shards and slots come next, from the map, the open moves and the plan alone: any leader goes on where another
+// Decides the next shard and slot commands from only the map, the open moves and the plan, so that a new leader can continue where the last
 // one stopped.
 import { type ClusterPlan, type GroupId, META_GROUP, type ShardMap, type SlotMove } from '@quorate/protocol'
 import { areOrdersDone, plannedOwners } from './change-slot-plan.ts'
@@ -8,12 +8,13 @@ import type { SlotCommand } from './slot-command.ts'
 
 type MoveSlots = Extract<SlotCommand, { type: 'moveSlots' }>
 
-/** Most slots of one move: a pause of the plan ends what is under way, and so much of it may still follow. */
+/** The maximum number of slots per move. Open moves still finish after the plan is paused, so this bounds the work that follows a pause. */
 const SLOTS_PER_MOVE_MAX = 1_024
 
 /**
- * Returns the moves that may begin now: at most `plan.movesAtOnce` are open in all, one from each shard and one to each, and none from a shard
- * to which one goes. `isBackingOff`: slots between these two came back lately, and are left alone for a while.
+ * Returns the slot moves that may start now. At most `plan.movesAtOnce` are open in total. Each shard has at most one incoming and one
+ * outgoing move, and starts no outgoing move during an incoming move. `isBackingOff` returns true if a move between two shards was rolled
+ * back recently, and should not be retried yet.
  */
 export function slotMovesToStart(
   map: ShardMap,
@@ -27,7 +28,7 @@ export function slotMovesToStart(
   const existing = new Set(map.groups.map(({ group }) => group))
   const started: MoveSlots[] = []
   for (const { to, slots } of plan.orders) {
-    // A shard that is still to be opened, or is gone.
+    // Skip a target that is not open yet, has been retired, or is already receiving slots.
     if (!existing.has(to) || targets.has(to)) continue
     if (open.length + started.length >= movesAtOnce) break
     const left = slots.filter((slot) => map.slots[slot] !== to)
@@ -43,7 +44,7 @@ export function slotMovesToStart(
   return started
 }
 
-/** Returns the first open move to a shard from which more slots could leave now, if they did not wait for its end; null if there is none. */
+/** Returns the first open move that keeps its target shard from starting a planned outgoing move; null if there is none. */
 export function blockingSlotMove(
   map: ShardMap,
   open: readonly SlotMove[],
@@ -57,8 +58,8 @@ export function blockingSlotMove(
 }
 
 /**
- * Returns the first open move that must not go on, as one of its slots is not to be at its target any more: a cancel, or a later change, says so
- * by the plan alone.
+ * Returns the id of the first open move that has to be rolled back, because the plan no longer assigns one of its slots to its target. A
+ * cancel or a later change signals this only through the plan.
  */
 export function slotMoveToUndo(
   map: ShardMap,
@@ -82,13 +83,13 @@ export function emptiedShards(
   return leaving.filter((shard) => !busy.has(shard) && map.groups.some(({ group }) => group === shard))
 }
 
-/** Returns the plan without what was carried out; the same one if there is nothing to forget. */
+/** Returns the plan without completed orders and retired shards, or `plan` itself if there are none. */
 export function withoutDoneSlots(fields: SlotFields, plan: ClusterPlan): ClusterPlan {
   const { map } = fields
   const { orders, leaving } = plan.slots
   const exists = (shard: GroupId): boolean =>
     shard > lastGroupOf(fields) || map.groups.some(({ group }) => group === shard)
-  // Orders stay until all are done: they show how far the change has come.
+  // Keep the orders until all are done, because they are used to report progress.
   const isDone = areOrdersDone(fields, plan.slots)
   const staying = leaving.filter(exists)
   if (!(isDone && orders.length > 0) && staying.length === leaving.length) return plan

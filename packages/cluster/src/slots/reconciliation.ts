@@ -1,5 +1,5 @@
-// A census gives slots their owners again after a recovery without a quorum: a recovered shard may have an old state, and a recovered meta
-// group may have lost moves (docs/internals/shards.md, "Slots after a recovery").
+// A reconciliation re-establishes slot ownership after a recovery without a quorum, because a recovered shard may have outdated state and a
+// recovered meta group may have lost moves (docs/internals/shards.md, "Slots after a recovery").
 import {
   BadFrameError,
   decodeSlots,
@@ -11,38 +11,39 @@ import {
   type ReportedSlots,
 } from '@quorate/protocol'
 
-/** A shard that has not finished the census. */
+/** A shard that has not finished the reconciliation. */
 export interface ReconcilingShard {
   readonly group: GroupId
-  /** The number that its recovery left in its state; 0 if it was not recovered. An answer from before that recovery counts for nothing. */
+  /** The id that the shard's recovery stored in its state; 0 if it was not recovered. Responses from before that recovery are ignored. */
   readonly recoveryId: number
 }
 
 export interface Reconciliation {
-  /** Number of the log entry that opened it. All moves with lower numbers have ended. */
+  /** The number of the log entry that opened the reconciliation. All moves with lower numbers have ended. */
   readonly number: number
   readonly shards: readonly ReconcilingShard[]
-  /** Slots that no shard was given yet, ascending. The map is right about all others. */
+  /** The slots whose owner is still undecided, in ascending order. The map is correct for all other slots. */
   readonly slots: readonly number[]
 }
 
-/** Reports of shards, and decisions that follow from what they say. */
+/** The shards' reports during a reconciliation, and the ownership decisions based on them. */
 export type ReconciliationReport =
-  /** The shard was recovered, and serves nothing until it is told what is its own. */
+  /** The shard was recovered, and serves nothing until it learns which slots it owns. */
   | ({ readonly type: 'shardRecovered' } & ReconcilingShard)
-  /** The shard is the owner of these slots, ascending. */
+  /** The shard owns these slots, which are listed in ascending order. */
   | {
       readonly type: 'slotsFound'
       readonly move: number
       readonly group: GroupId
       readonly slots: readonly number[]
     }
-  /** The shard serves all that is its own, and has nothing else. */
+  /** The shard has finished reconciling: it serves all the slots that it owns, and holds no others. */
   | ({ readonly type: 'shardCounted'; readonly move: number } & ReconcilingShard)
 
 /**
- * Returns the slots that can be given to a shard now. A shard that still serves a slot is its owner. Nobody else is as long as one shard
- * has not answered, as that one may be. Then it is the one that got the slot last; and the map's if no shard has anything of it.
+ * Returns the slots whose owner can be decided now, grouped by owner. A shard that still serves a slot owns it. Other slots stay undecided
+ * until all shards have responded, because a missing shard may be the owner. Each is then assigned to the shard that received it last, or
+ * to the shard in the map if no shard has any record of it.
  */
 export function resolveSlotOwners(
   { shards, slots }: Pick<Reconciliation, 'shards' | 'slots'>,
@@ -68,10 +69,10 @@ export function resolveSlotOwners(
   return found
 }
 
-/** Above every epoch. */
+/** Larger than any epoch, so that a shard that serves a slot outranks all others. */
 const SERVED = limits.moveMax
 
-/** `number f64 | shards u32`, and `group u32 | doubt f64` for each. */
+/** Layout: `number f64 | shards u32`, then `group u32 | recoveryId f64` for each shard. */
 const HEAD_BYTES = 12
 const SHARD_BYTES = 12
 
@@ -88,7 +89,7 @@ export function encodeReconciliation(reconciliation: Reconciliation | null): Uin
   return Buffer.concat([head, encodeSlots(slots)])
 }
 
-/** Throws a `BadFrameError` for anything that `encodeReconciliation` does not make. */
+/** Throws a `BadFrameError` for input that `encodeReconciliation` could not have produced. */
 export function decodeReconciliation(bytes: Buffer): Reconciliation | null {
   if (bytes.length === 0) return null
   const count = bytes.length < HEAD_BYTES ? 0 : bytes.readUInt32LE(8)

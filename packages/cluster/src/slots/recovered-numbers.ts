@@ -1,24 +1,25 @@
-// Numbers after a recovery from one survivor (docs/operations/tasks.md, "When most copies are lost"). What the lost members knew last may be
-// gone, but numbers that they gave still stand in the logs of shards: one that was given twice would make two owners of a slot.
+// Keeps epochs and ids unique after the meta group is recovered from one survivor (docs/operations/tasks.md, "When most copies are lost").
+// The last meta log entries may be lost, but the numbers that they issued remain in the shards' logs, and reissuing a number could give a
+// slot two owners.
 import { fullReconciliation } from './change-reconciliation.ts'
 import { lastGroupOf } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 
-/** More than can have been given in the entries that were lost. */
+/** How far each counter jumps at a recovery: further than the lost log entries can have advanced it. */
 const RECOVERY_NUMBER_GAP = 4_294_967_296
 const RECOVERY_INCARNATION_GAP = 1_048_576
 const RECOVERY_GROUP_GAP = 1_000
 
-/** Returns the number that the log entry `index` gives to what it makes: an epoch, a change of members, a move. */
+/** Returns the unique number of the log entry at `index`, which is used as an epoch, or as the id of a membership change or slot move. */
 export const epochOfIndex = (index: number, recoveries: number): number =>
   index + recoveries * RECOVERY_NUMBER_GAP
 
-/** Returns how often the meta group had been recovered when it gave this number. */
+/** Returns how many times the meta group had been recovered when it issued this number. */
 export const recoveriesBefore = (number: number): number => Math.floor(number / RECOVERY_NUMBER_GAP)
 
 /**
- * Returns what the recovered group goes on with. `index`: of the entry that says that it was recovered. `needsReconciliation`: slots may have moved, and
- * it is not known where to.
+ * Returns the state with which the recovered meta group continues. `index` is the log index of the recovery entry. `needsReconciliation` is
+ * true if slots may have moved to unknown shards.
  */
 export function stateAfterRecovery(
   fields: SlotFields,

@@ -1,31 +1,31 @@
-// Weighted rendezvous hashing: every slot ranks the shards in an order of its own, and is best placed at the first.
+// Weighted rendezvous hashing: each slot ranks the shards in its own order, and is ideally placed on its top-ranked shard.
 import { type GroupId, limits } from '@quorate/protocol'
 import { hashLeft, fmix32, hashRight, score } from '../placement.ts'
 
-/** Number of scores. */
+/** The number of possible values of `score`. */
 const SCORES = 2 ** 32
 
-/** Returns how high the slot ranks the shard: a shard with twice the weight comes first twice as often. */
+/** Returns the shard's weighted score for the slot. A shard with twice the weight ranks first twice as often. */
 export const rankOf = (slot: number, shard: GroupId, weight: number): number =>
   weight / -Math.log((score(slot, shard) + 0.5) / SCORES)
 
-/** Shards of one weight. Among them the score alone decides, as it does when a cluster is founded. */
+/** Shards with the same weight. They can be compared by the unweighted score, as when a cluster is bootstrapped. */
 interface WeightClass {
   readonly weight: number
-  /** Ascending. */
+  /** In ascending order. */
   readonly shards: readonly GroupId[]
-  /** Their parts of the scores. */
+  /** The precomputed `hashRight` of each shard. */
   readonly shardHashes: Int32Array
 }
 
 export interface BestShards {
-  /** The first shard of each slot. */
+  /** The top-ranked shard of each slot. */
   readonly shards: Uint32Array
-  /** How high the slot ranks it; 0 where there is no shard. */
+  /** For each slot, the `rankOf` its top-ranked shard; 0 if there is no shard. */
   readonly ranks: Float64Array
 }
 
-/** Finds the best place of the slots among shards with these weights; of two that are equally good the one with the lower id. */
+/** Finds the top-ranked shard for each slot, given the shards' weights. The lower id wins a tie. */
 export function bestShards(
   weights: ReadonlyMap<GroupId, number>,
   slots: Iterable<number> = Array(limits.slots).keys(),

@@ -1,13 +1,15 @@
-// Commands of the meta group about shards and the slots that move between them, and how they are encoded.
+// The meta group's commands for shards and slot moves, and their encoding.
 import { BadFrameError, decodeSlots, type DirId, encodeSlots, type GroupId, limits } from '@quorate/protocol'
 
 import type { ReconciliationReport } from './reconciliation.ts'
 
-/** Commands that the leader of the meta group plans. Only for nodes that told `FEATURE_SLOT_MOVES`: older ones would skip them. */
+/**
+ * Commands that the meta group's leader plans. They require nodes that advertise `FEATURE_SLOT_MOVES`, because older nodes would skip them.
+ */
 export type SlotCommand =
   /** Opens a shard without slots on these nodes, under an id that was never used. */
   | { readonly type: 'openShard'; readonly nodes: readonly DirId[] }
-  /** Moves these slots, ascending. The index of the command becomes the id of the move. */
+  /** Starts moving these slots, which are listed in ascending order. The command's log index becomes the id of the move. */
   | {
       readonly type: 'moveSlots'
       readonly from: GroupId
@@ -15,25 +17,25 @@ export type SlotCommand =
       readonly slots: readonly number[]
       readonly maxPauseMs: number
     }
-  /** Asks to give back what is still open; the log of the target decides whether it still can be. */
+  /** Requests that the move's undecided slots be returned to the source. The target's log decides whether that is still possible. */
   | { readonly type: 'undoMove'; readonly move: number }
   /** Removes a shard that has neither slots nor an open move. */
   | { readonly type: 'retireShard'; readonly group: GroupId }
 
-/** Reports of the leader of a move's target. */
+/** Reports from the leader of a move's target shard. */
 export type SlotReport =
-  /** The log of the target has accepted the first slots, and the source serves the second ones again. Both are ascending. */
+  /** The target has committed the `accepted` slots, and the source serves the `returned` slots again. Both lists are in ascending order. */
   | {
       readonly type: 'slotsMoved'
       readonly move: number
       readonly accepted: readonly number[]
       readonly returned: readonly number[]
     }
-  /** Nothing of the move is left to purge at either side. */
+  /** The move is complete: neither shard has rows left to purge. */
   | { readonly type: 'moveEnded'; readonly move: number }
   | ReconciliationReport
 
-/** First fields of the encoded commands. */
+/** The type tags, which are the first field of each encoded command. */
 const kinds = {
   openShard: 10,
   moveSlots: 11,
@@ -69,7 +71,7 @@ export function encodeSlotCommandFields(command: SlotCommand | SlotReport): unkn
   }
 }
 
-/** Returns null for other kinds of commands. Throws a `BadFrameError` for a command of these kinds that is none. */
+/** Returns null for other kinds of commands. Throws a `BadFrameError` for a malformed slot command. */
 export function parseSlotCommand([kind, first, second, third, fourth]: readonly unknown[]):
   | SlotCommand
   | SlotReport

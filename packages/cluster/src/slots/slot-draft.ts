@@ -1,5 +1,5 @@
-// Plans where slots shall be. It begins from where they are, and each change moves the fewest slots that do it: none goes from one shard to
-// another that the change is not about.
+// Plans the assignment of slots to shards. Each change starts from the current assignment and moves as few slots as possible, never between
+// two shards that the change does not involve.
 import { type GroupId, limits } from '@quorate/protocol'
 import { bestShards, rankOf } from './rendezvous.ts'
 
@@ -20,7 +20,7 @@ export class SlotDraft {
     return count
   }
 
-  /** Gives new shards their share of all slots: those that rank them the highest beside the best of the others. */
+  /** Gives the new shards their quota of slots, choosing the slots that favour them most over the best existing shard. */
   add(shards: readonly GroupId[], weight: number): void {
     const before = bestShards(this.weights)
     const coming = new Map(shards.map((shard) => [shard, weight]))
@@ -32,7 +32,7 @@ export class SlotDraft {
     for (const slot of order.slice(0, count)) this.owners[slot] = after.shards[slot] as number
   }
 
-  /** Spreads all slots of a shard over the others, which may have them from now on. */
+  /** Removes a shard and distributes its slots among the remaining shards. */
   remove(shard: GroupId): void {
     this.weights.delete(shard)
     this.#spread(this.#slotsOf(shard))
@@ -53,7 +53,7 @@ export class SlotDraft {
     for (const slot of this.#slotsOf(shard)) this.owners[slot] = into
   }
 
-  /** Brings a shard to the share that the weight gives it. */
+  /** Sets a shard's weight, and adds or removes slots until the shard has its quota. */
   setWeight(shard: GroupId, weight: number): void {
     this.weights.set(shard, weight)
     const own = this.#slotsOf(shard)
@@ -70,13 +70,13 @@ export class SlotDraft {
     }
   }
 
-  /** Moves so many slots of a shard to another one: those that rank the other one the highest beside it. */
+  /** Moves `count` slots, choosing the slots that favour `to` most over `from`. */
   move(from: GroupId, to: GroupId, count: number): void {
     const value = (slot: number): number => rankOf(slot, to, 1) / rankOf(slot, from, 1)
     for (const slot of ranked(this.#slotsOf(from), value).slice(0, count)) this.owners[slot] = to
   }
 
-  /** Puts each of the slots where it ranks highest. */
+  /** Assigns each of the slots to its top-ranked shard. */
   #spread(slots: readonly number[], weights: ReadonlyMap<GroupId, number> = this.weights): void {
     const { shards } = bestShards(weights, slots)
     for (const slot of slots) this.owners[slot] = shards[slot] as number
@@ -86,7 +86,7 @@ export class SlotDraft {
     return this.weights.get(shard) ?? 1
   }
 
-  /** Returns how many slots belong to shards that have this weight together. */
+  /** Returns the number of slots due to shards with this total weight. */
   #slotQuota(weight: number): number {
     let all = 0
     for (const one of this.weights.values()) all += one
@@ -105,7 +105,7 @@ export class SlotDraft {
   }
 }
 
-/** Returns the slots by falling value, those with the same by number. */
+/** Sorts the slots by descending value, breaking ties by slot number. */
 function ranked(slots: readonly number[], valueOf: (slot: number) => number): number[] {
   const values = new Float64Array(limits.slots)
   for (const slot of slots) values[slot] = valueOf(slot)

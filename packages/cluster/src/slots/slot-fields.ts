@@ -2,7 +2,7 @@ import type { ShardMap } from '@quorate/protocol'
 import type { Refusal } from '../refusal.ts'
 import type { SlotRecord } from './slot-record.ts'
 
-/** What the slots of a cluster hang on: the map, with its epoch not yet raised, and the record of moves. */
+/** The state that determines slot ownership: the map, whose epoch has not been raised yet, and the record of slot moves. */
 export interface SlotFields {
   readonly map: ShardMap
   readonly slots: SlotRecord

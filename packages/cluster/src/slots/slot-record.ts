@@ -1,5 +1,5 @@
-// The open moves of slots as the meta group keeps them, and what it must remember to give no number twice: a row of its own, which is there
-// only once there was something to note.
+// The meta group's record of open slot moves, and of the counters that keep ids unique. It is stored in a separate row, which is created on
+// first use.
 import { type Reconciliation, decodeReconciliation, encodeReconciliation } from './reconciliation.ts'
 import {
   BadFrameError,
@@ -10,15 +10,18 @@ import {
 } from '@quorate/protocol'
 
 export interface SlotRecord {
-  /** Number of the last change; 0 = no shard was ever opened or retired, no slot was ever moved, and the group was never recovered. */
+  /**
+   * The epoch of the record's last change; 0 if no shard was ever opened or retired, no slot was ever moved, and the meta group was never
+   * recovered.
+   */
   readonly epoch: number
-  /** The highest id that a group had when a shard was last opened or retired; 0 = that never happened. */
+  /** The highest group id as of the last time that a shard was opened or retired; 0 if that never happened. */
   readonly lastGroup: GroupId
-  /** In the order in which they were begun. */
+  /** The open moves, in the order in which they started. */
   readonly moves: readonly SlotMove[]
-  /** How often the group went on with one survivor, which may not know the last numbers that were given. */
+  /** How many times the meta group was recovered from a single survivor, which may have missed the last ids issued. */
   readonly recoveries: number
-  /** Null unless a shard or this group was recovered, and it is not known yet whose the slots are. No slot moves meanwhile. */
+  /** Non-null while slot ownership is being re-established after the recovery of a shard or the meta group. No slot moves meanwhile. */
   readonly reconciliation: Reconciliation | null
 }
 
@@ -30,7 +33,7 @@ export const noSlotRecord: SlotRecord = {
   reconciliation: null,
 }
 
-/** `epoch f64 | lastGroup u32 | recoveries u32 | bytes of the census u32`, in front of the census and the moves. */
+/** Layout: `epoch f64 | lastGroup u32 | recoveries u32 | reconciliation length u32`, followed by the reconciliation and the moves. */
 const HEAD_BYTES = 20
 
 export function encodeSlotRecord({
@@ -52,7 +55,7 @@ export function encodeSlotRecord({
   return bytes
 }
 
-/** Throws a `BadFrameError` for other bytes. */
+/** Throws a `BadFrameError` for malformed input. */
 export function decodeSlotRecord(bytes: Uint8Array): SlotRecord {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const epoch = buffer.length > HEAD_BYTES ? buffer.readDoubleLE() : 0

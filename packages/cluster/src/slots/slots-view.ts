@@ -1,4 +1,5 @@
-// What operators are told of shards and their slots: how many each has and will have, what moves, and how close that is to the least.
+// Builds the operator's view of slots: each shard's current and planned count, the moves in flight, and how the remaining moves compare
+// with the minimum.
 import {
   type GroupId,
   META_GROUP,
@@ -57,7 +58,8 @@ function allocationsOf(
   const open = groups
     .filter(({ group }) => group !== META_GROUP)
     .map(({ group }) => allocation(group, leaving.includes(group) ? 'leaving' : 'open'))
-  // Those below the last one that are not in the map were retired, or never had a slot ordered to them.
+  // Only ids above the map's last shard can be planned shards. Lower ids that are missing from the map were retired, or were never assigned
+  // a slot.
   const last = groups.at(-1)?.group ?? META_GROUP
   const planned = [...later.keys()].filter((shard) => shard > last && shard <= lastShard)
   return [

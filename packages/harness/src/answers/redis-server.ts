@@ -1,9 +1,9 @@
-// A redis-server of Debian with nothing in it, to compare with.
+// Starts an empty redis-server from Debian, as the reference for comparisons.
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import { singleRedis } from '../store/redis.ts'
 import { startServers } from '../store/servers.ts'
 
-/** The Debian package, with its program. */
+/** The required Debian package and its executable. */
 export const redisPackage = { 'redis-server': 'redis-server' } as const
 
 export interface RedisServer {
@@ -11,7 +11,7 @@ export interface RedisServer {
   stop(): Promise<void>
 }
 
-/** Resolves when the server takes connections. */
+/** Resolves when the server accepts connections. */
 export async function startRedisServer(): Promise<RedisServer> {
   const directory = makeWorkDirectory('redis')
   const servers = await startServers(singleRedis(), 1, directory)

@@ -1,12 +1,12 @@
-// Sends commands to a server that speaks the protocol of Redis, and shows each answer as one line of text, with its type. Client packages
-// hide some of that: ioredis returns the same for `+OK` and for the text "OK".
+// A minimal RESP client that renders each reply as one line of text, including its type. Client libraries hide some types: ioredis returns
+// the same value for `+OK` and for the bulk string "OK".
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 
 const QUOTE = '"'
 const BACKSLASH = '\\'
 
-/** Writes bytes between quotes, those that are no printable ASCII as `\x` and two digits. */
+/** Formats bytes as a quoted string. Bytes outside printable ASCII are escaped as `\x` and two hex digits. */
 const quoted = (bytes: Buffer): string => {
   const shown = [...bytes].map((byte) => {
     const character = String.fromCodePoint(byte)
@@ -16,7 +16,7 @@ const quoted = (bytes: Buffer): string => {
   return `${QUOTE}${shown.join('')}${QUOTE}`
 }
 
-/** Splits a command at its spaces. A word in quotes may have spaces, and bytes as `quoted` writes them. */
+/** Splits a command at spaces. A quoted argument may contain spaces and the escapes that `quoted` produces. */
 export const splitArgs = (command: string): Buffer[] =>
   [...command.matchAll(/"((?:[^"\\]|\\.)*)"|\S+/g)].map(([word, inside]) =>
     Buffer.from(
@@ -29,11 +29,14 @@ export const splitArgs = (command: string): Buffer[] =>
 
 interface ParsedReply {
   readonly text: string
-  /** Where the next answer begins. */
+  /** The offset at which the next reply begins. */
   readonly end: number
 }
 
-/** Shows the answer at `start`; null if not all of it is there. `isApproximate` rounds its numbers to two digits and sorts its lists. */
+/**
+ * Renders the reply at `start`, or returns null if it is incomplete. With `isApproximate`, numbers are rounded to two significant digits
+ * and lists are sorted.
+ */
 function parseReply(bytes: Buffer, start: number, isApproximate: boolean): ParsedReply | null {
   const lineEnd = bytes.indexOf('\r\n', start)
   if (lineEnd === -1) return null
@@ -49,7 +52,7 @@ function parseReply(bytes: Buffer, start: number, isApproximate: boolean): Parse
     const text = bytes.subarray(end, end + length)
     return bytes.length < end + length + 2 ? null : { text: quoted(text), end: end + length + 2 }
   }
-  // An editor may take a space away from the end of a line.
+  // Escape a trailing space, because an editor might strip it from the transcript.
   if (!'*%>'.includes(type)) return { text: (type + line).replace(/ $/, String.raw`\x20`), end }
   const parts: string[] = []
   let next = end
@@ -65,7 +68,7 @@ function parseReply(bytes: Buffer, start: number, isApproximate: boolean): Parse
 
 export class RespClient {
   readonly #socket: Socket
-  /** What has arrived after the last answer. */
+  /** Received bytes that have not been parsed yet. */
   #rest = Buffer.alloc(0)
 
   private constructor(socket: Socket) {
@@ -78,7 +81,7 @@ export class RespClient {
     return new RespClient(socket)
   }
 
-  /** Sends one command and resolves with its answer, as `parseReply` shows it. Only one may be under way. */
+  /** Sends one command and resolves with its reply, as rendered by `parseReply`. Only one command may be in flight. */
   async request(args: readonly Buffer[], isApproximate: boolean = false): Promise<string> {
     const parts = args.map((word) =>
       Buffer.concat([Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
@@ -87,7 +90,7 @@ export class RespClient {
     return this.next(isApproximate, args.join(' '))
   }
 
-  /** Resolves with the next answer or message. `what` names it in the error. */
+  /** Resolves with the next reply or pushed message. `what` describes it in the error if the connection closes. */
   async next(isApproximate: boolean = false, what: string = 'a message'): Promise<string> {
     const known = this.#take(isApproximate)
     if (known !== null) return known

@@ -1,20 +1,23 @@
-// The table of commands and answers in packages/redis/suite/answers.txt, which says at its top how it is written.
+// Replays the transcript of commands and replies in packages/redis/suite/answers.txt. That file's header describes its format.
 import { fileURLToPath } from 'node:url'
 import { RespClient, splitArgs } from './resp-client.ts'
 
 export const answersFile: string = fileURLToPath(new URL('../../../redis/suite/answers.txt', import.meta.url))
 
 const PORT_MARK = 'port: '
-/** Stands in the place of a command: nothing is sent, and the next message is read. */
+/** A pseudo-command that sends nothing and reads the next message. */
 const NEXT = '...'
 const COMMAND = /^(?<rough>~?)(?<client>2?)> (?<command>.+)$/
 
-/** The server whose answers are written: Redis, or Quorate's port, which may answer differently where the table has a line for it. */
+/**
+ * The server whose replies are recorded: Redis, or Quorate's Redis port, whose reply may differ if the transcript has a `port: ` line for
+ * it.
+ */
 export type Side = 'redis' | 'port'
 
 /**
- * Sends the commands of a table to the server at `port`, and resolves with the table as that server answers: it is the same text if
- * nothing has changed.
+ * Sends the transcript's commands to the server at `port`, and resolves with the transcript rewritten with that server's replies. The text
+ * is identical if no reply has changed.
  */
 export async function replay(table: string, port: number, side: Side): Promise<string> {
   const lines = table.split('\n')

@@ -1,4 +1,4 @@
-// Checks that a restored backup shows one moment of each shard, though clients wrote while it was made.
+// Checks that a restored backup is a point-in-time snapshot of each shard, even though clients were writing during the backup.
 import type { Operation } from '../workload/history.ts'
 import { operationsByKey } from './judge.ts'
 import type { Violation } from './violation.ts'
@@ -7,25 +7,25 @@ import type { Violation } from './violation.ts'
 export interface RestoredKey {
   readonly key: string
   readonly shard: number
-  /** Its value before the first operation of the history. */
+  /** The key's value before the first operation of the history. */
   readonly first: string
-  /** What the restored cluster has. */
+  /** The key's value in the restored cluster. */
   readonly value: unknown
 }
 
 /**
- * A shard is as it was at one moment if the newest write that the copy has of it is older than every write that the copy lacks. Each write
- * of the history must have a value of its own.
+ * A restored shard is a point-in-time snapshot if the newest write that it contains is older than every write that it lacks. Every write in
+ * the history must have a unique value.
  */
 export class BackupCheck {
   /** Acknowledged writes, by key. */
   readonly #writes: ReadonlyMap<string, readonly Operation[]>
-  /** By shard, the highest version that the copy has, and the lowest that it lacks. */
+  /** For each shard, the highest version that the backup contains and the lowest version that it lacks. */
   readonly #shards = new Map<number, { newest: number; oldestMissing: number }>()
   readonly #problems: string[] = []
 
   constructor(history: readonly Operation[]) {
-    // Two clients may write one key at once: its order is that of versions.
+    // Order the writes by version, because two clients may write the same key concurrently.
     const writes = history.filter(({ f, type }) => f === 'set' && type === 'ok')
     this.#writes = operationsByKey(writes.toSorted((left, right) => versionOf(left) - versionOf(right)))
   }

@@ -1,10 +1,11 @@
-// Counts the answers that have waited at a gate. A node counts from 0 after each start, so its status alone would lose most of them.
+// Totals the answers that waited at an invalidation barrier. A node's counter resets on every restart, so its final status alone would miss
+// most of them.
 import type { NodeStatus } from '@quorate/node'
 
 export class BarrierWaitCounter {
-  /** A lower bound: it lacks the answers between the last look at a process and its end. */
+  /** A lower bound, because it misses the answers between a process's last status poll and its exit. */
   total = 0
-  /** What each node said last, by its name. */
+  /** The last count that each node reported, by node name. */
   readonly #last = new Map<string, number>()
 
   observe({ id, near }: Pick<NodeStatus, 'id' | 'near'>): void {

@@ -1,5 +1,5 @@
-// Checks that counters are exact: the final value holds every acknowledged increment, perhaps some of unknown outcome, and none
-// that certainly did not happen. Needs no positions.
+// Checks that counters are exact: the final value includes every acknowledged increment and no failed increment. It may include increments
+// whose outcome is unknown. This check needs no positions.
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
@@ -11,7 +11,7 @@ export interface CounterTotal {
   readonly final: number | null
 }
 
-/** Sums up the increments of each counter. `finalReads` are linearizable reads made after every other operation had ended, by key. */
+/** Sums the increments of each counter. `finalReads` maps each key to a linearizable read made after all other operations had ended. */
 export function totalCounters(
   history: readonly Operation[],
   finalReads: ReadonlyMap<string, number | null>,

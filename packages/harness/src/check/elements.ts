@@ -1,4 +1,4 @@
-// Checks a set to which elements are only added, each one once: what a whole read of it has to show, and may not.
+// Checks a grow-only set to which each element is added once. A full read must have no missing, unexpected or duplicate elements.
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
@@ -7,20 +7,20 @@ export interface FullRead {
   readonly process: string
   readonly callMs: number
   readonly returnMs: number
-  /** In the order in which they came. */
+  /** The elements in the order in which the read returned them. */
   readonly elements: readonly string[]
 }
 
-/** An element that was acknowledged, or shown by a read, is there for good from then on. */
+/** An element that was acknowledged or returned by a read at `sinceMs`. Every later read must contain it. */
 interface KnownElement {
   readonly key: string
   readonly sinceMs: number
 }
 
-/** How many elements a violation shows. */
+/** The maximum number of elements listed in a violation. */
 const SHOWN_MAX = 5
 
-/** `adds`: one operation for each element, whose key is the element. */
+/** `adds` has one operation per element, and the operation's key is the element. */
 export function checkElements(adds: readonly Operation[], reads: readonly FullRead[]): Violation[] {
   const added = new Map(adds.map((add) => [add.key, add]))
   const known = adds.flatMap(({ key, type, returnMs }): KnownElement[] =>

@@ -1,9 +1,9 @@
-// A slot that moves to another shard gets a higher epoch there, and the versions of its keys go on (docs/correctness.md, rule 25).
+// When a slot moves to another shard it gets a higher epoch, and the versions of its keys keep increasing (docs/correctness.md, rule 25).
 import type { Operation } from '../workload/history.ts'
 import { isPositioned } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
-/** Checks that no version of a key goes back from one epoch to the next. */
+/** Checks that a key's version never decreases from one epoch to the next. */
 export function checkEpochs(operations: readonly Operation[]): Violation[] {
   const ordered = operations
     .filter(isPositioned)
@@ -26,8 +26,8 @@ export function checkEpochs(operations: readonly Operation[]): Violation[] {
 }
 
 /**
- * Returns the operations of one key with positions that can be compared. All slots of a page share one position, with the epoch of the
- * first. As versions never go back, they are an order without the epochs.
+ * Makes the positions of one key's operations comparable. A scan page has a single position, with the epoch of its first slot, so all
+ * epochs are dropped if a scan read the key. Versions never decrease, so they order the operations without the epochs.
  */
 export function withoutPageEpochs(operations: readonly Operation[]): readonly Operation[] {
   if (!operations.some(({ inPage }) => inPage === true)) return operations

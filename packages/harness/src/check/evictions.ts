@@ -1,7 +1,7 @@
 /**
- * Collects what the system reports as evicted, as operations of its own: only by such a report, a `del` or a deadline may an
- * acknowledged value be gone (rule 23). Every replica reports what it applies, also when it applies an entry again after a
- * restart. The first report of a removal counts, and the others must agree with it.
+ * Records the evictions that the system reports as operations of the history. An acknowledged value may only disappear through a reported
+ * eviction, a `del` or expiry (rule 23). Every replica reports each removal that it applies, even when it replays the log after a restart.
+ * The first report of a removal is recorded, and later reports must match it.
  */
 import type { NodeOptions, NodeStatus } from '@quorate/node'
 import type { Operation } from '../workload/history.ts'
@@ -9,7 +9,7 @@ import type { Violation } from './violation.ts'
 
 type RemovalListener = NonNullable<NodeOptions['removed']>
 
-/** How much a leader may admit, as a multiple of the limit of its shard. */
+/** The most data that a leader may admit, as a multiple of its shard's size limit. */
 const OVERSHOOT_FACTOR_MAX = 1.25
 
 export class Evictions {
@@ -66,7 +66,7 @@ export class Evictions {
         )
   }
 
-  /** Checks that only keys of the clients were evicted: no workload would judge the eviction of another one. */
+  /** Checks that every evicted key was used by a client, because no workload would check the eviction of any other key. */
   checkKeys(history: readonly Pick<Operation, 'key'>[]): void {
     const used = new Set(history.map(({ key }) => key))
     for (const { key } of this.#operations)
@@ -78,7 +78,7 @@ export class Evictions {
   }
 }
 
-/** The call is at 0, as an eviction may have happened at any time before its report. */
+/** `callMs` is 0 because an eviction may have happened at any time before it was reported. */
 const eviction = {
   process: 'system',
   type: 'ok',

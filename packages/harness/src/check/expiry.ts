@@ -1,10 +1,10 @@
 /**
- * Checks keys that expire, in the order that positions give. An entry that a write left at version v with deadline d is there for
- * operations evaluated at t < d, and gone at t >= d. The position of an answer holds its t, and the deadline of a write is its
- * own t + ttl. Among answers at one version, those that found the entry come before those that found it gone. Real time must
- * agree with this order, so that no expired entry comes back. Operations of unknown outcome may explain what the known ones do
- * not. Sweeps need no record, since they remove only entries that every later answer must find gone anyway. Evictions need one
- * (evictions.ts).
+ * Checks keys with a TTL by replaying their operations in position order. An entry written at version v with deadline d must be visible to
+ * operations evaluated at t < d, and absent at t >= d. An answer's position includes its t, and a write's deadline is its own t + ttl.
+ *
+ * Among answers at the same version, hits are ordered before misses. This order must agree with real time, so that an expired entry never
+ * reappears. An operation with an unknown outcome may explain an otherwise impossible answer. Expiry sweeps need not be recorded, because
+ * they only remove entries that have already expired. Evictions must be recorded (evictions.ts).
  */
 import { groupBy, type Operation } from '../workload/history.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
@@ -13,7 +13,7 @@ import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('expiry')
 
-/** The state that the writes so far left; `deadline` null = never, `value` undefined = not known. */
+/** The key's state after the writes so far. `deadline` is null if the entry never expires, and `value` is undefined if it is unknown. */
 interface State {
   readonly version: number
   readonly value: Operation['argument'] | undefined
@@ -32,9 +32,9 @@ export function checkExpiry(operations: readonly Operation[]): Violation[] {
 }
 
 /**
- * Returns the operations that took a version of their own. A touch or persist that found nothing to change is answered with the
- * version of the entry, which may be the newest of all. It took that version only if no other operation did, and if nobody knew
- * the version before it was called.
+ * Returns the operations that created a new version. A touch or persist that changes nothing returns the entry's existing version, which
+ * may be the shard's newest, and so can be mistaken for a write. It is treated as the writer only if no other operation wrote that version,
+ * and no answer had returned the version before the call.
  */
 function writersOf(operations: readonly Positioned[]): Set<Positioned> {
   const byVersion = groupBy(operations, ({ position }) => `${position.epoch}.${position.version}`)
@@ -67,7 +67,7 @@ function checkStates(ordered: readonly Positioned[], unknown: readonly Operation
   return []
 }
 
-/** Returns the state after the operation, or what is wrong with its answer. */
+/** Returns the state after the operation, or an error message if its answer is wrong. */
 function nextState(operation: Positioned, state: State | null, mayBeUnknown: boolean): State | null | string {
   const { f, seen, ttl, position, argument } = operation
   const { t } = position
@@ -87,7 +87,7 @@ function nextState(operation: Positioned, state: State | null, mayBeUnknown: boo
   if (f === 'get') return nextStateAfterGet(operation, seen.version, state, mayBeUnknown)
   if (!isLive && !mayBeUnknown) return 'found an entry that had expired or never existed'
   const deadline = f === 'persist' ? null : t + (ttl ?? 0)
-  // A touch or persist that changes nothing takes no version, so the entry must have had this deadline already.
+  // An unchanged version means that the touch or persist was a no-op, so the entry must already have had this deadline.
   if (state?.version === seen.version && state.deadline !== deadline)
     return 'the deadline changed without a new version'
   if (state !== null && state.version > seen.version) return 'changed an entry that had already been replaced'

@@ -1,8 +1,12 @@
 /**
- * Checks keys that `getOrSet` fills. Positions put all operations of clients and all evictions in one order. Real time must agree
- * with it, and every answer must follow from the writes before it. So a value goes only by a deletion, a reported eviction, or
- * its deadline. A lease is put only where there is no entry, or where a lease has ended. A loaded value is kept only if its lease
- * is still there (H9, H10). An operation of unknown outcome may explain what it could have done, once.
+ * Checks keys that `getOrSet` fills. Positions define a total order of all client operations and evictions. This order must agree with real
+ * time, and every answer must follow from the writes before it:
+ *
+ * - A value only disappears through a deletion, a reported eviction or expiry.
+ * - A fill lease is only stored if the key has no entry or the previous lease has expired.
+ * - A loaded value is only stored if its lease still exists (H9, H10).
+ *
+ * An operation with an unknown outcome may be assumed to have taken effect, but only once.
  */
 import { type FillOperation, LEASE } from '../workload/fill-call.ts'
 import { placedByKey } from './judge.ts'
@@ -13,7 +17,7 @@ const violation = violationsOf('fills')
 
 type Answer = Positioned<FillOperation>
 
-/** The entry at the key; `deadline` null = none, undefined = not known. */
+/** The key's current entry. `deadline` is null if the entry never expires, and undefined if it is unknown. */
 interface State {
   readonly version: number
   readonly value: FillOperation['argument'] | undefined
@@ -21,19 +25,19 @@ interface State {
   readonly leaseUntil?: number | undefined
 }
 
-/** What an operation tells of the entry that it found: no entry (version 0), or one of that version. */
+/** The entry that an operation observed. Version 0 means that the key had no entry. */
 interface ObservedEntry {
   readonly version: number
   readonly value?: FillOperation['argument']
   readonly deadline?: number | null
 }
 
-/** How many values are gone, so far, only because a write or deletion of unknown outcome may have taken them. */
+/** The number of missing values so far that can only be explained by a write or deletion with an unknown outcome. */
 interface Losses {
   explained: number
 }
 
-/** How many operations before the wrong one a violation shows. */
+/** The number of preceding operations that a violation lists along with the offending operation. */
 const SHOWN_BEFORE = 6
 
 export function checkFills(operations: readonly FillOperation[]): Violation[] {
@@ -59,7 +63,7 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
   return []
 }
 
-/** Checks that a version belongs to one write, and a value to one version: no client writes a value twice. */
+/** Checks that no two writes have the same version, and that no value has two versions (clients never write the same value twice). */
 function checkVersions(ordered: readonly Answer[]): Violation | null {
   const writes = new Map<number, Answer>()
   const values = new Map<number, readonly [version: number, operation: Answer]>()
@@ -80,7 +84,7 @@ function checkVersions(ordered: readonly Answer[]): Violation | null {
   return null
 }
 
-/** Returns the state after the operation, or what is wrong with its answer. */
+/** Returns the state after the operation, or an error message if its answer is wrong. */
 function nextState(
   operation: Answer,
   state: State | null,
@@ -101,8 +105,8 @@ function nextState(
   if (f === 'del' || f === 'evict') return null
   if (argument === LEASE && before !== null && isLive(before, position.t)) {
     if (typeof before.value === 'number') return 'a load started although the key has a value'
-    // The old lease must have ended at the time of the read that preceded this write. The write's own time may be earlier, as the
-    // clock of a new leader may be behind.
+    // The old lease must have expired by the time of the read that preceded this write. The write's own timestamp may be earlier than the
+    // read's, because a new leader's clock may lag.
     const readAt = (leaseUntil ?? 0) - (ttl ?? 0)
     if (before.leaseUntil !== undefined && before.leaseUntil > readAt)
       return 'two callers hold the lease at the same time'
@@ -111,7 +115,7 @@ function nextState(
   return { version: position.version, value: argument, deadline, leaseUntil }
 }
 
-/** Returns what the operation tells of the entry; null if it tells nothing. */
+/** Returns the entry that the operation observed, or null if its answer reveals nothing about the entry. */
 function observedBy({ f, applied, seen, expectedVersion, expiresAt }: Answer): ObservedEntry | null {
   if (applied) return expectedVersion === null ? null : { version: expectedVersion }
   if (seen === null) return null
@@ -129,7 +133,7 @@ function reconcile(
 ): State | null | string {
   const liveEntry = state !== null && isLive(state, t) ? state : null
   if (observed.version === 0) {
-    // The state stays: an entry that has expired may still be evicted.
+    // Keep the state, because an expired entry may still be evicted later.
     if (liveEntry === null) return state
     if (liveEntry.deadline === undefined || explainsLoss(liveEntry, indeterminate, losses)) return null
     return `version ${liveEntry.version} is gone at ${t}, before its deadline ${String(liveEntry.deadline)}`
@@ -160,9 +164,9 @@ const mayBeLive = (state: State | null, t: number, indeterminate: readonly FillO
   (state !== null && isLive(state, t)) || indeterminate.some(({ f }) => f !== 'del')
 
 /**
- * Returns whether an operation of unknown outcome may have removed the value, or replaced it by one that has expired since. An
- * operation that names a version can have changed only that version. Each of the others takes effect once, so there must be at
- * least as many of them as values that went like this.
+ * Returns whether an operation with an unknown outcome may have removed the value, or replaced it with a value that has since expired. A
+ * conditional operation can only have changed its expected version. An unconditional operation takes effect at most once, so there must be
+ * at least as many unconditional operations as losses attributed to them.
  */
 function explainsLoss({ version }: State, indeterminate: readonly FillOperation[], losses: Losses): boolean {
   if (indeterminate.some(({ expectedVersion }) => expectedVersion === version)) return true

@@ -6,7 +6,7 @@ export interface RunSize {
   readonly simulatedSeconds: number
   readonly completedOperations: number
   readonly effectiveFaults: number
-  /** How many states were compared with a counterpart, and how many acknowledged writes were looked for on the disks. */
+  /** The number of replica states compared with each other, and the number of acknowledged writes checked against the disks. */
   readonly comparedStates: number
   readonly durableWrites: number
 }
@@ -15,12 +15,14 @@ export const runFloor: RunSize = {
   simulatedSeconds: 60,
   completedOperations: 300,
   effectiveFaults: 5,
-  // A run usually has hundreds of each. With fewer than these, a check had nothing to look at.
+  // A run usually has hundreds of each. A count below these minimums means that the check was barely exercised.
   comparedStates: 10,
   durableWrites: 10,
 }
 
-/** Returns the floor of a run with this many seconds of load: a run shorter than usual has to do less in proportion. */
+/**
+ * Returns the minimum amount of work for a run with `seconds` of load. The minimums are scaled down for runs that are shorter than usual.
+ */
 export function floorFor(seconds: number): RunSize {
   const scaled = (full: number): number => Math.ceil(full * Math.min(1, seconds / runFloor.simulatedSeconds))
   return {
@@ -45,7 +47,7 @@ export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[
 
 const BARRIER_WAITS_MIN = 20
 
-/** Fails a run whose near caches did not matter. `barrierWaits` is the number of answers that waited for a recall. */
+/** Fails a run that barely exercised its near caches. `barrierWaits` is the number of answers that waited for an invalidation. */
 export function checkNearFloor(
   { lease, fromMemory }: Pick<RelaxedCounts, 'lease' | 'fromMemory'>,
   barrierWaits: number,

@@ -1,4 +1,4 @@
-// Judges a whole history of clients, each key by the checks of its kind.
+// Checks a complete client history, applying to each key the checks for its kind.
 import { groupBy, type Operation } from '../workload/history.ts'
 import { isTtlKey } from '../workload/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
@@ -22,7 +22,7 @@ export function judgeHistory(history: readonly Operation[]): Violation[] {
         : [...checkPositions(operations), ...checkStaleness(operations.filter(isPositioned))]),
     ]
     violations.push(...wrong)
-    // The checker would tell nothing new of a key whose positions are wrong.
+    // Skip the linearizability check for a key whose positions are already wrong, because it would report nothing new.
     if (wrong.length === 0) validKeys.set(key, operations)
   }
   return [...violations, ...checkLinearizable(validKeys)]
@@ -32,7 +32,7 @@ export function operationsByKey(history: readonly Operation[]): Map<string, Oper
   return groupBy(history, ({ key }) => key)
 }
 
-/** Does the same for checks that compare positions with real time. */
+/** Groups operations by key, and adjusts the positions of near cache reads so that they can be compared with real time. */
 export function placedByKey(history: readonly Operation[]): Map<string, readonly Operation[]> {
   return new Map([...operationsByKey(history)].map(([key, all]) => [key, placeMemoryReads(all)]))
 }

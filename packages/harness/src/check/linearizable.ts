@@ -1,7 +1,7 @@
 /**
- * Checks whether what clients saw is linearizable. packages/linearizability decides, which knows nothing of this system. Programs
- * use the positions of answers as ETags and fencing tokens. So the positions, too, must be an order that explains the history; it
- * is not enough that the checker finds some order without them. A key that it could not decide fails.
+ * Checks that the client history is linearizable, using the system-independent checker in packages/linearizability. Applications use the
+ * positions of answers as ETags and fencing tokens, so it is not enough that some valid order exists: the positions themselves must form a
+ * valid order. A key on which the checker reaches no verdict fails.
  */
 import { checkHistory, History, type KeyVerdict, modelNamed } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
@@ -11,16 +11,16 @@ import type { Violation } from './violation.ts'
 
 type ModelName = 'cas-register' | 'counter' | 'ttl-key'
 
-/** How many operations a violation shows. */
+/** The maximum number of operations listed in a violation. */
 const SHOWN_MAX = 12
 
 /**
- * Limits a search that takes too long. Workloads also judge inside a simulation, whose guards refuse `performance.now`. A verdict
- * changes nothing of the run, so the search keeps the real clock.
+ * The clock for the search timeout. It is captured at load time because workloads also run checks inside a simulation, which blocks
+ * `performance.now`. Using the real clock is safe, because a verdict does not affect the run.
  */
 const now = performance.now.bind(performance)
 
-/** Checks keys, given by name. */
+/** Checks the operations of each key in the map. */
 export function checkLinearizable(keys: ReadonlyMap<string, readonly Operation[]>): Violation[] {
   return [...recordsByModel(keys)].flatMap(([name, recorded]) => {
     const history = historyOf(name, recorded)
@@ -30,7 +30,7 @@ export function checkLinearizable(keys: ReadonlyMap<string, readonly Operation[]
   })
 }
 
-/** Returns the records for each model, in the order of their lines. */
+/** Groups the records by model. A record's index determines its line number in the checker's history. */
 export function recordsByModel(
   keys: ReadonlyMap<string, readonly Operation[]>,
 ): Map<ModelName, readonly RecordedOperation[]> {
@@ -78,7 +78,7 @@ function describe(
   if (verdict.verdict === 'unknown')
     return [{ ...violation(`could not be checked: ${verdict.reason}`, []), isUndecided: true }]
   const { refutedWitness: refuted } = verdict
-  // expiry.ts checks the positions of keys that expire: a touch or persist that changes nothing has the position of another operation.
+  // Positions of TTL keys are checked in expiry.ts instead, because a no-op touch or persist has the same position as another operation.
   return refuted === null || model === 'ttl-key'
     ? []
     : [violation(`has positions that do not form a valid order: ${refuted.reason}`, [refuted.row])]

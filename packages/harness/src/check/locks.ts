@@ -1,39 +1,42 @@
 /**
- * Judges the history of locks. All clients of a run share one process, so the history has the true order of their events, whatever their
- * own clocks say. The rule: once a lock is known to be another's or nobody's, no look at its holder's signal may say "not aborted".
+ * Checks the history of locks. All clients of a run share one process, so the history has the true order of their events regardless of
+ * their clocks. The rule: once a lock is known to be free or to have a new holder, the former holder's signal must read as aborted.
  */
 import type { Violation } from './violation.ts'
 
-/** A *hold* lasts from the moment in which a program gets a lock until the program gives the lock back. Its name is unique in the run. */
+/** A *hold* lasts from when a program acquires a lock until the program releases it. Each hold has a name that is unique in the run. */
 export type LockEvent = { readonly lock: string; readonly atMs: number } & LockEventData
 
 export type LockEventData =
   | { readonly type: 'began'; readonly hold: string; readonly token: number }
-  /** Somebody read `signal.aborted` of the hold: its program, or the harness right after another hold began. */
+  /** The hold's `signal.aborted` was read, either by its program or by the harness right after another hold began. */
   | { readonly type: 'checked'; readonly hold: string; readonly isAborted: boolean }
-  /** The signal has not fired its event, although its program has run without a pause. Only noted right after another hold began. */
+  /** The signal has not fired its abort event, although its program was not paused. Only recorded right after another hold began. */
   | { readonly type: 'abort-missed'; readonly hold: string }
-  /** The program has begun to give the lock back. */
+  /** The program has started to release the lock. */
   | { readonly type: 'left'; readonly hold: string }
-  /** A read or a failed check showed this version of the lock's entry, 0 for none. It was called when the history had `since` events. */
+  /**
+   * A read or a failed check returned this version of the lock's entry (0 if absent). `since` is the history's length at the time of the
+   * call.
+   */
   | { readonly type: 'saw'; readonly version: number; readonly since: number }
-  /** A transaction that checked `token` wrote `version` in the lock's slot. */
+  /** A transaction that was guarded by the fencing token `token` committed at `version` in the lock's slot. */
   | { readonly type: 'stored'; readonly token: number; readonly version: number }
-  /** A resource outside the cluster, which refuses tokens below the highest that it has seen, got a write. */
+  /** A write reached an external resource that rejects fencing tokens below the highest that it has seen. */
   | { readonly type: 'offered'; readonly hold: string; readonly isAccepted: boolean }
 
 interface Hold {
   readonly name: string
   readonly token: number
-  /** The place of its beginning in the history. */
+  /** The index of the hold's `began` event in the history. */
   readonly eventIndex: number
   readonly acquiredMs: number
   isAborted: boolean
-  /** The first proof that the lock is no longer this hold's; null while there is none. */
+  /** Describes the first evidence that this hold has lost the lock, or null if there is none yet. */
   lossEvidence: string | null
 }
 
-/** A broken rule is broken again and again. */
+/** The maximum number of violations reported per lock, because the same violation tends to repeat. */
 const SHOWN_MAX = 3
 
 /** Returns the first violations of each lock. */
@@ -52,16 +55,16 @@ export function checkLocks(history: readonly LockEvent[]): Violation[] {
   )
 }
 
-/** Judges one lock. */
+/** Checks the events of one lock. */
 class LockChecker {
   readonly #problems = new Set<string>()
-  /** The holds that have begun and not left, by name. */
+  /** The holds that have not been released yet, by name. */
   readonly #open = new Map<string, Hold>()
   readonly #byToken = new Map<number, Hold>()
   readonly #stored: { readonly token: number; readonly version: number }[] = []
   /** The hold with the highest token. */
   #newest: Hold | null = null
-  /** The hold whose write the resource outside accepted last. */
+  /** The hold whose write the external resource accepted most recently. */
   #writer: Hold | null = null
 
   observe(event: LockEvent, eventIndex: number): void {
@@ -92,9 +95,10 @@ class LockChecker {
     }
   }
 
-  /** Returns what is wrong, a sentence each. */
+  /** Returns one message for each violation. */
   end(): string[] {
-    // Versions of one slot give the order of its writes, and a token is the version with which its hold began.
+    // Versions order the writes within a slot, and a fencing token is the version at which the lock was acquired, so the two are
+    // comparable.
     const stored = this.#stored.toSorted((left, right) => left.version - right.version)
     const tokens = [...this.#byToken.keys(), ...stored.map(({ token }) => token)].toSorted((a, b) => a - b)
     let next = 0

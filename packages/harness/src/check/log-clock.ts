@@ -1,18 +1,19 @@
 /**
- * Compares the log clock with the right time, which only a simulated world knows. Keys live by the log clock, so what it gains
- * they lose (H6, H7). Most clocks are right at any moment, so that no wrong one, the leader's included, may move the log clock by
- * an hour.
+ * Compares the log clock with the true time, which only a simulation knows. Keys expire by the log clock, so they expire early if it runs
+ * ahead (H6, H7). Most clocks are correct at any moment, so a faulty clock, even the leader's, must not advance the log clock by an hour.
  */
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
 /**
- * How far ahead the log clock may be. A leader whose log is ahead of the clocks that it hears of goes by its own rate
- * (docs/internals/time.md), which may be twice the right one for seconds.
+ * How far the log clock may be ahead of the true time. If the log is ahead of the clocks that the nodes report, the leader advances it at
+ * the rate of its own clock (docs/internals/time.md), which may run at double speed for several seconds.
  */
 const AHEAD_MS_MAX = 60_000
 
-/** Returns the answer that is furthest ahead, if it is too far. `wallMsAt` gives the right time at a moment of the history. */
+/**
+ * Reports the answer whose log time is furthest ahead, if it exceeds the limit. `wallMsAt` converts a history timestamp to the true time.
+ */
 export function checkLogClock(
   operations: readonly Operation[],
   wallMsAt: (nowMs: number) => number,

@@ -1,15 +1,14 @@
 /**
- * Gives reads from a near cache their place in the order of a key. Such a read carries the position of the answer that the client kept, and
- * a position counts the writes of the whole shard. Later answers about the same key therefore have higher positions, although the key has
- * not changed.
+ * Positions near cache reads in the order of their key's operations. Such a read carries the position of the cached answer. Positions
+ * advance with every write to the shard, so later answers for the same key have higher positions even if the key has not changed.
  *
- * No read is excused here. A `lease` read moves behind every answer about its key that had ended before its call, and the checkers then
- * require that its value is still right in that place.
+ * No read is exempted from checking. A `lease` read is ordered after every answer for its key that returned before the read was called, and
+ * the checkers then require its value to be correct at that position.
  */
 import type { Operation, OperationPosition } from '../workload/history.ts'
 import { answersOf, type Positioned } from './positioned.ts'
 
-/** Returns the operations of one key in their order, with positions that the checkers can compare with real time. */
+/** Returns one key's operations in their original order, with positions adjusted so that the checkers can compare them with real time. */
 export function placeMemoryReads<One extends Operation>(operations: readonly One[]): readonly One[] {
   if (!operations.some(({ isFromMemory }) => isFromMemory === true)) return operations
   const answers = answersOf<Operation>(operations).filter(({ f }) => f !== 'evict')
@@ -30,7 +29,7 @@ type Positions = Map<Operation, OperationPosition>
 
 const isStale = ({ how }: Operation): boolean => how === 'stale'
 
-/** `reads` are in the order of their calls, and `ended` in the order of their returns. */
+/** `reads` must be sorted by call time, and `ended` by return time. */
 function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positioned[]): Positions {
   const positions: Positions = new Map()
   let [next, epoch, version] = [0, 0, 0]
@@ -38,7 +37,7 @@ function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positione
     for (let one = ended[next]; one !== undefined && (one.returnMs ?? 0) < read.callMs; one = ended[++next]) {
       if (isStale(one)) continue
       version = Math.max(version, one.position.version)
-      // A page has the epoch of another slot.
+      // Ignore the epoch of a scan page, because it may belong to another slot.
       if (one.inPage !== true) epoch = Math.max(epoch, one.position.epoch)
     }
     const own = read.position
@@ -49,8 +48,8 @@ function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positione
 }
 
 /**
- * A client that gets the version which it has already keeps the old answer, and only resets its age. A stale read therefore takes the
- * position of the newest read that had shown the same version.
+ * A client that receives a version that it has already cached keeps the old answer and only resets its age. A stale read therefore takes
+ * the position of the newest earlier read that returned the same version.
  */
 function placeStaleReads(reads: readonly Positioned[], ended: readonly Positioned[]): Positions {
   const positions: Positions = new Map()
@@ -76,8 +75,9 @@ const isBelow = (left: OperationPosition, right: OperationPosition): boolean =>
   (left.epoch - right.epoch || left.version - right.version) < 0
 
 /**
- * An eviction is reported when a replica applies it, but a near cache has the entry until its recall ends. Nobody waits for an eviction, so
- * it may take effect that late, provided that no answer has shown it before: such an answer moves later reads behind the eviction.
+ * Extends an eviction's return time to the last near cache read that precedes it. An eviction is reported when a replica applies it, but a
+ * near cache keeps the entry until the invalidation completes. No client waits for an eviction, so it may take effect that late. If an
+ * answer reveals the eviction sooner, all later reads are already ordered after it.
  */
 function extendUntilInvalidated<One extends Operation>(eviction: One, reads: readonly Positioned[]): One {
   const last = reads.findLast(({ position }) => position.version < (eviction.position?.version ?? 0))

@@ -1,13 +1,14 @@
-// Checks a healed cluster against its plan: copies wherever they can be, none on a drained node that others could take, nothing more to do.
+// Checks a healed cluster against its plan: groups have their planned copies where possible, no movable replica remains on a drained node,
+// and no move is pending.
 import type { NodeStatus } from '@quorate/node'
 import { type ClusterView, assessGroups, META_GROUP, type MoveView } from '@quorate/protocol'
 
-/** The meta group has so many members from as many machines on, and three before. */
+/** The size of the meta group in a cluster with at least this many machines. In smaller clusters it has three members. */
 const META_MEMBERS_MAX = 5
 
 /**
- * Returns in sentences what differs from the plan; empty if nothing does. Who hosts what is asked of the replicas, not of the planner.
- * `broken`: machines on which no new replica stays.
+ * Returns one message for each difference from the plan. The actual placement comes from the replicas' statuses, not from the planner.
+ * `broken` lists the machines that cannot keep a new replica.
  */
 export function placementProblems(
   view: ClusterView,
@@ -30,7 +31,7 @@ export function placementProblems(
       problems.push(
         `group ${group} has ${hosts.length} copies, on ${hosts.join(', ')}, but could have ${possible}`,
       )
-    // The meta group has five members also where some of the nodes that it counts are damaged.
+    // The meta group may have five members even if fewer nodes are eligible, because its size also takes damaged nodes into account.
     const copiesMax = group === META_GROUP ? META_MEMBERS_MAX : wanted
     if (hosts.length > copiesMax)
       problems.push(`group ${group} has ${hosts.length} copies instead of ${copiesMax}`)
@@ -42,13 +43,13 @@ export function placementProblems(
   return problems
 }
 
-/** Returns how many members the meta group has at least. Nodes that share machines may leave it at three, also where they are five. */
+/** Returns the minimum size of the meta group. If nodes share machines, it may stay at three even with five nodes. */
 function metaMembers({ nodes }: ClusterView, eligible: readonly string[]): number {
   const machines = new Set(eligible.map((name) => nodes.find((node) => node.name === name)?.machine ?? name))
   return machines.size >= META_MEMBERS_MAX ? META_MEMBERS_MAX : 3
 }
 
-/** Returns the nodes that hold a live copy of each group and vote, as its leader has them. */
+/** Returns, for each group, the nodes that have a live replica and are voters in the leader's configuration. */
 function hostsOf(statuses: readonly NodeStatus[]): Map<number, string[]> {
   const hosts = new Map<number, string[]>()
   for (const { group, leader, replicas } of assessGroups(statuses)) {

@@ -1,4 +1,4 @@
-// Compares the order in which the system says that it executed operations with real time.
+// Compares the execution order that the system reports with real time.
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
@@ -10,7 +10,7 @@ export function isPositioned<One extends Operation>(operation: One): operation i
   return operation.position !== null
 }
 
-/** Checks that every answer has a position. The checks that go by positions would not see one that has none. */
+/** Checks that every answer has a position, because the position-based checks would silently skip an answer without a position. */
 export function checkPositioned(checker: string, operations: readonly Operation[]): Violation[] {
   const without = operations.find(({ type, position }) => type === 'ok' && position === null)
   return without === undefined
@@ -22,7 +22,7 @@ export function answersOf<One extends Operation>(operations: readonly One[]): Po
   return operations.filter(isPositioned).filter(({ type }) => type === 'ok')
 }
 
-/** Sorts the answers of one key. At one version its write comes first, then those that found its entry, then those that found it gone. */
+/** Sorts the answers of one key by position. Within a version the write comes first, then the hits, then the misses. */
 export function sortByPosition<One extends Positioned>(
   answers: readonly One[],
   isWriter: (answer: One) => boolean = ({ applied }) => applied,
@@ -37,7 +37,7 @@ export function sortByPosition<One extends Positioned>(
   )
 }
 
-/** Checks that no operation stands behind one that was called only after it had returned. Stale reads may (staleness.ts). */
+/** Checks that if operation A returned before B was called, A is ordered before B. Stale reads are exempt (staleness.ts). */
 export function checkRealTime(ordered: readonly Positioned[]): Violation[] {
   let earliest: Positioned | null = null
   for (const operation of ordered.toReversed()) {

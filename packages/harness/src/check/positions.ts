@@ -1,4 +1,4 @@
-// Checks of positions and versions that linearizable.ts does not make: it checks that they are an order that explains the history.
+// Additional checks of positions and versions. linearizable.ts only checks that the positions form a valid linearization of the history.
 import { isWrite, type Operation } from '../workload/history.ts'
 import { answersOf, checkPositioned, type Positioned } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
@@ -27,9 +27,8 @@ export function checkPositions(operations: readonly Operation[]): Violation[] {
 }
 
 /**
- * Checks that a version belongs to one value, and a value that is written once to one version. The linearizability checker judges
- * counters by their value alone, and registers by value and version as they were shown. So whether the two belong together is
- * checked here.
+ * Checks that each version has only one value, and that a value written once has only one version. The linearizability checker does not
+ * verify this pairing: it compares counters by value alone, and accepts a register's value and version as they were returned.
  */
 function checkShown(answered: readonly Operation[], writes: readonly Positioned[]): Violation[] {
   const written = new Map(writes.map((write) => [write.position.version, write]))

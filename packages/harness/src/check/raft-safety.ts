@@ -1,12 +1,12 @@
-// Checks all messages between replicas against Figure 3.2 of the Raft dissertation, over every crash and life: one leader in a
-// term, one vote of each voter in a term, one entry at an index and term.
+// Checks all messages between replicas against Figure 3.2 of the Raft dissertation, across crashes and restarts: at most one leader per
+// term, one vote per voter and term, and one entry per index and term.
 import type { GroupMessage } from '@quorate/protocol'
 import { crc32 } from 'node:zlib'
 import type { Violation } from './violation.ts'
 
 export class RaftSafetyChecker {
   readonly violations: Violation[] = []
-  /** The replica that leads, by group and term. */
+  /** The leader, by group and term. */
   readonly #leaders = new Map<string, number>()
   /** The candidate that got the vote, by group, term and voter. */
   readonly #votes = new Map<string, number>()
@@ -18,7 +18,7 @@ export class RaftSafetyChecker {
     const { type, term } = message
     if (type === 'voteReply' && message.granted && !message.preVote)
       this.#checkUnique(this.#votes, `${group}/${term}/${from}`, to, 'one vote per term', 'group/term/voter')
-    // Only a leader sends these two.
+    // Only a leader sends these two message types.
     if (type !== 'appendRequest' && type !== 'timeoutNow') return
     this.#checkUnique(this.#leaders, `${group}/${term}`, from, 'election safety', 'group/term')
     if (type !== 'appendRequest') return

@@ -1,4 +1,4 @@
-// Checks by real time how long keys with a time to live were there; expiry.ts checks them by the log clock alone.
+// Checks the expiry of keys against real time. expiry.ts only checks it against the log clock.
 import { limits } from '@quorate/protocol'
 import type { Operation } from '../workload/history.ts'
 import { isTtlKey } from '../workload/plan.ts'
@@ -8,12 +8,15 @@ import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('lifetime')
 
-/** The tolerated skew, and one more, as the log clock counts whole milliseconds. */
+/** The tolerated clock skew, plus 1 ms because the log clock has millisecond resolution. */
 const EARLY_MS_MAX = limits.clockSkewMs + 1
-/** An idle shard may lose the time of elections and restarts, but not the hour by which a wrong clock is off. */
+/**
+ * How late a key may expire. Elections and restarts may delay an idle shard's log clock, but by far less than a faulty clock's one-hour
+ * offset.
+ */
 const LATE_MS_MAX = 60_000
 
-/** Checks that no key is gone more than the tolerated skew before its time, nor there so long after it. */
+/** Checks that no key expires early by more than the tolerated clock skew, or late by more than `lateMsMax`. */
 export function checkRealTimeTtls(
   history: readonly Operation[],
   lateMsMax: number = LATE_MS_MAX,
@@ -41,7 +44,7 @@ function checkKey(operations: readonly Operation[], lateMsMax: number): Violatio
     })
 }
 
-/** Returns the write that set the deadline by which the read found the key there or gone: the last in `deadlineWrites` that is not above it. */
+/** Returns the write that set the deadline in effect for `read`: the last of `deadlineWrites` whose version does not exceed the read's. */
 function newestBefore(deadlineWrites: readonly Positioned[], read: Positioned): Positioned | undefined {
   let low = 0
   let high = deadlineWrites.length
@@ -59,7 +62,7 @@ function judge(read: Positioned, { callMs, returnMs, ttl }: Positioned, lateMsMa
   const earlyMs = callMs + ttl - EARLY_MS_MAX - (read.returnMs ?? Infinity)
   if (!isPresent && earlyMs > 0)
     return [violation(`the key expired ${Math.ceil(earlyMs)} ms too early`, read)]
-  // A stale read shows an earlier moment, for example from before a pause of its node. Only its age says how much earlier.
+  // A stale read reflects an earlier moment, for example from before its node was paused, so its reported age is subtracted.
   const ageMs = read.how === 'stale' ? (read.age ?? Infinity) : 0
   const lateMs = read.callMs - ageMs - ((returnMs ?? Infinity) + ttl)
   if (isPresent && lateMs > lateMsMax)

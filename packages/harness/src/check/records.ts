@@ -1,14 +1,13 @@
 /**
- * Turns what clients saw into records for packages/linearizability. A record names an entry by its value and its version
- * together, so that a version that does not belong to its value shows as a wrong value. A conditional set names the entry that it
- * expects; one that lost and saw the entry becomes a read. A stale read may show any state, so it is open in time: only its
- * position binds it.
+ * Converts client operations into records for packages/linearizability. A record identifies an entry by both value and version, so a
+ * mismatched version appears as a wrong value. A conditional set records the entry that it expects, and becomes a read if it failed and
+ * returned the current entry. A stale read may return any state, so it has no time bounds and only its position constrains it.
  */
 import type { HistoryRecord } from '@quorate/linearizability'
 import type { Operation, Seen } from '../workload/history.ts'
 import { isPositioned } from './positioned.ts'
 
-/** The checker counts time in nanoseconds. */
+/** The checker measures time in nanoseconds. */
 export const NS_PER_MS = 1_000_000
 const END_OF_TIME: number = Number.MAX_SAFE_INTEGER
 
@@ -72,8 +71,8 @@ export function counterRecords(operations: readonly Operation[]): RecordedOperat
 }
 
 /**
- * Records the operations of one key that expires: get, set, touch, persist, evict. Leaves stale reads out, as what they saw may
- * be gone (expiry.ts).
+ * Records the operations of one key with a TTL: get, set, touch, persist, evict. Stale reads are omitted, because they may return an entry
+ * that no longer exists (expiry.ts).
  */
 export function expiringRecords(operations: readonly Operation[]): RecordedOperation[] {
   const current = operations.filter(({ how }) => how !== 'stale')
@@ -81,7 +80,7 @@ export function expiringRecords(operations: readonly Operation[]): RecordedOpera
   return current.map((operation): RecordedOperation => {
     const { f, type, applied, argument, seen, ttl } = operation
     const common = { ...baseRecord(operation, undefined, operations), f, ttl, clock: clocks.get(operation) }
-    // The time of an eviction is unknown, so its record is open: the checker puts it where an entry is missing.
+    // The time of an eviction is unknown, so it is recorded as indeterminate. The checker can then place it wherever an entry is missing.
     if (f === 'evict')
       return { operation, record: { ...common, type: 'info', return: null, clock: undefined } }
     if (f === 'set') return { operation, record: { ...common, value: argument ?? undefined } }
@@ -91,9 +90,9 @@ export function expiringRecords(operations: readonly Operation[]): RecordedOpera
 }
 
 /**
- * Returns when each answer was evaluated, corrected so that time never goes back. A leader that reads without asking others may
- * do so at a later log time than the next leader begins with. The read would have seen the same at any time since the write
- * before it, as nothing expires that the log does not know of. So a read counts as not later than any operation behind it.
+ * Returns the log time at which each answer was evaluated, adjusted so that it never decreases. A leader may serve a local read at a log
+ * time that is ahead of the next leader's clock. The read would have had the same result at any time since the preceding write, because
+ * entries only expire through the log. So a read's time is capped at the time of the operations that follow it.
  */
 function clocksOf(operations: readonly Operation[]): Map<Operation, number> {
   const clocks = new Map<Operation, number>()
@@ -101,12 +100,12 @@ function clocksOf(operations: readonly Operation[]): Map<Operation, number> {
   const answered = positioned.filter(({ f }) => f !== 'evict')
   let earliest = Infinity
   let earliestAnswer = Infinity
-  // Goes backwards: a write or an eviction stands before the reads at its version.
+  // Iterate in reverse position order. In position order, a write or an eviction precedes the reads at its version.
   for (const operation of positioned.toSorted(
     (left, right) =>
       right.position.version - left.position.version || Number(left.applied) - Number(right.applied),
   )) {
-    // An eviction has no time of its own, but it was not later than any answer behind it.
+    // An eviction has no timestamp, but it happened no later than any answer that follows it.
     if (operation.f === 'evict') {
       earliest = Math.min(earliest, earliestAnswer)
       continue
@@ -133,8 +132,8 @@ function clocksOf(operations: readonly Operation[]): Map<Operation, number> {
 }
 
 /**
- * Records that the version which an eviction names was there right before. Returns nothing if a write of unknown outcome may have
- * stored that version.
+ * Adds a synthetic read to check that the evicted version was current just before the eviction. Returns nothing if a write with an unknown
+ * outcome may have stored that version.
  */
 function foundByEviction(
   operation: Operation,
@@ -154,13 +153,13 @@ function foundByEviction(
   return [{ operation, record }]
 }
 
-/** Returns what all records have: who called when, and the position that the system gave. */
+/** Returns the fields common to all records: the caller, the call and return times, and the position that the system assigned. */
 function baseRecord(
   { process, type, key, callMs, returnMs, position, how }: Operation,
   seenVersion: number | undefined,
   operations: readonly Operation[],
 ): HistoryRecord {
-  // A read may have seen what an operation of unknown outcome wrote, which tells its version.
+  // A write with an unknown outcome has no position, but its version is known if a read returned its value.
   const version = position?.version ?? (type === 'info' ? seenVersion : undefined)
   return {
     process,
@@ -179,7 +178,7 @@ function baseRecord(
   }
 }
 
-/** Returns the epoch at a version: the highest of any answer at or below it. */
+/** Returns the epoch in effect at `version`: the highest epoch among the answers up to that version. */
 function epochAt(version: number, operations: readonly Operation[]): number {
   let epoch = 0
   for (const { position } of operations)
@@ -187,7 +186,7 @@ function epochAt(version: number, operations: readonly Operation[]): number {
   return epoch
 }
 
-/** Returns the version of each value. Values of registers are written once, so that any read of a value tells the version of its write. */
+/** Returns the version of each value. Each register value is written only once, so any read of it reveals the version of its write. */
 function versionsOf(operations: readonly Operation[]): Map<Operation['argument'], number> {
   const versions = new Map<Operation['argument'], number>()
   for (const { type, seen } of operations)
@@ -196,7 +195,7 @@ function versionsOf(operations: readonly Operation[]): Map<Operation['argument']
   return versions
 }
 
-/** Returns null for no entry. A value without a version is one of a store that has no versions. */
+/** Returns null if there was no entry. A value without a version comes from a store that has no versions. */
 function shown({ value, version }: Seen): string | null {
   return version === null && value === null ? null : entry(value, version)
 }

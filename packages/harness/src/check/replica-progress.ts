@@ -1,33 +1,36 @@
-// Checks what must never go back on a replica, from the statuses of its node over time.
+// Checks that a replica's indexes and terms never decrease, by comparing the statuses of its node over time.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import type { Violation } from './violation.ts'
 
-/** The highest commit index that any replica knew, and the highest term of a replica that knew one so high. */
+/** The highest commit index that any replica has reported, and the highest term among the reports that raised it. */
 interface Committed {
   readonly index: number
   readonly term: number
 }
 
-/** Must not go back within one life of a node. After a restart memory may be behind. */
+/** These fields must not decrease while a node runs. They are kept in memory, so they may be lower after a restart. */
 const volatileFields = ['firstIndex', 'commitIndex', 'appliedIndex', 'term'] as const
-/** Durable, so it must not go back within one directory. */
+/** These fields are durable, so they must never decrease for the same data directory. */
 const durableFields = ['durableTerm', 'checkpointIndex'] as const
 type ProgressName = (typeof volatileFields | typeof durableFields)[number]
 
 export class ReplicaProgress {
   readonly violations: Violation[] = []
-  /** The highest values that each replica reported, by life and by directory. */
+  /** The highest values that each replica has reported, per node run and per data directory. */
   readonly #known = new Map<string, Map<ProgressName, number>>()
-  /** Lives of each node, counted here: an old copy of a directory counts its boots a second time. */
+  /**
+   * The number of starts of each node. The node's own boot count is not used, because it repeats if an old copy of its directory is
+   * restored.
+   */
   readonly #runIds = new Map<string, number>()
   readonly #committed = new Map<number, Committed>()
 
-  /** Notes that the node of this name has begun another life. */
+  /** Records that the named node has started or restarted. */
   started(id: string): void {
     this.#runIds.set(id, (this.#runIds.get(id) ?? 0) + 1)
   }
 
-  /** `isIntact`: no fault has damaged the directory of this node. */
+  /** `isIntact` is true if no fault has damaged this node's data directory. */
   observe(status: NodeStatus, isIntact: boolean): void {
     for (const shard of status.shards) {
       if (shard.state === 'stopped' && isIntact)
@@ -85,7 +88,7 @@ export class ReplicaProgress {
       )
   }
 
-  /** Checks leader completeness: the leader of a later term holds all that was committed before. */
+  /** Checks leader completeness: a leader's log contains every entry committed in earlier terms. */
   #observeLeader(status: NodeStatus, shard: ShardStatus): void {
     const { group, role, term, commitIndex, lastIndex } = shard
     const known = this.#committed.get(group) ?? { index: 0, term: 0 }

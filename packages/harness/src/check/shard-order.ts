@@ -1,7 +1,7 @@
 /**
- * Checks the counter of a shard, which covers all its keys and which every answer carries: an operation called after another one
- * had ended must not get a lower counter, also at another key. So the first answer of a deposed leader gives it away (D3, D4),
- * long before two clients meet at a key.
+ * Checks a shard's version counter, which covers all its keys and is included in every answer. If operation A ended before B was called, B
+ * must not get a lower version, even for a different key. This exposes a deposed leader on its first answer (D3, D4), long before two
+ * clients happen to use the same key.
  */
 import { groupBy, type Operation } from '../workload/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
@@ -9,7 +9,7 @@ import type { Violation } from './violation.ts'
 
 /** Checks the operations of all clients; returns at most one violation for each shard. */
 export function checkShardOrder(operations: readonly Operation[]): Violation[] {
-  // Stale reads may be behind; the system's own evictions have no call.
+  // Stale reads are skipped because they may lag, and evictions because they have no call time.
   const current = operations
     .filter(isPositioned)
     .filter(({ shard, how, f }) => shard !== null && how !== 'stale' && f !== 'evict')
@@ -26,8 +26,8 @@ function checkShard(operations: readonly Positioned[]): Violation[] {
       if (one.position.version > (newest?.position.version ?? 0)) newest = one
       next += 1
     }
-    // A near cache knows the counter of its grant only. Users are promised the order of each key and of each transaction, which other checks
-    // judge, and nothing about the counter of a shard.
+    // A near cache read carries the shard version from when the key was cached, so it may be lower. That is allowed: users are only
+    // promised an order per key and per transaction, which other checks verify.
     if (operation.isFromMemory === true) continue
     if (newest !== null && operation.position.version < newest.position.version)
       return [

@@ -1,20 +1,20 @@
 /**
- * Checks who owns a slot, by what replicas have applied, at whatever moment each is asked. A replica may be late, so that two shards may
- * seem to own a slot at once. What a log has once decided stays, though: each epoch of a slot belongs to one shard, and a move either
- * brought the slot to its target or gave it back, never both.
+ * Checks slot ownership, using the state that each replica has applied when it is queried. A replica may lag, so two shards may appear to
+ * own a slot at once. But decisions in a log are final: each epoch of a slot belongs to one shard, and a move either transfers the slot to
+ * its target or returns it to its source, never both.
  */
 import type { SlotOwner } from '@quorate/node'
 import type { Violation } from './violation.ts'
 
 export class SlotOwners {
   readonly violations: Violation[] = []
-  /** The shard that owned the slot in that epoch, by `slot.epoch`. */
+  /** The shard that owned a slot in a given epoch, keyed by `slot.epoch`. */
   readonly #shards = new Map<string, number>()
-  /** The shard that serves the slot again after that move, by `slot.move`. */
+  /** The shard to which an aborted move returned a slot, keyed by `slot.move`. */
   readonly #returned = new Map<string, number>()
   readonly #slots = new Set<number>()
 
-  /** How many times a slot has come to another shard. */
+  /** The number of times that a slot has moved to another shard. */
   get moved(): number {
     return this.#shards.size - this.#slots.size
   }
@@ -26,7 +26,7 @@ export class SlotOwners {
     const other = this.#shards.get(name) ?? group
     this.#shards.set(name, group)
     if (other !== group) this.#violate(`shards ${other} and ${group} both own slot ${slot} in epoch ${epoch}`)
-    // Served again after a move that took it away, or was about to.
+    // The shard owns the slot although a move began after its epoch, so that move was aborted and returned the slot.
     if (state === 'owned' && lastMove > epoch) this.#returned.set(`${slot}.${lastMove}`, group)
     for (const move of new Set([epoch, lastMove])) {
       const [from, to] = [this.#returned.get(`${slot}.${move}`), this.#shards.get(`${slot}.${move}`)]

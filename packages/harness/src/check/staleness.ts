@@ -1,17 +1,15 @@
-// Checks the age of stale reads. A stale read may miss operations that ended before it was called, but none that ended longer ago
-// than its age.
+// Checks the reported age of stale reads. A stale read may miss recent operations, but not operations that are older than its age.
 import { type Violation, violationsOf } from './violation.ts'
 import type { Positioned } from './positioned.ts'
 
 const violation = violationsOf('staleness')
 
-/** Clocks that measure ages may run at half the right speed, so a read may be twice as old as it says. */
+/** The clock that measures a read's age may run at half speed, so the read may be twice as old as reported. */
 const SLOWEST_CLOCK = 0.5
 
 /**
- * Checks the stale reads of one key. A read called at c with age a shows a state that includes every operation which had ended by
- * c - a: its position is not below any of theirs. The models check whether the read shows what that state holds (linearizable.ts,
- * expiry.ts).
+ * Checks the stale reads of one key. A read called at time c with age a must reflect every operation that had ended by c - a, so its
+ * position must not be lower than theirs. The returned value is checked separately (linearizable.ts, expiry.ts).
  */
 export function checkStaleness(operations: readonly Positioned[]): Violation[] {
   const ended = operations

@@ -1,4 +1,4 @@
-// Checks that replicas with the same applied index have the same state hash (rule 21). Keeps every pair that it was shown.
+// Checks that replicas with the same applied index have the same state hash (rule 21). It keeps the hash of every index that it observes.
 import type { NodeStatus } from '@quorate/node'
 import type { Violation } from './violation.ts'
 
@@ -8,7 +8,7 @@ export class StateHashChecker {
   readonly #leaders = new Map<string, string>()
   #compared = 0
 
-  /** How many observations were compared with another node's. */
+  /** The number of hashes that were compared with another node's hash. */
   get compared(): number {
     return this.#compared
   }

@@ -1,7 +1,7 @@
 /**
- * Checks that single reads see the transactions of a bank whole and in order, also reads from a near cache. All accounts of a bank share a
- * slot, whose versions only rise, and every transaction names all accounts. So once anybody has seen a version of any account, a later read
- * must show every transaction up to that version.
+ * Checks that single-key reads, including near cache reads, see a bank's transactions atomically and in order. All accounts of a bank share
+ * a slot, whose versions only increase, and every transaction involves all accounts. So once any client has seen a version of any account,
+ * every later read must reflect all transactions up to that version.
  */
 import { groupBy, type Operation } from '../workload/history.ts'
 import { type Violation, violationsOf } from './violation.ts'
@@ -10,7 +10,7 @@ const violation = violationsOf('transfers')
 
 /** A transaction that was acknowledged. */
 export interface Transfer {
-  /** The accounts that it wrote, in the order of its changes. They got consecutive versions. */
+  /** The accounts that the transaction wrote, in order. The writes have consecutive versions. */
   readonly keys: readonly string[]
   readonly lastVersion: number
   readonly returnMs: number
@@ -19,11 +19,11 @@ export interface Transfer {
 interface Write {
   readonly key: string
   readonly version: number
-  /** The lowest version of its transaction, as far as that is known. */
+  /** The lowest known version of the transaction that made this write. */
   readonly from: number
 }
 
-/** Somebody has known this version since `returnMs`. */
+/** A version that a client observed at `returnMs`. */
 interface Observation {
   readonly version: number
   readonly returnMs: number
@@ -40,7 +40,7 @@ export function checkBank(operations: readonly Operation[], transfers: readonly 
     ...transfers.map(({ lastVersion, returnMs }) => ({ version: lastVersion, returnMs })),
   ].toSorted((left, right) => left.returnMs - right.returnMs)
   const writes = writesOf(reads, transfers)
-  /** The least version that a read of each account has to show by now. */
+  /** For each account, the minimum version that a read must return at this point in the history. */
   const minVersions = new Map<string, number>()
   let newest: Observation = { version: 0, returnMs: 0 }
   let [nextObservation, nextWrite] = [0, 0]
@@ -65,7 +65,7 @@ export function checkBank(operations: readonly Operation[], transfers: readonly 
   return []
 }
 
-/** Returns the writes that are known, by `from`. Reads tell of the transactions whose outcome is unknown. */
+/** Returns the known writes, sorted by `from`. Writes of transactions with an unknown outcome are inferred from the reads that saw them. */
 function writesOf(reads: readonly Operation[], transfers: readonly Transfer[]): Write[] {
   const acknowledged = transfers.flatMap(({ keys, lastVersion }) => {
     const from = lastVersion - keys.length + 1

@@ -1,17 +1,17 @@
-// What a checker found: one sentence for people, and the operations that prove it.
+// A problem found by a checker: a human-readable message, and the operations that prove it.
 import type { Operation } from '../workload/history.ts'
 
 export interface Violation {
   readonly checker: string
   readonly message: string
   readonly operations: readonly Operation[]
-  /** Those without whose answer the others could be explained, if the checker knows them. */
+  /** The likely culprits, if the checker can identify them: the history would be valid without the answers of these operations. */
   readonly suspects?: readonly Operation[]
-  /** The checker could not decide: nothing is shown to be wrong, nor to be right. */
+  /** Set if the checker could prove the history neither valid nor invalid. */
   readonly isUndecided?: true
 }
 
-/** Returns the function with which a checker makes its violations. */
+/** Returns a function that creates violations for the named checker. */
 export function violationsOf(checker: string): (message: string, ...operations: Operation[]) => Violation {
   return (message, ...operations) => ({ checker, message, operations })
 }

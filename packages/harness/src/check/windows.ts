@@ -1,20 +1,20 @@
 /**
- * Checks counters that end with their time window. Positions put the answers in one order, and each answer has to follow from
- * those before it. A counter always has an end, keeps the end that it began with, and goes up by each `incr` once. It begins anew
- * only if its window is over or an eviction was reported. An `incr` of unknown outcome may explain one more, once.
+ * Checks fixed-window counters. Positions define a total order of the answers, and each answer must follow from the previous answers. A
+ * counter always has an expiry time, which never changes, and each `incr` is applied once. A counter only resets when its window ends or an
+ * eviction is reported. Each `incr` with an unknown outcome may account for one extra increment.
  */
 import type { Operation } from '../workload/history.ts'
 import { placedByKey } from './judge.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
-/** `end` null: no answer has told it yet. */
+/** `end` is null until an answer reveals the window's expiry time. */
 interface CounterWindow {
   readonly count: number
   readonly end: number | null
 }
 
-/** Checks counters whose every `incr` adds one and has this `ttl`. */
+/** Checks the counters, assuming that every `incr` adds 1 and uses the given `ttl`. */
 export function checkWindows(operations: readonly Operation[], ttl: number): Violation[] {
   return [...placedByKey(operations).values()].flatMap((ofKey) => checkKey(ofKey, ttl))
 }
@@ -42,7 +42,7 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
   return []
 }
 
-/** Returns the window after the operation, and how many increments without an answer it must include; or what is wrong with the answer. */
+/** Returns the window after the operation and the number of unacknowledged increments that it implies, or an error message. */
 function nextWindow(
   { f, seen, position: { t }, expiresAt }: Positioned,
   window: CounterWindow | null,
@@ -66,7 +66,7 @@ function nextWindow(
   const end = expiresAt ?? liveWindow?.end ?? null
   const unseen = count - own - (liveWindow?.count ?? 0)
   if (unseen >= 0) return { window: { count, end }, unseen }
-  // A window whose end is not known may be over, and increments without an answer may have begun another one.
+  // If the window's end is unknown, it may have expired, and unacknowledged increments may have started a new window.
   return isKnown
     ? `lost an increment: the count is ${count} after ${liveWindow.count}`
     : { window: { count, end }, unseen: count - own }

@@ -1,4 +1,4 @@
-// Writes what clients saw in a failed run: a history for `quorate-check`, and its report as a page.
+// Saves the client history of a failed run as input for `quorate-check`, along with an HTML report.
 import { writeFileSync } from 'node:fs'
 import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
@@ -6,7 +6,9 @@ import { withoutPageEpochs } from './epochs.ts'
 import { placedByKey } from './judge.ts'
 import { historyOf, recordsByModel } from './linearizable.ts'
 
-/** Writes a file `PREFIX-MODEL.jsonl` and a page for each model, with the faults as bands. Returns lines that name them. */
+/**
+ * Writes `PREFIX-MODEL.jsonl` and an HTML report for each model, with the faults drawn as bands. Returns output lines that name the files.
+ */
 export function writeHistories(
   prefix: string,
   operations: readonly Operation[],
@@ -25,5 +27,5 @@ export function writeHistories(
   })
 }
 
-/** Formats a record; JSON leaves out members that are undefined. */
+/** Formats a record as JSON, which omits undefined fields. */
 const lineOf = (record: HistoryRecord): string => JSON.stringify(record)

@@ -1,4 +1,4 @@
-// Which workload meets which nemesis in the matrix.
+// Pairs workloads with nemeses for the test matrix.
 export interface Cell {
   readonly workload: string
   readonly nemesis: string
@@ -6,14 +6,14 @@ export interface Cell {
 
 const PAIRINGS_MIN = 2
 
-/** Returns few cells in which each workload meets two nemeses, and each nemesis two workloads, as far as there are as many. */
+/** Returns a small set of cells that pairs each workload with two nemeses and each nemesis with two workloads, if that many exist. */
 export function planCells(workloads: readonly string[], nemeses: readonly string[]): Cell[] {
   const cells: Cell[] = []
   const has = (cell: Cell): boolean =>
     cells.some(({ workload, nemesis }) => workload === cell.workload && nemesis === cell.nemesis)
   const pairings = (kind: keyof Cell, name: string): number =>
     cells.filter((cell) => cell[kind] === name).length
-  /** Lets `name` meet those that have met fewest so far. */
+  /** Pairs `name` with the candidates that have the fewest pairings so far. */
   const pairUp = (kind: keyof Cell, name: string, other: keyof Cell, others: readonly string[]): void => {
     while (pairings(kind, name) < PAIRINGS_MIN) {
       const [next] = others

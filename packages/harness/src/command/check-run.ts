@@ -1,4 +1,4 @@
-// Named runs that are no trial: they have no history of clients, and check something in a work directory.
+// Named runs that are not trials. Instead of recording a client history, they run their own check in a work directory.
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
@@ -9,18 +9,18 @@ import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { ensurePackages } from '../process/debian-package.ts'
 
-/** Set in the environment of a run that has only loopback. */
+/** An environment variable that is set once the run is confined to the loopback network. */
 const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'
 
 export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
-  /** Debian packages that it needs, with a program of each by which it is found. */
+  /** The Debian packages that the check needs, each with a program that is used to detect whether it is installed. */
   readonly packages?: Readonly<Record<string, string>>
   /**
-   * `machines`: each machine of a lab gets a network of its own, which needs root on Linux. `loopback`: there is no other network, so
-   * that neither a browser nor its page reaches anything else. Default: the network of this system.
+   * With `machines`, each lab machine gets its own network namespace, which requires root on Linux. With `loopback`, only loopback is
+   * available, so a browser and its page cannot reach anything else. Default: the host's network.
    */
   readonly network?: 'machines' | 'loopback'
-  /** Resolves with the violations, a sentence each. The directory is kept if there are any, or if the check throws. */
+  /** Resolves with one message per violation. The directory is kept if there are violations or if the check throws. */
   check(values: Values<Table>, directory: string, operands: readonly string[]): Promise<readonly string[]>
 }
 
@@ -61,7 +61,7 @@ async function runCheck<Table extends FlagTable>(
   }
 }
 
-/** Runs this command again in a network that has only loopback; returns its exit code. */
+/** Reruns this command in a network namespace that has only loopback, and returns its exit code. */
 function runOnLoopback(): number {
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user']
   const command = [

@@ -1,4 +1,4 @@
-// `quorate-harness controls`: whether the harness can see. A right store has to come out right, and each wrong one wrong.
+// `quorate-harness controls` tests that the harness can detect bugs: a correct store must pass, and each faulty store must fail.
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { nemeses } from '../nemesis/nemeses.ts'
@@ -27,7 +27,7 @@ const expectations: readonly Control[] = [
   { system: 'quorate-stale', workload: 'readers', nemesis: 'partition', expected: 'illegal' },
 ]
 
-/** Chance draws the faults, and not every one shows what is wrong with a store. */
+/** Faults are chosen at random, so it may take several runs to expose a store's bug. */
 const RUNS_MAX = 5
 
 const flags = {
@@ -62,7 +62,7 @@ async function runControls(request: Values<typeof flags>): Promise<number> {
   return isGood ? 0 : 1
 }
 
-/** Repeats the run of a wrong store, with other faults, until it shows. A right one has one run, which must not fail. */
+/** Reruns a faulty store with new seeds until its bug is detected. A correct store gets a single run, which must pass. */
 async function runControl(
   { expected, ...runFlags }: Control,
   { out, time }: Values<typeof flags>,

@@ -1,20 +1,20 @@
-// The flags of all commands, as data: a table of flags gives the parser, the help and the types of the values.
+// Declarative flags for all commands. The parser, the help text and the value types are all derived from a table of flags.
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
 export interface Flag<Value> {
   readonly about: string
-  /** Stands for the value in the help; null for a flag that takes none. */
+  /** The name of the value in the help text, or null if the flag takes no value. */
   readonly placeholder: string | null
   readonly parse: (text: string) => Value
   readonly fallback: Value
 }
 
-/** By the name in camel case: `killEvery` is `--kill-every`. */
+/** Flags keyed by their camelCase name: `killEvery` becomes `--kill-every`. */
 export type FlagTable = Readonly<Record<string, Flag<string | number | boolean | undefined>>>
 
 export type Values<Table extends FlagTable> = { readonly [Name in keyof Table]: Table[Name]['fallback'] }
 
-/** A whole number within bounds. */
+/** Defines an integer flag with bounds. */
 export function count(about: string, fallback: number, min: number = 1, max: number = 2 ** 32): Flag<number> {
   const parse = (given: string): number => {
     const value = Number(given)
@@ -24,7 +24,7 @@ export function count(about: string, fallback: number, min: number = 1, max: num
   return { about, placeholder: 'number', parse, fallback }
 }
 
-/** A number from 0 on, which may have a fraction. */
+/** Defines a flag for a non-negative number, which may be fractional. */
 export function amount(about: string, fallback: number): Flag<number> {
   return { about, placeholder: 'number', parse: parseAmount, fallback }
 }
@@ -43,7 +43,7 @@ export function toggle(about: string, fallback: boolean = false): Flag<boolean> 
   return { about, placeholder: null, parse: () => true, fallback }
 }
 
-/** Returns the flag without a default. */
+/** Makes a flag optional by removing its default value. */
 export function optional<Value>(flag: Flag<Value>): Flag<Value | undefined> {
   return { ...flag, fallback: undefined }
 }
@@ -53,7 +53,7 @@ export const installFlag: Flag<boolean> = toggle(
   process.env['CI'] === 'true',
 )
 
-/** The flags of every trial. The default seed is short enough to be typed again. */
+/** The flags common to all trials. The default seed is kept short so that it is easy to retype. */
 export const trialFlags: { readonly seed: Flag<number>; readonly out: Flag<string | undefined> } = {
   seed: count('random seed; it does not reproduce the timing', Date.now() % 1_000_000, 0),
   out: optional(text('output directory (default: a new temporary one)')),
@@ -69,13 +69,13 @@ export function addFlags(command: Command, flags: FlagTable): void {
   }
 }
 
-/** These flags say nothing of the run itself. In a named run, `system` is another name of `install`. */
+/** Omits flags that do not affect the run itself from the reproduce command. In a named run, `system` is an alias of `install`. */
 const isRepeated = (flag: string, isNamed: boolean): boolean =>
   flag !== 'out' && flag !== 'install' && !(isNamed && flag === 'system')
 
 const PLAIN = /^[\w./,:=@%+-]+$/
 
-/** Returns the command that makes a run again, as a shell takes it. */
+/** Returns a shell command that repeats the run. */
 export function reproduceCommand(values: Values<FlagTable>, name?: string): string {
   const given = Object.entries(values).flatMap(([flag, value]) => {
     if (value === undefined || value === false || !isRepeated(flag, name !== undefined)) return []
@@ -87,7 +87,7 @@ export function reproduceCommand(values: Values<FlagTable>, name?: string): stri
 const flagName = (name: string): string =>
   `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
-/** Quotes an argument for a shell of POSIX, in which nothing has a meaning between single quotes. */
+/** Quotes an argument for a POSIX shell, which takes everything between single quotes literally. */
 export function quote(given: string): string {
   return PLAIN.test(given) ? given : `'${given.replaceAll("'", `'\\''`)}'`
 }

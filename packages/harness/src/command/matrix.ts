@@ -1,4 +1,5 @@
-// `quorate-harness matrix`: many runs, one after the other, each in a process and a directory of its own. It goes on where it stopped.
+// `quorate-harness matrix` executes many runs in sequence, each in its own process and directory. If restarted, it resumes where it
+// stopped.
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

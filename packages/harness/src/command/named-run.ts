@@ -1,13 +1,13 @@
-// A run with a name and flags of its own: `quorate-harness run NAME`. The table of all of them is runs/runs.ts.
+// A run with its own name and flags, started by `quorate-harness run NAME`. All named runs are listed in runs/runs.ts.
 import type { FlagTable, Values } from './flags.ts'
 
 export interface NamedRun<Table extends FlagTable = FlagTable> {
   readonly name: string
-  /** One line, for `list` and the help. */
+  /** A one-line description for `list` and the help text. */
   readonly about: string
   readonly flags: Table
-  /** An argument beside the flags, as the help shows it, and what it means: `['<dir>', 'the source of Redis']`. */
+  /** The name and description of a positional argument, for the help text: `['<dir>', 'the source of Redis']`. */
   readonly operand?: readonly [name: string, about: string]
-  /** Resolves with the exit code. Throws a `UsageError` or a `UnsupportedEnvironmentError` if the run cannot begin. */
+  /** Resolves with the exit code. Throws a `HarnessUsageError` or an `UnsupportedEnvironmentError` if the run cannot start. */
   run(values: Values<Table>, operands: readonly string[]): Promise<number>
 }

@@ -1,4 +1,4 @@
-// `quorate-harness report`: the page of a run, made anew from its files.
+// `quorate-harness report` regenerates a run's HTML report from its result files.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { formatPage } from '../page/page.ts'

@@ -1,4 +1,4 @@
-// Finds a store, workload or nemesis: by its name, or in a module of the user's own.
+// Resolves a store, workload or nemesis, either by its built-in name or by loading a user's module.
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,7 +8,7 @@ interface Plugin {
   readonly name: string
 }
 
-/** Returns the parts of a list like `crash,./my-nemesis.mjs`. Throws if there is none of a name. */
+/** Resolves each item of a list such as `crash,./my-nemesis.mjs`. Throws if a name is unknown. */
 export async function resolvePlugins<Kind extends Plugin>(
   what: string,
   list: string,

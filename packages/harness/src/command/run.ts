@@ -1,4 +1,4 @@
-// One trial: makes its lab, prints its result, and leaves the result and the page in a directory.
+// Runs one trial: creates its lab, prints the result, and writes the result and the HTML report to a directory.
 import { createSeededRandom } from '@quorate/runtime'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,10 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = { ok: 0, illegal: 1
 
 export interface RunRequest extends Omit<TrialPlan, 'lab' | 'random' | 'progress'> {
   readonly nodes: number
-  /** Gets the results; the logs, disks and images are in `lab` below it, and are removed after a run that is `ok`. Default: a new one. */
+  /**
+   * The output directory. Logs, disks and images are kept in its `lab` subdirectory, which is removed after an `ok` run. Default: a new
+   * temporary directory.
+   */
   readonly out: string | undefined
 }
 
@@ -33,7 +36,7 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
   const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
   progress(`${store.name}, seed ${seed}, results in ${out}`)
   const directory = path.join(out, 'lab')
-  // What an earlier run has left there would be taken for this run's data.
+  // Remove files from an earlier run, which would otherwise be mistaken for this run's data.
   rmSync(directory, { recursive: true, force: true })
   const end = await runIn(directory, request)
   writeResult(out, end)
@@ -48,7 +51,7 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialOutpu
   const needs = { nodes, ports: store.ports, directory }
   const needsImages = nemeses.some(({ abilities }) => abilities?.includes('own-disks'))
   await store.prepare?.()
-  // A script hurts only processes, and proxies between the machines would distort what it measures.
+  // A script needs no network proxies: it only injects process faults, and proxies would distort its measurements.
   const lab = await (script === undefined ? openLab({ ...needs, needsImages }) : openPlainLab(needs))
   try {
     checkNemesesSupported(nemeses, lab)

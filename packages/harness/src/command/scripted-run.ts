@@ -1,5 +1,5 @@
-// Named runs that are trials with a script (trial/script.ts). Their nodes run with a user's defaults, on plain loopback ports, as
-// these runs also measure what clients notice.
+// Named runs that are scripted trials (trial/script.ts). These runs also measure the impact on clients, so their nodes use the default
+// settings and plain loopback ports.
 import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine } from '../process/report.ts'
@@ -12,16 +12,16 @@ import { type FlagTable, reproduceCommand, trialFlags, type Values } from './fla
 import type { NamedRun } from './named-run.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
-/** A node reads its log first, perhaps on a machine that does much else. */
+/** Generous, because a node must read its log before it serves, and the machine may be busy. */
 export const SERVED_TIMEOUT_MS = 60_000
 
 export interface Scenario extends ClusterOptions {
-  /** Machines, with those that join later. */
+  /** The number of machines, including machines that join later. */
   readonly nodes: number
-  /** Machines that run after the last step. Default: all. */
+  /** The number of machines still running after the last step. Default: all. */
   readonly survivors?: number
   readonly clients: number
-  /** Starts the clients, once all founders answer and every shard is served. */
+  /** Starts the clients. Called once all bootstrap nodes respond and every shard is served. */
   start(context: ScriptContext, cluster: QuorateCluster): Promise<ScriptedLoad>
 }
 
@@ -68,7 +68,7 @@ export function scriptedRun<Table extends FlagTable>(scripted: Scripted<Table>):
   }
 }
 
-/** Waits until the replicas of each group are at the same index, and returns where they differ. */
+/** Waits until the replicas of each group reach the same index, and returns a violation for each difference in their state. */
 async function compareStates(
   machines: readonly Machine[],
   scenario: Scenario,

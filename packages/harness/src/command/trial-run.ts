@@ -1,4 +1,4 @@
-// Runs that are trials: `quorate-harness run` with a workload and nemeses of one's choice, and the presets of it.
+// Trial runs: `quorate-harness run` with a user-selected workload and nemeses, and its presets.
 import { rerunInNamespaces } from '../lab/enter-namespaces.ts'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
@@ -26,7 +26,7 @@ import { ensurePackages } from '../process/debian-package.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 const NODES = 3
-/** Presets have more clients than `run`, which makes a recovery longer. */
+/** Presets allow more time for recovery than a plain `run`, because they have more clients. */
 const PRESET_RECOVERY_SECONDS = 30
 
 const nearFlag = toggle('give half of the clients a near cache, and inject faults into them')
@@ -45,13 +45,13 @@ const flags = {
 }
 
 interface Trial {
-  /** Lists of names or modules, as the flags take them. */
+  /** Comma-separated names or module paths, in the same format as the flags. */
   readonly workload: string
   readonly nemesis: string
-  /** Seconds. */
+  /** The duration in seconds. */
   readonly time: number
   readonly store: Store
-  /** A control is good if it ends like this: `illegal` where something has to be found. */
+  /** The verdict that a control run must reach in order to pass: `illegal` if the harness is expected to find a bug. */
   readonly expected?: Verdict
 }
 
@@ -73,9 +73,9 @@ export const customTrial: NamedRun = {
 }
 
 export interface Preset<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
-  /** Other defaults than 3 nodes, 4 shards and 16 clients. */
+  /** Overrides the defaults of 3 nodes, 4 shards and 16 clients. */
   readonly size?: { readonly nodes?: number; readonly shards?: number; readonly clients?: number }
-  /** The store is this build, unless the preset names another. */
+  /** Describes the trial. The store under test defaults to the current build of Quorate. */
   trial(values: Values<Table>): Omit<Trial, 'store'> & Partial<Trial>
 }
 
@@ -100,7 +100,7 @@ export function presetRun<Table extends FlagTable>(preset: Preset<Table>): Named
   }
 }
 
-/** Runs the trial, in namespaces of its own where that is possible. Resolves with the exit code. */
+/** Runs the trial, in its own Linux namespaces if possible. Resolves with the exit code. */
 async function runWithNemeses(trial: Trial, settings: Settings, repeat: string): Promise<number> {
   const { store, expected } = trial
   const { clients, seed, install } = settings

@@ -1,5 +1,5 @@
-// Generates backups from their specification (docs/operations/backup.md, "The file"). Most damage comes before the checksums are
-// computed, because a reader stops at the first wrong checksum.
+// Generates backup files from their specification (docs/operations/backup.md, "The file"). Most corruption is applied before the checksums
+// are computed, because a reader stops at the first checksum mismatch.
 import { crc32, gzipSync } from 'node:zlib'
 import { limits, slotOf } from '@quorate/protocol'
 import { MIB } from './caps.ts'

@@ -1,13 +1,13 @@
-// What one input may cost.
+// Limits on the resources that one fuzz input may use.
 
 export interface Usage {
-  /** CPU time, because a busy machine stretches the time on the clock. */
+  /** CPU time, which unlike elapsed time does not grow when the machine is busy. */
   readonly cpuMs: number
-  /** The most CPU time between two turns of the event loop. */
+  /** The longest CPU time between two turns of the event loop. */
   readonly blockedMs: number
-  /** The growth of the resident memory at its peak, garbage included. */
+  /** The peak growth of resident memory, including uncollected garbage. */
   readonly memoryBytes: number
-  /** Time on the clock. Its cap only finds an input that is never answered. */
+  /** Elapsed real time. Its cap only serves to detect an input that never gets an answer. */
   readonly elapsedMs: number
 }
 
@@ -20,7 +20,7 @@ export const defaultCaps: Usage = {
   elapsedMs: 180_000,
 }
 
-/** Returns which cap is exceeded; null if none is. */
+/** Returns a message that names the exceeded cap, or null if usage is within all caps. */
 export function exceededCap(usage: Usage, caps: Usage): string | null {
   if (usage.memoryBytes > caps.memoryBytes) return `took more than ${caps.memoryBytes / MIB} MiB of memory`
   if (usage.cpuMs > caps.cpuMs) return `took more than ${caps.cpuMs} ms of CPU time`

@@ -1,4 +1,4 @@
-// Generates well-formed frames of a native client, with fields at the edges of their ranges.
+// Generates well-formed client frames of the native protocol, with boundary values in their fields.
 import {
   type ClientFrame,
   type ClientRequest,
@@ -14,13 +14,13 @@ import {
 import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { jsonOf } from './json-strings.ts'
 
-/** The bytes that the long lists of one frame may take together. */
+/** The maximum total size of the long lists in one frame. */
 const LIST_BYTES_MAX = 4_000_000
 const ID = '0123456789abcdef'.repeat(2)
 
 export class FrameGenerator {
   readonly #random: FuzzRandom
-  /** An open session of the only shard, without which the node would refuse every write before it applied any. */
+  /** An open session on the only shard. Without a session, the node would refuse all writes instead of applying them. */
   readonly #session: SessionId
   readonly #notAfter = Date.now() + 30_000
   #requestId = 0
@@ -79,7 +79,7 @@ export class FrameGenerator {
     return new Uint8Array(limits.slots / 8).fill(this.#random.pick([0xff, 0xff, 0x55, 0x01]))
   }
 
-  /** Repeats one request, as often as fits a frame. */
+  /** Returns a frame that repeats one request a random number of times, up to the frame's capacity. */
   #requests(make: () => ClientRequest): ClientFrame {
     const request = make()
     const bytes =
@@ -189,7 +189,7 @@ export class FrameGenerator {
     }
   }
 
-  /** `view` parses and plans a change, but does not make it: the cluster stays as the next input expects it. */
+  /** Generates a `view` operation, which parses and plans a change without applying it, so the cluster is unchanged for the next input. */
   #operation(): string {
     const random = this.#random
     const any = (): string => jsonOf(random, limits.operationBytes / 2)

@@ -1,4 +1,4 @@
-// Makes a target of a `quorate` command that reads a file. With `--check`, the command parses all of the file and needs no cluster.
+// Turns a `quorate` command that reads a file into a fuzz target. With `--check`, the command parses the whole file and needs no cluster.
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -11,7 +11,7 @@ export interface GeneratedFile {
   readonly flags?: readonly string[]
 }
 
-/** A documented refusal has a hint, or names the line or the backup. An error that the command did not expect has neither. */
+/** Helps to recognize a documented error, which either has a hint or mentions a line number or the backup. Unexpected errors do neither. */
 const HAS_LOCATION = /\bline \d|\bbackup\b/
 
 export const fileTarget = (
@@ -22,7 +22,7 @@ export const fileTarget = (
   name,
   isInNode: false,
   open: async (directory) => {
-    // Loaded only here, and before the first input is measured: each process of the other targets would pay for it.
+    // Imported lazily so that other targets do not pay for loading the CLI, but before the first input is measured.
     const { run } = await import('@quorate/cli')
     return async (random) => {
       const file = path.join(directory, 'input')
@@ -49,7 +49,7 @@ async function check(
   })
   if (code === 0) return 'accepted'
   assert.ok(code === 1 || code === 2, `exit code ${code}: ${lastError}`)
-  // The command has read the whole file, and has listed the lines that it refuses.
+  // Output on stdout means that the command read the whole file and listed the lines that it rejects.
   if (answer !== '') return 'refused'
   assert.ok(lastError.startsWith('{'), `the error is not JSON: ${lastError}`)
   const error = JSON.parse(lastError) as { code: string; message: string; hint?: string }

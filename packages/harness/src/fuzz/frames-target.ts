@@ -1,4 +1,4 @@
-// The target of the native protocol. Each input is one WebSocket connection to a real node, with well-formed and damaged frames.
+// The fuzz target for the native protocol. Each input is one WebSocket connection to a real node, with well-formed and corrupted frames.
 import assert from 'node:assert/strict'
 import {
   BadFrameError,
@@ -22,7 +22,7 @@ import { mutate } from './mutate.ts'
 import type { FuzzTarget, Outcome } from './target.ts'
 
 const SHARD = 1
-/** The request that follows an input. No generated request has this id. */
+/** The id of the sentinel request sent after each input. No generated request uses this id. */
 const LAST_ID = 987_654_321_987
 const network = createWebSocketNetwork()
 
@@ -40,7 +40,7 @@ export const framesTarget: FuzzTarget = {
   open: async (directory) => {
     const { clientAddress } = await startLocalNode(directory)
     const cache = await connect(clientAddress, { codec: 'raw' })
-    // The first transaction raises the level of the cluster.
+    // The first transaction raises the cluster's feature level, so run it before any input.
     await cache.transact([{ op: 'del', key: 'a' }])
     return async (random) => {
       const session =
@@ -69,7 +69,7 @@ function framesOf(random: FuzzRandom, session: SessionId): Uint8Array[] {
   )
 }
 
-/** The node takes any error of the decoder for a bad frame, so only a call of the decoder shows an error of another kind. */
+/** Calls the decoder directly, because the node treats every decoder error as a bad frame and would hide unexpected exceptions. */
 function isWellFormed(frame: Uint8Array): boolean {
   try {
     decodeClientFrame(frame)
@@ -81,8 +81,8 @@ function isWellFormed(frame: Uint8Array): boolean {
 }
 
 /**
- * Sends the frames, and then opens a session: that write is applied after those in the frames. Resolves with the session; with null if the
- * node ends the connection or refuses the write. A frame that a client cannot decode ends the process.
+ * Sends the frames, followed by a write that opens a session and is applied after all their writes. Resolves with the session, or with null
+ * if the node closes the connection or refuses the write. An undecodable frame from the node crashes the process.
  */
 function exchange(address: string, frames: readonly Uint8Array[]): Promise<SessionId | null> {
   const section = encodeSection({ kind: 'openSession', group: SHARD, notAfter: Date.now() + 50_000 })
@@ -104,7 +104,7 @@ function exchange(address: string, frames: readonly Uint8Array[]): Promise<Sessi
   })
 }
 
-/** Returns undefined unless the frame answers the last request. */
+/** Returns the session opened by the request `LAST_ID`, null if that request failed, or undefined if the frame does not answer it. */
 function sessionIn(frame: ServerFrame): SessionId | null | undefined {
   if (frame.type !== 'replies') return undefined
   const reply = frame.replies.find((one) => 'requestId' in one && one.requestId === LAST_ID)

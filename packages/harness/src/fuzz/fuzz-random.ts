@@ -1,10 +1,10 @@
-// The random choices for one input. Most inputs are small, so that many are tried; a few may be as large as the run allows.
+// The random source for one input. Most inputs are small, so that many can be tried, but a few may reach the run's size limit.
 import { SeededRandom } from '../simulation/seeded-random.ts'
 
 const LARGE_INPUTS = 0.1
 const SMALL_COUNT_MAX = 4
 
-/** Numbers at which parsers, counters and floats change their behaviour. */
+/** Boundary values for parsers, counters and floating-point numbers. */
 const EDGE_NUMBERS = [
   ...'0 -0 1 -1 007 +1 255 1024 65536 1048570 1048576 8388607 2147483648 4294967296 315576000000'.split(' '),
   ...'9007199254740991 -9007199254740991 9007199254740993 9223372036854775807 -9223372036854775809'.split(
@@ -12,7 +12,7 @@ const EDGE_NUMBERS = [
   ),
   ...'1.5 .5 1. 1e21 1e308 1e309 1e-400 1e4931 1e99999 1e-99999 inf -inf nan 0x10'.split(' '),
 ]
-/** Long runs of these make a careless regular expression backtrack. */
+/** Long repetitions of these strings trigger backtracking in poorly written regular expressions. */
 const RUNS = [
   '1',
   '0',
@@ -34,9 +34,9 @@ const RUNS = [
 ]
 const WORDS = ['', 'a', 'b', 'hello', '__proto__', 'constructor', 'a b', '\r\n', '\0', '\xc3\xa4', '\xff\xfe']
 
-/** Its strings have one character for each byte. */
+/** The generated strings are binary (latin1), with one character per byte. */
 export class FuzzRandom extends SeededRandom {
-  /** Bytes that the large parts of this input may still take. */
+  /** The remaining byte budget for the large pieces of this input. */
   #bytesLeft: number
 
   constructor(seed: number, stream: string, bytesMax: number) {
@@ -44,7 +44,10 @@ export class FuzzRandom extends SeededRandom {
     this.#bytesLeft = this.chance(LARGE_INPUTS) ? bytesMax : 0
   }
 
-  /** Returns how often to repeat something of `unitBytes`: a few times, or in a large input up to `max` times, and often nearly `max`. */
+  /**
+   * Returns a repeat count for an item of `unitBytes`. It is usually small, but in a large input it can reach `max`, and is often close to
+   * it.
+   */
   count(max: number, unitBytes: number = 1): number {
     const limit = Math.min(max, Math.floor(this.#bytesLeft / unitBytes))
     if (limit <= SMALL_COUNT_MAX || this.chance(0.6)) return this.below(Math.min(max, SMALL_COUNT_MAX) + 1)
@@ -67,12 +70,12 @@ export class FuzzRandom extends SeededRandom {
     return unit.repeat(this.count(Math.floor(bytesMax / unit.length), unit.length))
   }
 
-  /** Calls one of the functions. */
+  /** Calls a randomly chosen function and returns its result. */
   oneOf<Made>(...makers: readonly (() => Made)[]): Made {
     return this.pick(makers)()
   }
 
-  /** Returns a number as text: a small one, an edge, or a run of digits that may end badly. */
+  /** Returns a numeric string: a small number, a boundary value, or a run of digits that may have an invalid suffix. */
   numeral(bytesMax: number): string {
     if (this.chance(0.5)) return String(this.below(100))
     if (this.chance(0.6)) return this.pick(EDGE_NUMBERS)

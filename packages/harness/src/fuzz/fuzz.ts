@@ -1,4 +1,4 @@
-// Fuzzes one target in child processes, one after the other, so that a hang or a crash costs one input and is reported with its number.
+// Fuzzes one target in a series of child processes, so that a hang or crash only affects one input, which is reported by its number.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { MIB } from './caps.ts'
 import { type FuzzJob, type Report, REPORTS_FD } from './messages.ts'
 
 const CHILD = fileURLToPath(new URL('../../dist/main-fuzz.js', import.meta.url))
-/** Further findings of one target mostly have the same causes. */
+/** Fuzzing a target stops after this many findings, because further findings usually have the same causes. */
 const FINDINGS_MAX = 10
 
 export interface Finding {
@@ -23,7 +23,7 @@ export interface Finding {
 export interface FuzzResult {
   inputs: number
   refused: number
-  /** The highest figures of an input that passed. */
+  /** The peak resource usage among the inputs that passed. */
   cpuMs: number
   blockedMs: number
   memoryBytes: number
@@ -49,7 +49,7 @@ export async function fuzz(job: FuzzJob): Promise<FuzzResult> {
 }
 
 async function runChild(job: FuzzJob, directory: string, result: FuzzResult): Promise<void> {
-  // With the same heap on every machine, the garbage collector works alike, and an input repeats elsewhere.
+  // A fixed heap size makes garbage collection behave the same on every machine, so that findings are reproducible.
   const heap = `--max-old-space-size=${job.caps.memoryBytes / MIB}`
   const child = spawn(process.execPath, [heap, CHILD, JSON.stringify(job), directory], {
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
@@ -79,5 +79,5 @@ async function runChild(job: FuzzJob, directory: string, result: FuzzResult): Pr
   if (reason !== null) result.findings.push({ input, reason, preview })
 }
 
-/** V8 names its reason for aborting in one line, between statistics and a native stack. */
+/** Extracts the line with V8's reason for aborting, which V8 prints between heap statistics and a native stack trace. */
 const causeIn = (errors: string): string => /^FATAL ERROR.*/m.exec(errors)?.[0] ?? errors.trim().slice(-2_000)

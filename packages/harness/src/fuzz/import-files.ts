@@ -1,4 +1,4 @@
-// Generates the files of `quorate import`: JSON lines and CSV (docs/operations/files.md).
+// Generates input files for `quorate import`: JSON lines and CSV (docs/operations/files.md).
 import { MIB } from './caps.ts'
 import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { fileTarget, type GeneratedFile } from './file-target.ts'
@@ -6,11 +6,11 @@ import { jsonOf } from './json-strings.ts'
 import { mutate } from './mutate.ts'
 import type { FuzzTarget } from './target.ts'
 
-/** A little more than the longest line. */
+/** Slightly above the maximum line length that an import accepts. */
 const LINE_BYTES_MAX = 16 * MIB + 64
 const LINES_MAX = 20_000
 
-/** The optional fields of an entry, each with values that an import takes. */
+/** The optional fields of an entry, each with sample values for an import. */
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   type: ['text', 'number', 'json', 'base64'],
   codec: ['msgpack', 'json', 'raw'],

@@ -1,4 +1,4 @@
-// Generates JSON as text, which may be deeper or longer than `JSON.stringify` could make it.
+// Generates JSON text directly, so that it can be deeper or longer than `JSON.stringify` could produce.
 import type { FuzzRandom } from './fuzz-random.ts'
 
 export function jsonOf(random: FuzzRandom, bytesMax: number): string {

@@ -1,10 +1,10 @@
-// A node in the process of the fuzzer, so that the meter sees its time and its memory.
+// Runs a node inside the fuzzer's process, so that the resource meter includes its CPU time and memory.
 import type { QuorateNode } from '@quorate/node'
 import { MIB } from './caps.ts'
 
-/** Starts a cluster of one node and one shard on free loopback ports. If the node halts, the process ends with the reason. */
+/** Starts a cluster with one node and one shard on free loopback ports. If the node halts, the process crashes with the node's error. */
 export async function startLocalNode(dataDirectory: string): Promise<QuorateNode> {
-  // Loaded only here, because the targets that read files need no node.
+  // Imported lazily, because the targets that read files do not need a node.
   const { createNode } = await import('@quorate/node')
   const node = createNode({ name: 'n1', dataDirectory, shards: 1, maxBytes: 128 * MIB })
   await node.start()

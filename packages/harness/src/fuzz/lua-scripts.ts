@@ -1,7 +1,8 @@
-// Generates scripts from the grammar of the Lua that the Redis port runs. Loops feed variables back into themselves, so values grow fast.
+// Generates scripts from the grammar of the Lua subset that the Redis port supports. Loops feed variables back into themselves, so values
+// grow quickly.
 import type { FuzzRandom } from './fuzz-random.ts'
 
-/** A little more than the longest script. */
+/** Slightly above the maximum script length that the port accepts. */
 const SCRIPT_BYTES_MAX = 16_400
 const DEPTH = 3
 const OPERATORS = ['+', '-', '*', '/', '%', '..', '..', '==', '~=', '<', 'and', 'or']
@@ -26,7 +27,7 @@ const GROWTH = [
   'n = n * n',
   'n = n + 1',
 ]
-/** Each of these goes before and after an expression, many times over. */
+/** Prefix and suffix pairs that are wrapped around an expression many times. */
 const NESTINGS = [
   ['(', ')'],
   ['{', '}'],

@@ -1,4 +1,4 @@
-// The job that the fuzzer gives to its child process, and the reports that come back.
+// The job that the fuzzer sends to its child process, and the reports that the child sends back.
 import { writeSync } from 'node:fs'
 import type { Usage } from './caps.ts'
 import type { Outcome } from './target.ts'
@@ -11,9 +11,9 @@ export interface FuzzJob {
   /** The numbers of the first and the last input. */
   readonly first: number
   readonly last: number
-  /** No further input begins after this time, in ms since 1970. It must be finite, as the job travels as JSON. */
+  /** No input starts after this Unix time in ms. It must be finite, because the job is serialized as JSON. */
   readonly endsAt: number
-  /** Bytes of the large parts of one input. */
+  /** The byte budget for the large pieces of one input. */
   readonly bytesMax: number
   readonly caps: Usage
   readonly directory: string
@@ -27,7 +27,7 @@ export type Report =
 
 export const REPORTS_FD = 3
 
-/** Writes synchronously, so that the report is out before the next input can hang or kill the process. */
+/** Writes synchronously, so that the report is sent before the next input can hang or kill the process. */
 export function report(message: Report): void {
   writeSync(REPORTS_FD, `${JSON.stringify(message)}\n`)
 }

@@ -2,20 +2,25 @@
 import { MIB } from './caps.ts'
 import type { FuzzRandom } from './fuzz-random.ts'
 
-/** Its strings have one character for each byte. */
+/** A command name and its arguments, as binary (latin1) strings with one character per byte. */
 export type Command = readonly string[]
 
-/** A little more than the port takes in one argument, and in one command. */
+/** Slightly above the Redis port's size limits for one argument and for one command. */
 export const ARGUMENT_BYTES_MAX: number = MIB + 1
 const COMMAND_BYTES_MAX = 4 * MIB + 64
-/** The frame and the text of a short argument. */
+/** The approximate size of a short argument, including its RESP framing. */
 const SHORT_ARGUMENT_BYTES = 10
-/** An argument counts this much extra towards the size of an input. Each key takes its time, and the cap is for the whole input. */
+/**
+ * Each argument is charged this many extra bytes of the input's budget, because every key costs CPU time and the cap covers the whole
+ * input.
+ */
 export const ARGUMENT_COST_BYTES = 100
 
 const TTL_OPTIONS = 'EX number|PX number|EXAT number|PXAT number'
 
-/** Names; the fixed arguments; the groups of arguments that may follow any number of times. `|` separates alternatives. */
+/**
+ * Each row lists command names, their fixed arguments, and argument groups that may repeat any number of times. `|` separates alternatives.
+ */
 const SIGNATURES: readonly (readonly [names: string, fixed: string, repeated?: string])[] = [
   ['get getdel strlen incr decr ttl pttl expiretime pexpiretime persist type', 'key'],
   ['mget del unlink exists touch watch', 'key', 'key'],
@@ -69,7 +74,7 @@ export const keyOf = (random: FuzzRandom): string =>
     ? random.pick(['{a}1', '{a}2', '{a}big', '{a}big', 'b'])
     : random.pick(['', '{a}']) + random.text(1_030)
 
-/** Returns commands that give the keys something to work on. */
+/** Returns commands that populate a few keys for the fuzzed commands to work on. */
 export const setUp = (random: FuzzRandom): Command[] => [
   ['set', '{a}1', random.numeral(20)],
   ['set', '{a}big', random.repeated(random.pick(['1', 'a', '\xff']), MIB - 5)],
@@ -98,7 +103,7 @@ function argumentsOf(random: FuzzRandom, forms: string): string[] {
   return words.filter((word) => word !== '').map((word) => kinds[word]?.(random) ?? word)
 }
 
-/** A command without a signature gets arguments of any kind, and so does any other command now and then. */
+/** Generates a command from its signature. It gets arbitrary arguments instead if it has no signature, and occasionally even if it does. */
 export function commandOf(random: FuzzRandom, name: string): Command {
   const signature = random.chance(0.9) ? signatures.get(name) : undefined
   const [fixed, repeated] = signature ?? ['', Object.keys(kinds).join('|')]
@@ -116,7 +121,7 @@ export function commandOf(random: FuzzRandom, name: string): Command {
   return head.concat(groups.flat())
 }
 
-/** Returns the arguments with another key in place of the usual ones. */
+/** Returns the arguments with every key that starts with `{a}` replaced by `key`. */
 export const numbered = (words: Command, key: string): Command =>
   words.map((word) => (word.startsWith('{a}') ? key : word))
 

@@ -1,23 +1,23 @@
-// Checks the bytes that the Redis port sends, as they come and without keeping them.
+// Validates the Redis port's replies as a stream, without buffering them.
 import assert from 'node:assert/strict'
 
-/** The first words of the errors that a healthy node gives. */
+/** The error codes that a healthy node may return. */
 const ERROR = /^(?:ERR|CROSSSLOT|EXECABORT|NOPROTO|NOSCRIPT|OOM|TRYAGAIN|WRONGPASS) /
 const INTEGER = /^-?\d{1,19}$/
 const HTTP_RESPONSE = 'HTTP/1.1 400 '
 
 export class ReplyChecker {
-  /** Whole replies so far, and whether any error was among or in them. */
+  /** The number of top-level replies so far, and whether any of them was or contained an error. */
   replies = 0
   hasError = false
-  /** The beginning of a line whose end has not come. */
+  /** The current line, which is still incomplete. */
   #line = ''
-  /** Bytes of a bulk string that are still to come. */
+  /** The number of bytes left to skip in the current bulk string. */
   #skipped = 0
-  /** Values that the current reply still lacks. */
+  /** The number of nested values still expected in the current reply. */
   #missing = 0
 
-  /** Throws at the first thing that is not RESP, or is an undocumented error. */
+  /** Throws on invalid RESP or on an undocumented error reply. */
   push(chunk: Buffer): void {
     for (let at = 0; at < chunk.length;) {
       if (this.#skipped > 0) {

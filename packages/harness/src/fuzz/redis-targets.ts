@@ -1,4 +1,4 @@
-// The targets behind the Redis port: its protocol, the arguments of its commands, and scripts. Each input is one connection to a real node.
+// The fuzz targets for the Redis port: the protocol, command arguments and scripts. Each input is one connection to a real node.
 import assert from 'node:assert/strict'
 import { connect as connectSocket } from 'node:net'
 import { connect } from '@quorate/client'
@@ -23,7 +23,7 @@ import { ReplyChecker } from './redis-replies.ts'
 import type { FuzzTarget, Outcome } from './target.ts'
 
 const HOST = '127.0.0.1'
-/** Copies of one command, and of one script, in a pipeline or a transaction. The cap on CPU time is for all copies together. */
+/** The maximum number of copies of a command or script in a pipeline or transaction. The CPU time cap covers all copies together. */
 const COMMAND_COPIES_MAX = 200
 const SCRIPT_COPIES_MAX = 20
 /** These commands change how many replies a connection gets. */
@@ -31,7 +31,7 @@ const UNCOUNTED = /subscribe$|^client$/
 
 interface Stream {
   readonly bytes: Buffer
-  /** The number of replies that must come, if it is known. */
+  /** The expected number of replies, if known. */
   readonly replies?: number
 }
 
@@ -65,11 +65,11 @@ export const scriptsTarget: FuzzTarget = redisTarget('scripts', (random) => {
   const keys = random.pick([[keyOf(random)], [keyOf(random), '{a}2']])
   const given = [random.text(ARGUMENT_BYTES_MAX), ...random.many(200_000, 8, () => 'x')]
   const command = ['eval', text, String(keys.length), ...keys].concat(given)
-  // A script whose commands work on long values may take seconds within its limits.
+  // A script that calls commands gets at most one copy, because on long values it may legitimately run for seconds.
   return streamOf(random, copiesOf(random, command, script.includes('redis.') ? 1 : SCRIPT_COPIES_MAX))
 })
 
-/** Returns the command and some copies: with the same keys, with other keys of their slot, or with keys of other slots. */
+/** Returns the command and some copies of it. The copies use the same keys, other keys in the same slot, or keys in other slots. */
 function copiesOf(random: FuzzRandom, command: Command, max: number): Command[] {
   const prefix = random.pick([null, '{a}', 'k'])
   const copy = (index: number): Command =>
@@ -83,7 +83,7 @@ function copiesOf(random: FuzzRandom, command: Command, max: number): Command[] 
 function streamOf(random: FuzzRandom, commands: readonly Command[]): Stream {
   const all = [...setUp(random), ...(random.chance(0.4) ? [['multi'], ...commands, ['exec']] : commands)]
   const encoded = all.map(encodeCommand)
-  // The port ends the connection at a command that is too long.
+  // Replies cannot be counted after an oversized command, because the port closes the connection.
   const isCounted =
     encoded.every(({ length }) => length <= 4 * MIB) && !all.some(([name = '']) => UNCOUNTED.test(name))
   return { bytes: bytesOf(encoded.join('')), ...(isCounted && { replies: all.length }) }
@@ -102,7 +102,7 @@ function redisTarget(
       const redis = new Redis(port, HOST)
       const names = ((await redis.call('command', 'list')) as string[]).toSorted()
       return async (random) => {
-        // Each input finds an empty cluster, whatever came before it. This also shows that the node still serves.
+        // Reset the cluster so that inputs are independent of each other. This also verifies that the node is still serving.
         await redis.config('SET', 'notify-keyspace-events', '')
         await redis.flushall()
         const stream = generate(random, names)
@@ -129,7 +129,7 @@ async function openPort(directory: string): Promise<number> {
   return port
 }
 
-/** The port answers all that came before the end of the stream, and then closes the connection. */
+/** Sends the bytes and half-closes the socket. The port answers every command that it received and then closes the connection. */
 async function send(port: number, { bytes, replies }: Stream): Promise<Outcome> {
   const checker = new ReplyChecker()
   for await (const chunk of connectSocket(port, HOST).end(bytes)) checker.push(chunk as Buffer)

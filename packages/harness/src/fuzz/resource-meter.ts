@@ -1,4 +1,4 @@
-// Measures one input at a time. A second thread samples memory and time, because the input may never give the main thread back.
+// Measures one input at a time. A second thread samples memory and time, because the input may block the main thread forever.
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { Usage } from './caps.ts'
@@ -13,11 +13,11 @@ export interface Sample {
 
 export interface WatchdogData {
   readonly caps: Usage
-  /** Shared with the main thread: the highest resident bytes since the input began. */
+  /** The peak resident memory in bytes since the input started. The array is shared with the main thread. */
   readonly peak: Float64Array
 }
 
-/** Both threads read the same counters of the process. */
+/** Reads process-wide counters, so samples from the main thread and the watchdog thread are comparable. */
 export function sample(): Sample {
   const { user, system } = process.cpuUsage()
   return {
@@ -27,7 +27,7 @@ export function sample(): Sample {
   }
 }
 
-/** The garbage collector has threads of its own, so the CPU time of the process may exceed the time on the clock. */
+/** Returns the CPU time, capped at the elapsed time, which it can exceed because the garbage collector uses extra threads. */
 const busyMs = (from: Sample, to: Sample): number =>
   Math.min(to.cpuMs - from.cpuMs, to.clockMs - from.clockMs)
 

@@ -3,21 +3,24 @@ import type { FuzzRandom } from './fuzz-random.ts'
 
 export interface FuzzTarget {
   readonly name: string
-  /** The parser runs inside a node, where it must not block the event loop for long. */
+  /** True if the parser runs inside a node, where it must not block the event loop for long. */
   readonly isInNode: boolean
   /** Called once in each process. The process exits without closing anything. */
   open(directory: string): Promise<Generate>
 }
 
-/** Makes one input from the chooser alone, so that its seed and number repeat it. */
+/** Generates one input. It must depend only on `random`, so that the seed and input number reproduce it. */
 export type Generate = (random: FuzzRandom) => Promise<FuzzInput> | FuzzInput
 
 export interface FuzzInput {
-  /** The bytes, which are shown and saved after a finding. */
+  /** The raw input, which is printed and saved if it causes a finding. */
   readonly bytes: Buffer
-  /** How the parser is called, if that varies. */
+  /** The command-line flags for the parser, if they vary between inputs. */
   readonly flags?: readonly string[]
-  /** Gives the input to the parser. Only this is measured. Rejects unless the parser accepts the input or refuses it as documented. */
+  /**
+   * Feeds the input to the parser. Only this call is measured. Rejects unless the parser accepts the input or fails with a documented
+   * error.
+   */
   feed(): Promise<Outcome>
 }
 

@@ -1,4 +1,4 @@
-// The parsers that the fuzzer knows.
+// The list of all fuzz targets.
 import { backupTarget } from './backup-files.ts'
 import { framesTarget } from './frames-target.ts'
 import { csvTarget, jsonLinesTarget } from './import-files.ts'

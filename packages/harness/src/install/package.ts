@@ -1,4 +1,4 @@
-// Packs the package `quorate` and installs it with npm in a folder of its own, as users get it.
+// Packs the `quorate` package and installs it with npm in a separate directory, as a user would.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +6,7 @@ import { outputOf } from '../process/restartable-process.ts'
 
 export const checkout: string = fileURLToPath(new URL('../../../..', import.meta.url))
 
-/** npm prefers its cache, so that this also runs where the registry cannot be reached. */
+/** `--prefer-offline` makes npm use its cache, so the install also works when the registry is unreachable. */
 const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
 
 /** Runs `npm pack`; returns the path of the file that it makes in `directory`. */
@@ -16,10 +16,10 @@ export async function packPackage(directory: string): Promise<string> {
   return path.join(directory, output.trimEnd().split('\n').at(-1) ?? '')
 }
 
-/** Installs packages into an empty folder. `specs`: whatever npm takes. */
+/** Installs packages into an empty directory. `specs` are any package specifiers that `npm install` accepts. */
 export async function installInto(directory: string, ...specs: readonly string[]): Promise<void> {
   mkdirSync(directory, { recursive: true })
-  // Without a package.json npm would look for a project in the folders above.
+  // Without a package.json, npm would search the parent directories for a project.
   writeFileSync(path.join(directory, 'package.json'), '{ "private": true }\n')
   await runIn(directory, 'npm', ...INSTALL, ...specs)
 }

@@ -1,4 +1,4 @@
-// Writes a program in TypeScript, and a project for each way in which TypeScript may look up the types of an import.
+// Writes a sample TypeScript program, with one project for each of TypeScript's module resolution modes.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -26,7 +26,7 @@ export async function nameOf(id: string): Promise<string | undefined> {
 }
 `
 
-/** The compiler options and the `type` of the manifest, by the name of the project. TypeScript 7 has no node10 any more. */
+/** Each project's compiler options and package.json `type`. TypeScript 7 no longer supports node10. */
 const projects = {
   node10: [{ module: 'commonjs', moduleResolution: 'node10' }, 'commonjs'],
   'node16-commonjs': [{ module: 'node16' }, 'commonjs'],
@@ -36,7 +36,7 @@ const projects = {
   bundler: [{ module: 'esnext', moduleResolution: 'bundler' }, 'module'],
 } as const
 
-/** Writes the projects below a folder where `quorate` is installed; returns their paths for `tsc -b`. */
+/** Writes the projects under a directory in which `quorate` is installed, and returns their paths for `tsc -b`. */
 export function writeTypeProjects(directory: string, options: object = {}): string[] {
   return Object.entries(projects).map(([name, [resolution, type]]) => {
     const project = path.join(directory, name)

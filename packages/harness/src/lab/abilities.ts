@@ -1,10 +1,10 @@
-// What a fault may need of a lab, and why a lab may not have it.
+// The capabilities that a fault may require from a lab, and the reasons why a lab may lack them.
 import { fakeTime, findLibrary } from '../process/preload-library.ts'
 import { type Disk, imageUnsupportedReason } from './disk.ts'
 import { isInNamespaces, networkPackages } from './enter-namespaces.ts'
 import type { Network } from './network.ts'
 
-/** Every lab can kill and pause nodes, wipe their disks and flip bits on them. */
+/** The optional capabilities of a lab. Every lab can kill and pause nodes, wipe disks and flip bits on disk, so these are not listed. */
 export type Ability =
   | 'simulation'
   | 'kernel'
@@ -17,11 +17,11 @@ export type Ability =
   | 'clocks'
 
 interface AbilityRequirements {
-  /** Why the virtual lab lacks the ability; missing if it has it. */
+  /** The reason why the virtual lab lacks this ability. Absent if it is supported. */
   readonly virtual?: string
-  /** Returns why a real lab of these parts lacks it; null if it has it. */
+  /** Returns the reason why a real lab with this network and these disks lacks the ability, or null if it is supported. */
   real(network: Network, disks: readonly Disk[]): string | null
-  /** Returns the Debian packages that the real lab needs for it, with a program or file of each. */
+  /** Returns the Debian packages that a real lab needs for this ability, each with a program or file that shows whether it is installed. */
   packages?(): Readonly<Record<string, string>>
 }
 
@@ -42,7 +42,10 @@ export const abilities: Readonly<Record<Ability, AbilityRequirements>> = {
     real: ({ hasClients }) => (hasClients ? null : 'faults on client links need root on Linux'),
     packages: () => networkPackages(),
   },
-  /** A file system for each machine, which can lose power and fill up. Without the need, real machines get folders, which are faster. */
+  /**
+   * Each machine has its own file system, which can lose power and fill up. Unless a fault needs this, real machines use plain directories,
+   * which are faster.
+   */
   'own-disks': { real: (_, disks) => imageUnsupportedReason(disks) },
   syncs: {
     real: () =>
@@ -50,7 +53,7 @@ export const abilities: Readonly<Record<Ability, AbilityRequirements>> = {
     packages: () => ({ strace: 'strace' }),
   },
   clocks: {
-    // libfaketime leaves shared memory behind when a process is killed.
+    // Namespaces are required because libfaketime leaks shared memory when a process is killed.
     real: () => (isInNamespaces ? null : 'it needs root on Linux, and namespaces'),
     packages: () => ({ libfaketime: findLibrary(fakeTime, false) ?? fakeTime.paths[0] ?? '' }),
   },

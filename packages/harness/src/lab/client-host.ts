@@ -1,5 +1,5 @@
-// The machine of one client, which faults can hurt: it stands between the client and its clock, timers and network. It is the same in the
-// simulator and on real processes, where all clients share the process of the harness.
+// Models one client's machine, and injects faults by wrapping the client's clock, timers and network. It works the same in the simulator
+// and in runs on real processes, where all clients share the harness process.
 import type { Clock, Connection, ConnectionHandlers, Network, Runtime, Timer, Timers } from '@quorate/runtime'
 import type { ClockSkew } from './lab.ts'
 import type { FaultHandle } from './network.ts'
@@ -7,7 +7,7 @@ import { Valve } from './valve.ts'
 
 export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network'>
 
-/** `in`: frames from the nodes to the client. */
+/** Directions are relative to the client: `in` means frames from the nodes to the client. */
 export type Direction = 'in' | 'out' | 'both'
 
 const NO_SKEW: ClockSkew = { rate: 1, wallOffsetMs: 0 }
@@ -16,7 +16,7 @@ export class ClientHost {
   readonly name: string
   /** The runtime for the client. */
   readonly runtime: HostRuntime
-  /** Called in the moment in which the program continues, before any frame or timer. */
+  /** Called as soon as the program resumes from a pause, before any frame is delivered or timer fires. */
   resumed: () => void = () => {}
   readonly #base: HostRuntime
   readonly #program: Valve
@@ -28,11 +28,11 @@ export class ClientHost {
   #isKilled = false
   #pausesEnded = 0
   /**
-   * Invariant: a host sleeps or has wrong clocks, never both. A sleep with a wall clock that was set back is hidden from both clocks, and the
-   * product makes no promise about that.
+   * Invariant: a host either sleeps or has skewed clocks, never both. If the wall clock is set back during a sleep, neither clock reveals
+   * the sleep, and Quorate makes no guarantee for that case.
    */
   #clockFault: 'sleep' | 'skew' | null = null
-  /** The base's monotonic time and the host's own at the last change of a clock, ms. */
+  /** The monotonic times of the base runtime and of this host when the clocks were last changed, in ms. */
   #changedAt: number
   #localMsAtChange: number
 
@@ -64,29 +64,29 @@ export class ClientHost {
     return this.#skew !== NO_SKEW
   }
 
-  /** Returns a function that tells whether the program has run without a pause since this call. */
+  /** Returns a function that reports whether the program has run without a pause since this call. */
   watchPauses(): () => boolean {
     const before = this.#pausesEnded
     return () => !this.#program.isShut && this.#pausesEnded === before
   }
 
-  /** Stops the program for good. */
+  /** Stops the program permanently. */
   kill(): void {
     this.#isKilled = true
     this.#program.shut()
   }
 
-  /** Whether the host may have this fault of its clocks. */
+  /** Returns whether this kind of clock fault may be injected. A host only ever gets one of the two kinds. */
   allowsClockFault(fault: 'sleep' | 'skew'): boolean {
     return (this.#clockFault ?? fault) === fault
   }
 
-  /** Resolves as soon as the program runs. */
+  /** Resolves as soon as the program is not paused. */
   running(): Promise<void> {
     return new Promise((resolve) => this.#program.pass(resolve))
   }
 
-  /** Stops the program, as SIGSTOP or a long garbage collection does. Its clocks continue. */
+  /** Pauses the program, like SIGSTOP or a long garbage collection. Its clocks keep running. */
   pause(): FaultHandle {
     const paused = shut(this.#program)
     return {
@@ -99,7 +99,7 @@ export class ClientHost {
     }
   }
 
-  /** Stops the program and its monotonic clock, as a closed laptop does. Null if the host has had wrong clocks. */
+  /** Pauses the program and its monotonic clock, like a suspended laptop. Returns null if the host's clocks were ever skewed. */
   sleep(): FaultHandle | null {
     if (!this.allowsClockFault('sleep')) return null
     this.#clockFault = 'sleep'
@@ -114,7 +114,10 @@ export class ClientHost {
     }
   }
 
-  /** The rate applies to both clocks, as a right wall clock would cover for a slow monotonic one. Null if the host has slept. */
+  /**
+   * The rate applies to both clocks, because a correct wall clock would mask a slow monotonic clock. Returns null if the host has ever
+   * slept.
+   */
   skewClocks(skew: ClockSkew): FaultHandle | null {
     if (!this.allowsClockFault('skew') || skew.rate === 0) return null
     this.#clockFault = 'skew'
@@ -122,12 +125,15 @@ export class ClientHost {
     return { evidence: () => 'the clocks were skewed', end: () => this.#setClocks(NO_SKEW, false) }
   }
 
-  /** Holds frames back. The connections stay open, and deliver everything afterwards, as TCP does. */
+  /** Buffers frames until the fault ends. As with TCP, the connections stay open and deliver everything afterwards. */
   cut(direction: Direction): FaultHandle {
     return shut(...(direction === 'out' ? [] : [this.#in]), ...(direction === 'in' ? [] : [this.#out]))
   }
 
-  /** Breaks all connections. The nodes see that at once, the client only at `end`. Null if there is no connection. */
+  /**
+   * Breaks all connections. The nodes notice immediately, but the client only notices when the fault ends. Returns null if there is no
+   * connection.
+   */
   disconnect(): FaultHandle | null {
     const { size } = this.#connections
     if (size === 0) return null
@@ -161,7 +167,8 @@ export class ClientHost {
       this.#base.timers.after(leftMs / this.#skew.rate, () => this.#program.pass(fire))
     const fire = (): void => {
       if (isCancelled) return
-      // The clock may have slowed down or stood still meanwhile. Real timers are up to 1 ms early anyway.
+      // Re-arm the timer if the host's clock slowed down or stopped in the meantime. Firing up to 1 ms early is fine, because real timers
+      // do too.
       const leftMs = dueAt - this.#monotonicMs()
       if (leftMs > 1) timer = arm(leftMs)
       else callback()
@@ -181,7 +188,7 @@ export class ClientHost {
     const connection = this.#base.network.dial(address, {
       opened: () => arrive(() => void (isClosed || handlers.opened?.())),
       frame: (bytes) => {
-        // The transport takes its bytes back when this function returns.
+        // Copy the frame if its delivery is delayed, because the transport may reuse the buffer after this function returns.
         const kept = this.#in.isClear && this.#program.isClear ? bytes : new Uint8Array(bytes)
         arrive(() => void (isClosed || handlers.frame(kept)))
       },

@@ -1,24 +1,24 @@
-// The disk of a machine: an image of its own, which can lose power and fill up, or a folder, which cannot.
+// A machine's disk: either a disk image, which can lose power and fill up, or a plain directory, which cannot.
 import { mkdirSync } from 'node:fs'
 import { LoopImage, loopMountBlocker } from '../process/loop-image.ts'
 
-/** Room for the logs that stores of others preallocate. What is not written takes no space. */
+/** Large enough for the logs that third-party stores preallocate. The image is sparse, so unwritten blocks take no space. */
 const IMAGE_MEBIBYTES = 1_024
 
 export interface Disk {
   readonly kind: 'image' | 'folder'
   readonly directory: string
-  /** Loses everything that was not synced. The node must have been killed before. Missing on a folder. */
+  /** Discards all unsynced data. The node must be killed first. Not available for a plain directory. */
   losePower?(): Promise<void>
   dispose(): void
 }
 
-/** Makes a disk below this path: an image if a fault needs one and this system allows it, else a folder, which is faster. */
+/** Creates a disk under `path`. It is an image if a fault needs that and the system supports it, and otherwise a faster plain directory. */
 export function openDisk(path: string, needsImage: boolean): Disk {
   return needsImage && loopMountBlocker() === null ? new ImageDisk(path) : folderDisk(path)
 }
 
-/** Returns why a fault that needs images is not possible; null if it is. */
+/** Returns the reason why faults that need disk images are unsupported, or null if they are supported. */
 export function imageUnsupportedReason(disks: readonly Disk[]): string | null {
   return disks.every(({ kind }) => kind === 'image')
     ? null
@@ -35,6 +35,6 @@ class ImageDisk extends LoopImage implements Disk {
 
 function folderDisk(directory: string): Disk {
   mkdirSync(directory, { recursive: true })
-  // The directory of the whole run is removed at its end.
+  // There is nothing to dispose, because the run's whole directory is removed when the run ends.
   return { kind: 'folder', directory, dispose: () => {} }
 }

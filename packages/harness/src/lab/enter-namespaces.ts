@@ -1,20 +1,23 @@
-// Runs this command again in namespaces of its own (network, mounts, processes), which the kernel removes with its last process.
+// Reruns this command in new network, mount and PID namespaces, which the kernel removes when their last process exits.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { ensurePackages } from '../process/debian-package.ts'
 
-/** Set in the environment of the command that runs inside. */
+/** An environment variable that is set for the command that runs inside the namespaces. */
 const INSIDE = 'QUORATE_HARNESS_INSIDE'
-/** Before a command: the kernel kills it when this process is gone, even if SIGKILL ended it. */
+/** A command prefix that makes the kernel kill the command when this process exits, even by SIGKILL. */
 const DIE_WITH_PARENT = ['setpriv', '--pdeathsig', 'KILL']
 const UNSHARE_COMMAND = ['unshare', '--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
 
-/** The first process of the namespaces has number 1: outside nobody may change the network, whatever the environment says. */
+/**
+ * Also checks for PID 1, the first process in a namespace, so that a stray environment variable cannot expose the host's network to
+ * changes.
+ */
 export const isInNamespaces: boolean = process.env[INSIDE] !== undefined && process.pid === 1
 
 /**
- * Resolves with the exit code of this command once it has run inside, with these arguments added; null if it is inside already, or if this
- * user or system can have no namespaces. Has to be called after everything that needs the network of the system.
+ * Reruns this command inside new namespaces, with the `added` arguments, and resolves with its exit code. Resolves with null if it is
+ * already inside, or if namespaces are unavailable. Call this only after all steps that need the host's network.
  */
 export async function rerunInNamespaces(
   added: readonly string[],
@@ -32,7 +35,9 @@ export async function rerunInNamespaces(
   return code ?? 1
 }
 
-/** Returns the Debian packages that faults of the network need here, with a program of each; slow links need one more. */
+/**
+ * Returns the Debian packages that network faults need on this system, each with a program that it installs. Slow links also need socat.
+ */
 export function networkPackages(isSlow: boolean = false): Readonly<Record<string, string>> {
   if (!isInNamespaces && !canCreateNamespaces()) return {}
   return { nftables: 'nft', ...(isSlow ? { socat: 'socat' } : {}) }
@@ -43,7 +48,7 @@ export function canCreateNamespaces(): boolean {
   return canRun([...DIE_WITH_PARENT, ...UNSHARE_COMMAND])
 }
 
-/** Returns what stands before a command that has to end with this process; nothing where the system cannot do it. */
+/** Returns a command prefix that makes the command die with this process, or an empty list if the system does not support that. */
 export const dieWithParentPrefix = (): readonly string[] => (canRun(DIE_WITH_PARENT) ? DIE_WITH_PARENT : [])
 
 const canRun = (prefix: readonly string[]): boolean => spawnSync('env', [...prefix, 'true']).status === 0

@@ -1,79 +1,86 @@
-// What a fault can do to a cluster: to its processes, links, disks and clocks, and through its operator. `RealLab` does it to real
-// processes, and `VirtualLab` in the simulator (docs/contributing/harness.md, "A fault for both worlds").
+// The interface through which faults act on a cluster's processes, links, disks and clocks, or issue operator commands. `RealLab`
+// implements it for real processes, and `VirtualLab` for the simulator (docs/contributing/harness.md, "A fault for both worlds").
 import type { ClusterView, PlanChange } from '@quorate/protocol'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Ability } from './abilities.ts'
 import type { FaultHandle, Network } from './network.ts'
 import type { Time } from './wait-for.ts'
 
-/** A method that hurts something returns an `FaultHandle`: what has been met by it so far, and how to end it. */
+/** Each method that injects a fault returns a `FaultHandle`, which reports the fault's effect so far and can end the fault. */
 export interface Lab extends Time {
   readonly kind: 'real' | 'virtual'
   readonly machines: readonly { readonly name: string; readonly running: boolean }[]
   readonly network: Pick<Network, 'hasClients' | 'impair'>
   readonly disks: Disks
-  /** Returns why this lab does not have the ability; null if it has. */
+  /** Returns the reason why this lab lacks the ability, or null if it is supported. */
   lacks(ability: Ability): string | null
-  /** Starts the node, unless it runs or has refused its directory for good. */
+  /** Starts the node, unless it is already running or has permanently rejected its data directory. */
   start(node: string): void
   /**
-   * Kills the node at once; with `power` its machine also loses what was not synced. `end` starts the node again. A virtual node may be
-   * down already, and the result is null. A real one has then ended by itself: that is a finding, and rejects.
+   * Kills the node immediately. With `power`, its machine also loses unsynced data. The handle's `end` restarts the node. If the node is
+   * already down, the virtual lab returns null, whereas the real lab rejects, because the process must have exited unexpectedly.
    */
   kill(node: string, how?: { readonly power: boolean }): Promise<FaultHandle | null>
-  /** Lets the node stand still. After `end` it gets at once what has come meanwhile. Null if it does not run. */
+  /** Pauses the node. After `end`, it receives everything that arrived in the meantime. Returns null if the node is not running. */
   pause(node: string): Promise<FaultHandle | null>
-  /** Null if the node does not run. */
+  /** Returns null if the node is not running. */
   skewClock(node: string, skew: ClockSkew): FaultHandle | null
 }
 
 export interface ClockSkew {
-  /** 1 = right. It changes a virtual node's monotonic clock and timers, and a real node's wall clock. */
+  /** The clock speed, where 1 is normal. It affects a virtual node's monotonic clock and timers, but a real node's wall clock. */
   readonly rate: number
   readonly wallOffsetMs: number
 }
 
 export interface Disks {
-  /** Lets each sync take up to so long. */
+  /** Delays each sync by up to `msMax`. */
   slow(node: string, msMax: number): Promise<FaultHandle>
-  /** Lets the disk fail with EIO, and fails the run if the node goes on. `end` brings the node back. Null if it does not run. */
+  /**
+   * Makes the disk fail with EIO, and fails the run if the node keeps running. `end` restarts the node. Returns null if it is not running.
+   */
   fail(node: string, failure: DiskFailure): Promise<FaultHandle | null>
-  /** Leaves only so much room. A node that ends because of that comes back after `end` at the latest. */
+  /** Fills the disk until only `freeBytes` remain. If the node exits as a result, it is restarted after `end` at the latest. */
   fill(node: string, freeBytes: number): Promise<FaultHandle>
-  /** The machine whose directory a fault has damaged for the rest of the run; a real one is always replaced. */
+  /**
+   * The machine whose data directory stays damaged for the rest of the run. Always null in a real lab, which replaces damaged directories.
+   */
   readonly damaged: string | null
-  /** Returns whether each group keeps a whole majority without the data of this node. Ask before `wipe` and `flipBits`. */
+  /** Returns whether every group would keep an intact majority without this node's data. Call it before `wipe` and `flipBits`. */
   bearsLossOf(node: string): boolean
-  /** Deletes the directory of a node that is down. Returns what is gone; null if there was nothing. */
+  /** Deletes the data directory of a stopped node. Returns a description of the deleted data, or null if there was none. */
   wipe(node: string): string | null
-  /** Flips bits in the files of a node that is down. The fault is met once the node, started again, has found the damage. */
+  /** Flips bits in the files of a stopped node. The handle reports evidence once the restarted node has detected the damage. */
   flipBits(node: string, rot: BitRot): FaultHandle
 }
 
-/** Which operation of a virtual disk fails. On a real disk every sync fails, from the next one on. */
+/** Selects the operation that fails on a virtual disk. A real disk ignores these options and fails every subsequent sync. */
 export interface DiskFailure {
   readonly operation: 'write' | 'sync' | 'syncDirectory'
-  /** Lets a write of the state store fail instead, whatever `operation` says. */
+  /** If true, a write to the state store fails instead, regardless of `operation`. */
   readonly store: boolean
   readonly nth: number
 }
 
-/** `store` and `flips` are for a virtual disk. On a real one bits flip in all older files, so that the node has to meet one. */
+/**
+ * `store` and `flips` only apply to a virtual disk. On a real disk, bits are flipped in all older files, so that the node is sure to read
+ * one.
+ */
 export interface BitRot {
-  /** In the state store, and not in the log. */
+  /** If true, bits are flipped in the state store instead of the log. */
   readonly store: boolean
   readonly flips: number
   readonly random: SeededRandom
 }
 
-/** Looks at the cluster and changes its plan, while other faults go on. Only `leaders` works with other stores than Quorate. */
+/** Inspects the cluster and changes its plan while other faults are active. Stores other than Quorate only support `leaders`. */
 export interface Operator {
   /** Resolves with the leader of each group that has one. Takes no virtual time. */
   leaders(): Promise<readonly string[]>
-  /** Resolves with the shard of each slot; 0 where it is not known. Takes no virtual time. */
+  /** Resolves with the shard that owns each slot, or 0 if the owner is unknown. Takes no virtual time. */
   slotOwners(): Promise<readonly number[]>
-  /** Null if no node answers. */
+  /** Resolves with null if no node responds. */
   view(): Promise<ClusterView | null>
-  /** Asks once. */
+  /** Requests the change once, without retrying. */
   change(change: PlanChange): Promise<'done' | 'not-done' | 'unknown'>
 }

@@ -1,4 +1,4 @@
-// A machine of a test: a place for one node of a store, with a disk and a network that can be hurt.
+// A test machine, which hosts one node of a store and has a disk and a network into which faults can be injected.
 import { existsSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Launch, RestartableProcess } from '../process/restartable-process.ts'
@@ -6,20 +6,20 @@ import type { Disk } from './disk.ts'
 
 /** The addresses of a port, both as host:port. */
 export interface Address {
-  /** Where the node listens, and where clients reach it. */
+  /** The address on which the node listens, and to which clients connect. */
   readonly listen: string
-  /** Where other machines reach it: what the node has to tell them. */
+  /** The address that the node must advertise to other machines. */
   readonly advertise: string
 }
 
-/** What runs the node of a store: the program itself, as signals reach only this process. A script ends with `exec`. */
+/** The command that runs a store's node. Signals only reach this process, so a wrapper script must end with `exec`. */
 export interface Command {
   readonly program: string
   readonly arguments: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
-  /** What runs beside it on the same machine, and starts, stands still and ends with it. */
+  /** A sidecar process on the same machine, which is started, paused and killed together with the node. */
   readonly beside?: Command
-  /** Lines of files that the program finds on its disk: its configuration. It may change them. */
+  /** Configuration files to create on the machine's disk, as lines by file name. The program may modify them. */
   readonly files?: Readonly<Record<string, readonly string[]>>
 }
 
@@ -27,15 +27,15 @@ export interface MachineSpec {
   readonly name: string
   readonly disk: Disk
   readonly logFile: string
-  /** By the name of the port. */
+  /** Keyed by port name. */
   readonly addresses: Readonly<Record<string, Address>>
-  /** What stands before each command, to run it on this machine. */
+  /** The command prefix that runs a command on this machine. */
   readonly prefix: readonly string[]
 }
 
 export class Machine extends RestartableProcess {
   readonly disk: Disk
-  /** Added to the environment at each start. Faults of clocks and libraries set it. */
+  /** Extra environment variables for each start, set by clock faults and preloaded libraries. */
   readonly environment: Map<string, string> = new Map()
   readonly #plan: MachineSpec
   #command: Command | null = null
@@ -52,7 +52,7 @@ export class Machine extends RestartableProcess {
     return address
   }
 
-  /** Sets what `start` runs. */
+  /** Sets the command that `start` runs. */
   install(command: Command): void {
     this.#command = command
   }
@@ -60,13 +60,13 @@ export class Machine extends RestartableProcess {
   override start(): void {
     for (const [name, lines] of Object.entries(this.#command?.files ?? {})) {
       const file = path.join(this.disk.directory, name)
-      // A power loss may leave an empty one.
+      // An empty file is rewritten too, because a power loss may have discarded its contents.
       if (!existsSync(file) || statSync(file).size === 0) writeFileSync(file, `${lines.join('\n')}\n`)
     }
     super.start()
   }
 
-  /** Returns the finding that the node has ended though no fault made it. */
+  /** Returns the error to report when the node has exited although no fault stopped it. */
   unexpectedExitError(): Error {
     return new Error(`${this.name} exited unexpectedly:\n${this.logTail()}`)
   }

@@ -1,5 +1,5 @@
-// Slows links down, for which Debian's kernel has nothing (`tc netem` is missing): the router sends their packets through a TUN device to
-// this process, which holds them back and returns them.
+// Delays packets in user space, because Debian's kernel lacks `tc netem`. The router sends the packets of slow links through a TUN device
+// to this process, which returns them after the delay.
 import type { ChildProcess } from 'node:child_process'
 import { spawn } from 'node:child_process'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
@@ -10,12 +10,12 @@ import { CLIENTS, type Link } from './network.ts'
 import type { LinkShaping } from './network-queue.ts'
 import { type Delays, SlowLinks } from './network-slow-links.ts'
 
-/** The device of the router. */
+/** The name of the router's TUN device. */
 export const DETOUR = 'detour'
-/** The mark of packets that take it. */
+/** The firewall mark that routes a packet through the TUN device. */
 export const DETOUR_MARK = 1
 const POLL_MS = 5
-/** Where the addresses stand in the header of a packet (RFC 791, section 3.1). */
+/** The offsets of the addresses in an IPv4 header (RFC 791, section 3.1). */
 const SOURCE_OFFSET = 12
 const TARGET_OFFSET = 16
 
@@ -30,7 +30,7 @@ export class DelayRelay {
     this.#relay = relay
     let back: RemoteInfo | null = null
     const arrive = (packet: Buffer): void => {
-      // A run that failed may leave packets on their way.
+      // After a failed run, packets may still be in flight when the socket is closed.
       if (!this.#isClosed) socket.send(packet, back?.port, back?.address)
     }
     this.#links = new SlowLinks({ isLossy: true, arrive })
@@ -62,7 +62,7 @@ export class DelayRelay {
     return new DelayRelay(socket, relay)
   }
 
-  /** Slows packets between these addresses, if the router sends them here. */
+  /** Delays packets on these links. It only affects packets that the router diverts to this relay. */
   slow(links: readonly Link[], shaping: LinkShaping): Delays {
     return this.#links.add(links, shaping)
   }

@@ -1,13 +1,13 @@
-// Hurts links with nftables on the router between the namespaces. Each fault has a table of its own, so that faults neither meet nor
-// outlive each other.
+// Injects link faults with nftables on the router between the namespaces. Each fault has its own table, so that faults are independent and
+// can be ended separately.
 import type { Delays } from './network-slow-links.ts'
 import { type FaultHandle, type Impairment, isSlow, type Link, type Network } from './network.ts'
 import { DelayRelay, DETOUR, DETOUR_MARK } from './namespaces-delay-relay.ts'
 import { execute, type NetworkNamespaces } from './namespaces.ts'
 
-/** Random shares are counted in parts of this. */
+/** Probabilities are expressed to nftables as fractions of this number. */
 const RANDOM_MODULUS = 100_000
-/** A port on which nobody listens: its packets only have to be counted. */
+/** A port without a listener. Probe packets only need to be counted, not received. */
 const DISCARD_PORT = 9
 const ANSWER_MS_MAX = 3_000
 
@@ -16,7 +16,7 @@ export class NamespacesNetwork implements Network {
   readonly hasClients = true
   readonly #namespaces: NetworkNamespaces
   #faults = 0
-  /** Made when a link has to be slow for the first time. */
+  /** Created lazily, when the first link is slowed down. */
   #detour: Promise<DelayRelay> | null = null
 
   constructor(namespaces: NetworkNamespaces) {
@@ -38,7 +38,7 @@ export class NamespacesNetwork implements Network {
     await this.#filter(formatTable(table, pairs, rules, delays !== null))
     return {
       evidence: async () => {
-        // Two machines may have nothing to say to each other while they are cut off.
+        // Send probes so that the rule has packets to count, because the machines may exchange no traffic during the partition.
         if (impairment.cut !== undefined) await this.#probe(links)
         const listed = await this.#namespaces.onRouter(['nft', 'list', 'table', 'ip', table])
         const counts = [...listed.matchAll(/counter packets (\d+)/g)].map(([, count]) => Number(count))
@@ -67,18 +67,20 @@ export class NamespacesNetwork implements Network {
     }
   }
 
-  /** Returns what the slow links did to a connection of today, or nothing if they are as fast as ever. */
+  /** Measures a new connection over the first slow link and describes the delay. Returns nothing if no slowdown is observed. */
   async #measure(links: readonly Link[], { delayMs = 0 }: Impairment, delays: Delays): Promise<string[]> {
     const [link] = links
     if (link === undefined) return []
     const tripMs = await this.#roundTripMs(link)
-    // No answer: another fault has cut the link, and what has travelled before has to do.
+    // A null `tripMs` means that another fault has cut the link, so the delays of earlier packets must suffice as evidence.
     if (delays.longestMs() <= delayMs || (tripMs ?? Infinity) < delayMs) return []
     const trip = tripMs === null ? [] : [`round trip ${link.from} - ${link.to} ${tripMs.toFixed(0)} ms`]
     return [`packets took up to ${delays.longestMs().toFixed(0)} ms`, ...trip]
   }
 
-  /** Resolves with how long a refusal takes, ms; null if there is no answer. */
+  /**
+   * Measures the round trip in ms, as the time until a connection to a closed port is refused. Resolves with null if there is no response.
+   */
   async #roundTripMs({ from, to }: Link): Promise<number | null> {
     const target = `${DISCARD_PORT}, '${this.#namespaces.address(to)}'`
     const script = `const { connect } = require('node:net')
@@ -105,7 +107,7 @@ export class NamespacesNetwork implements Network {
 interface Rule {
   readonly matches: string
   readonly verdict: string
-  /** What happened to the packets that the rule has counted. */
+  /** Describes the rule's effect on the packets that it matched, such as "packets dropped". */
   readonly effect: string
 }
 

@@ -1,18 +1,18 @@
-// A star of network namespaces: one for each machine, and a router in the middle, through which every packet between two of them goes.
-// Clients have the namespace of the harness itself.
+// Network namespaces in a star topology: one per machine, and a central router that forwards every packet between them. Clients run in the
+// harness's own namespace.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 
-/** The place in the middle. */
+/** The name of the central namespace. */
 export const ROUTER = 'router'
 const DEVICE = 'eth0'
 
 export class NetworkNamespaces {
   readonly #directory: string
-  /** The address of each place, by its name. */
+  /** The IP address of each host, by name. */
   readonly #addresses = new Map<string, string>()
 
   readonly #home: string
@@ -22,12 +22,14 @@ export class NetworkNamespaces {
     this.#home = home
   }
 
-  /** Connects these places; `home` is the one where this process is. Has to be called in namespaces of their own. */
+  /**
+   * Connects the named hosts. `home` is the host on which this process runs. The process must already be isolated in its own namespaces.
+   */
   static async open(directory: string, home: string, names: readonly string[]): Promise<NetworkNamespaces> {
     mkdirSync(directory, { recursive: true })
     const namespaces = new NetworkNamespaces(directory, home)
     await namespaces.#add(ROUTER)
-    // A packet that took a detour comes from another device than its sender's, which `rp_filter` would not let pass.
+    // Disable `rp_filter`, which would drop delayed packets because they arrive from the relay's device instead of the sender's.
     const settings =
       'cd /proc/sys/net/ipv4; echo 1 > ip_forward; echo 0 | tee conf/all/rp_filter > conf/default/rp_filter'
     await namespaces.onRouter(['sh', '-c', settings])
@@ -38,7 +40,7 @@ export class NetworkNamespaces {
     return namespaces
   }
 
-  /** Returns what stands before a command, so that it runs in the place. */
+  /** Returns the command prefix that runs a command in the named host's namespace. */
   prefix(name: string): readonly string[] {
     return name === this.#home ? [] : ['nsenter', `--net=${this.#file(name)}`]
   }
@@ -49,12 +51,12 @@ export class NetworkNamespaces {
     return address
   }
 
-  /** Runs a command in the middle, and resolves with its output. */
+  /** Runs a command in the router's namespace, and resolves with its output. */
   async onRouter(command: readonly string[], input: string = ''): Promise<string> {
     return execute([...this.prefix(ROUTER), ...command], input)
   }
 
-  /** Lets go of the namespaces; the kernel removes each when its last process has ended. */
+  /** Unmounts the namespaces. The kernel removes each namespace when its last process exits. */
   async dispose(): Promise<void> {
     const names = [ROUTER, ...this.#addresses.keys()].filter((name) => name !== this.#home)
     await execute(['umount', ...names.map((name) => this.#file(name))])
@@ -65,7 +67,7 @@ export class NetworkNamespaces {
     return path.join(this.#directory, name)
   }
 
-  /** Makes a namespace, which a mount keeps alive. */
+  /** Creates a namespace that is kept alive by a bind mount. */
   async #add(name: string): Promise<void> {
     writeFileSync(this.#file(name), '')
     await execute(['unshare', `--net=${this.#file(name)}`, 'true'])
@@ -86,11 +88,11 @@ export class NetworkNamespaces {
   }
 }
 
-/** Runs a command, and resolves with its output; rejects with what it says if it fails. */
+/** Runs a command and resolves with its output. If the command fails, rejects with its error output. */
 export async function execute(command: readonly string[], input: string = ''): Promise<string> {
   const [program = '', ...rest] = command
   const child = spawn(program, rest, { stdio: 'pipe' })
-  // Its end tells whether it went well; not every command reads its input.
+  // Ignore write errors, because not every command reads its input. The exit code decides whether the command succeeded.
   child.stdin.on('error', () => {})
   child.stdin.end(input)
   const [output, errors, [code]] = await Promise.all([

@@ -1,7 +1,7 @@
-// When what travels over a slow link arrives. It keeps its order, as a stream needs it.
+// Schedules the arrival of data on a slow link. The order is preserved, as a stream requires.
 import type { Impairment } from './network.ts'
 
-/** More than this is not waiting before a narrow link: a router has no room for it, and drops it. */
+/** The maximum backlog of a bandwidth-limited link. Beyond it the queue is full, like a router buffer that starts dropping packets. */
 const QUEUED_MS_MAX = 500
 
 export type LinkShaping = Pick<Impairment, 'delayMs' | 'jitterMs' | 'bytesPerSecond'>
@@ -24,17 +24,17 @@ export class DelayQueue<Item> {
   readonly #options: QueueOptions<Item>
   readonly #waiting: Waiting<Item>[] = []
   #timer: NodeJS.Timeout | null = null
-  /** Until then the link sends what has come before. */
+  /** The time until which the link is busy sending earlier items. */
   #busyUntilMs = 0
   #lastAtMs = 0
-  /** The longest time that anything which has arrived had needed. */
+  /** The longest delay of any item delivered so far. */
   longestMs = 0
 
   constructor(options: QueueOptions<Item>) {
     this.#options = options
   }
 
-  /** How long what comes now has to wait before it is sent, ms. */
+  /** How long a new item must wait before it is sent, in ms. */
   get backlogMs(): number {
     return Math.max(0, this.#busyUntilMs - this.#options.now())
   }
@@ -53,7 +53,7 @@ export class DelayQueue<Item> {
     this.#timer ??= this.#arm()
   }
 
-  /** Lets everything arrive at once. */
+  /** Delivers all queued items immediately. */
   flush(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null

@@ -1,24 +1,24 @@
-// The slow links of all faults that last. What travels over a link goes through the queue of each fault that it has, one after another.
+// The slow links of all active faults. If several faults affect a link, its data passes through each fault's queue in turn.
 import type { Link } from './network.ts'
 import { type LinkShaping, DelayQueue } from './network-queue.ts'
 
 const now = (): number => performance.now()
 
 export interface Delays {
-  /** Returns the longest time that anything has needed so far, ms. */
+  /** Returns the longest delay of any item so far, in ms. */
   longestMs(): number
   end(): void
 }
 
 export interface SlowLinksOptions<Item> {
-  /** A full queue drops what comes, like a router; otherwise `pass` tells the sender to pause. */
+  /** If true, a full queue drops new items, like a router. Otherwise it keeps them, and `pass` returns false to signal backpressure. */
   readonly isLossy: boolean
   readonly arrive: (item: Item) => void
 }
 
 export class SlowLinks<Item> {
   readonly #options: SlowLinksOptions<Item>
-  /** For each fault its queues, by link. */
+  /** Each fault's queues, keyed by link. */
   readonly #faults: ReadonlyMap<string, DelayQueue<Item>>[] = []
 
   constructor(options: SlowLinksOptions<Item>) {
@@ -43,7 +43,7 @@ export class SlowLinks<Item> {
     }
   }
 
-  /** Returns false if a queue on the way is full. */
+  /** Sends an item over the link. Returns false if the link's queue is full. */
   pass(link: Link, item: Item, bytes: number): boolean {
     return this.#pass(keyOf(link), item, bytes, 0)
   }

@@ -1,6 +1,6 @@
-// The network between the machines of a test, link by link. A link has a direction.
+// The network between the machines of a test, modelled as directed links.
 
-/** The place of the harness and its clients, as one end of a link. */
+/** The host name of the harness and its clients, for use as one end of a link. */
 export const CLIENTS = 'clients'
 
 export interface Link {
@@ -17,46 +17,46 @@ export const bothWays = (links: readonly Link[]): Link[] =>
     { from: to, to: from },
   ])
 
-/** Returns the links from each to each of the others. */
+/** Returns the links between every pair of machines, in both directions. */
 export const among = (names: readonly string[]): Link[] =>
   across(names, names).filter(({ from, to }) => from !== to)
 
 export interface Impairment {
-  /** `drop`: packets vanish. `reject`: the sender's connection is reset. Default: all pass. */
+  /** `drop` discards packets silently, and `reject` resets the sender's connection. By default the link is not cut. */
   readonly cut?: 'drop' | 'reject'
-  /** The share of packets that vanish, 0 to 1. */
+  /** The fraction of packets that are dropped, from 0 to 1. */
   readonly loss?: number
-  /** The share of packets whose connection is reset, 0 to 1. */
+  /** The fraction of packets that trigger a connection reset, from 0 to 1. */
   readonly resets?: number
   readonly delayMs?: number
-  /** Up to so much more, at random. */
+  /** The maximum random delay that is added to `delayMs`. */
   readonly jitterMs?: number
   readonly bytesPerSecond?: number
 }
 
-/** Returns whether what passes comes later than usual. */
+/** Returns whether the impairment delays traffic. */
 export const isSlow = ({ delayMs, jitterMs, bytesPerSecond }: Impairment): boolean =>
   delayMs !== undefined || jitterMs !== undefined || bytesPerSecond !== undefined
 
-/** Links, a process, a disk or a clock while they are hurt. */
+/** An active fault on links, a process, a disk or a clock. */
 export interface FaultHandle {
-  /** Returns how much the fault has met so far, for its proof: "1,204 packets dropped"; null if nothing. */
+  /** Returns evidence that the fault has had an effect, such as "1,204 packets dropped", or null if there is none yet. */
   evidence(): string | null | Promise<string | null>
   end(): void | Promise<void>
 }
 
 export interface Network {
   readonly kind: 'namespaces' | 'proxies' | 'none'
-  /** Links to and from the clients can be hurt, too. */
+  /** Whether faults can also be injected into the links to and from the clients. */
   readonly hasClients: boolean
-  /** Returns why the network cannot do this; null if it can. */
+  /** Returns the reason why this network does not support the impairment, or null if it does. */
   unsupportedReason(impairment: Impairment): string | null
-  /** Hurts the links until `end`. Several may hurt one link at a time. */
+  /** Impairs the links until the handle's `end` is called. Several impairments may apply to a link at the same time. */
   impair(links: readonly Link[], impairment: Impairment): Promise<FaultHandle>
   dispose(): Promise<void>
 }
 
-/** All machines share the loopback of the system, and nothing comes between them. */
+/** A network without fault injection, in which all machines connect directly over the host's loopback interface. */
 export const noNetwork: Network = {
   kind: 'none',
   hasClients: false,

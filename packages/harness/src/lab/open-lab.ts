@@ -1,4 +1,4 @@
-// Builds the best lab that this system allows.
+// Builds the most capable lab that this system supports.
 import { freePorts } from '../process/free-ports.ts'
 import { openDisk } from './disk.ts'
 import { dieWithParentPrefix, isInNamespaces } from './enter-namespaces.ts'
@@ -9,11 +9,11 @@ import { NamespacesNetwork } from './namespaces-network.ts'
 import { CLIENTS, noNetwork } from './network.ts'
 import { ProxiesNetwork } from './proxies.ts'
 
-/** The first port of each machine, where it has a network of its own. */
+/** The first port of each machine when machines have their own network namespaces. */
 const FIRST_PORT = 7_001
 
 export interface LabOptions extends Omit<LabSpec, 'openDisk'> {
-  /** Some fault needs disks that are images. */
+  /** True if any fault needs disk images instead of plain directories. */
   readonly needsImages: boolean
 }
 
@@ -23,7 +23,7 @@ export async function openLab({ needsImages, ...needs }: LabOptions): Promise<Re
   return loopbackLab(plan, process.platform === 'linux' ? new ProxiesNetwork() : null)
 }
 
-/** Builds a lab of folders and loopback ports with nothing between them: for measurements, and for tests that hurt only processes. */
+/** Builds a lab with plain directories and direct loopback connections, for measurements and for tests that only inject process faults. */
 export function openPlainLab(needs: Omit<LabSpec, 'openDisk'>): Promise<RealLab> {
   return loopbackLab({ ...needs, openDisk: (path) => openDisk(path, false) }, null)
 }
@@ -41,7 +41,7 @@ async function namespacesLab(plan: LabSpec): Promise<RealLab> {
   return new RealLab(plan, new NamespacesNetwork(namespaces), new Map(hosts))
 }
 
-/** Builds a lab of loopback ports, for every user. The proxies of `network` stand before the ports by which machines reach each other. */
+/** Builds a lab on loopback ports, which does not need root. If `network` is given, traffic between machines passes through its proxies. */
 async function loopbackLab(plan: LabSpec, network: ProxiesNetwork | null): Promise<RealLab> {
   const names = namesOf(plan.nodes)
   const free = await freePorts(2 * names.length * plan.ports.length)
@@ -51,7 +51,7 @@ async function loopbackLab(plan: LabSpec, network: ProxiesNetwork | null): Promi
     const addresses: Record<string, Address> = {}
     for (const [at, port] of plan.ports.entries()) {
       const [nodePort = 0, proxyPort = 0] = free.splice(0, 2)
-      // The first port is for clients, which use what the node listens on.
+      // The first port is for clients, which connect to the node directly.
       const isProxied = network !== null && at > 0
       if (isProxied) await network.open(proxyPort, name, nodePort)
       const listen = `127.0.0.1:${nodePort}`

@@ -1,14 +1,14 @@
-// This file tells whose connection it is: on Linux its port leads through the table of sockets to the process, also without root.
+// Finds the process that owns a connection, by looking up its ports in Linux's socket table. This does not need root.
 import { readdir, readFile, readlink } from 'node:fs/promises'
 
-/** The column of the inode, counted from that of the remote address. */
+/** The index of the inode column, relative to the remote address column. */
 const INODE_COLUMN = 7
 
-/** The newest reading of the table, and the one that begins after it. */
+/** The most recent read of the socket table, and the read that is queued after it. */
 let reading: Promise<string> = Promise.resolve('')
 let next: Promise<string> | null = null
 
-/** Returns which of these processes has the connection between the two ports of 127.0.0.1; null if none has. */
+/** Returns the pid among `processes` that owns the connection between the two ports on 127.0.0.1, or null if none does. */
 export async function ownerOf(
   localPort: number,
   remotePort: number,
@@ -21,8 +21,8 @@ export async function ownerOf(
 }
 
 /**
- * Resolves with a table that is read after this call. All who call meanwhile share it: a busy machine has thousands of sockets, and nodes would
- * dial faster than their connections could be looked up one by one.
+ * Resolves with a copy of the socket table that is read after this call. Concurrent callers share one read, because a busy machine has
+ * thousands of sockets, and a read per connection could not keep up with the nodes' dialling.
  */
 function readTable(): Promise<string> {
   next ??= reading.then(() => {
@@ -33,7 +33,7 @@ function readTable(): Promise<string> {
   return next
 }
 
-/** Finds the socket in a table as proc_net(5) describes it. */
+/** Finds the socket's inode in a table that has the format described in proc_net(5). */
 export function inodeOf(table: string, localPort: number, remotePort: number): string | null {
   const addresses = `${addressOf(localPort)} ${addressOf(remotePort)} `
   const at = table.indexOf(addresses)
@@ -42,12 +42,12 @@ export function inodeOf(table: string, localPort: number, remotePort: number): s
   return cells[INODE_COLUMN - 1] ?? null
 }
 
-/** A port of 127.0.0.1, as the table has it. */
+/** Formats a port on 127.0.0.1 as it appears in the socket table. */
 const addressOf = (port: number): string => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`
 
 async function holds(pid: number, target: string): Promise<boolean> {
   const directory = `/proc/${pid}/fd`
-  // A process may end, or close a file, while it is looked at.
+  // Errors are ignored, because the process may exit or close a file while it is being inspected.
   const names = await readdir(directory).catch(() => [])
   const targets = await Promise.all(names.map((name) => readlink(`${directory}/${name}`).catch(() => '')))
   return targets.includes(target)

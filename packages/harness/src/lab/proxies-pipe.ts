@@ -1,9 +1,9 @@
-// One direction of a connection that goes through a proxy.
+// One direction of a proxied connection.
 import type { Socket } from 'node:net'
 import type { Link } from './network.ts'
 import type { SlowLinks } from './network-slow-links.ts'
 
-/** What goes through a pipe: bytes, or null for the end of the connection. */
+/** A chunk of data in a pipe. A null `chunk` marks the end of the connection. */
 export interface PipeChunk {
   readonly pipe: Pipe
   readonly chunk: Buffer | null
@@ -14,7 +14,7 @@ export interface PipeOptions {
   readonly source: Socket
   readonly target: Socket
   readonly links: SlowLinks<PipeChunk>
-  /** Asked for each chunk; true: it has to wait until `release`. */
+  /** Called for each chunk. If it returns true, the chunk is buffered until `release`. */
   readonly isHeld: (chunk: Buffer | null) => boolean
 }
 
@@ -29,12 +29,12 @@ export class Pipe {
     const { source, target } = options
     source.on('data', (chunk) => this.#send(chunk))
     source.on('close', () => this.#send(null))
-    // `close` follows.
+    // Errors need no handling, because a `close` event always follows.
     source.on('error', () => {})
     target.on('drain', () => this.#resume())
   }
 
-  /** Comes out of the slow links. */
+  /** Receives a chunk after it has passed through the delay queues. */
   arrive(chunk: Buffer | null): void {
     const isHeld = this.#options.isHeld(chunk)
     if (isHeld || this.#held.length > 0) this.#held.push(chunk)
@@ -45,7 +45,7 @@ export class Pipe {
     for (const chunk of this.#held.splice(0)) this.#deliver(chunk)
   }
 
-  /** Ends the connection in both directions, as a packet with RST does. */
+  /** Resets the connection in both directions, like a TCP RST. */
   reset(): void {
     this.#options.source.resetAndDestroy()
     this.#options.target.resetAndDestroy()

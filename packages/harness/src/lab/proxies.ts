@@ -1,5 +1,5 @@
-// The network where nobody may make namespaces: a proxy on loopback stands before each port by which machines reach each other. It sees
-// streams, not packets.
+// The fallback network for when namespaces are unavailable. A loopback proxy fronts each port that machines use to reach each other, so
+// faults act on streams instead of packets.
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import type { Machine } from './machine.ts'
@@ -29,10 +29,10 @@ export class ProxiesNetwork implements Network {
   })
   #machines: readonly Machine[] = []
 
-  /** Listens on a port, and leads who connects to that of a machine. */
+  /** Listens on `port`, and forwards each connection to the machine's port. */
   async open(port: number, machine: string, machinePort: number): Promise<void> {
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      // A process that has gone already is missed by nobody.
+      // Ignore socket errors, because the connecting process may already have exited.
       socket.on('error', () => {})
       void this.#join(socket, port, machine, machinePort)
     })
@@ -41,7 +41,7 @@ export class ProxiesNetwork implements Network {
     this.#servers.push(server)
   }
 
-  /** Sets whose connections these are. */
+  /** Sets the machines, which are needed to identify the origin of each connection. */
   attach(machines: readonly Machine[]): void {
     this.#machines = machines
   }
@@ -82,7 +82,7 @@ export class ProxiesNetwork implements Network {
 
   async #join(incoming: Socket, port: number, to: string, machinePort: number): Promise<void> {
     const from = await this.#originOf(incoming.remotePort ?? 0, port)
-    // Nobody waited for so long.
+    // The peer gave up while its origin was being looked up.
     if (incoming.destroyed) return
     const upstream = connect(machinePort, LOOPBACK)
     const pipes = [
@@ -106,7 +106,7 @@ export class ProxiesNetwork implements Network {
     return pipe
   }
 
-  /** Lets the faults of the link meet a chunk; returns whether it has to wait. */
+  /** Applies the link's faults to a chunk, and returns whether the chunk must be buffered. */
   #isHeld(pipe: Pipe, chunk: Buffer | null): boolean {
     const own = [...this.#faults].filter(({ links }) => isAmong(pipe.link, links))
     for (const fault of own) {
@@ -127,7 +127,7 @@ export class ProxiesNetwork implements Network {
     pipe.reset()
   }
 
-  /** Resolves with the machine that has made the connection; others count as clients, whose links are never hurt. */
+  /** Resolves with the machine that opened the connection. Any other process is treated as a client, whose links are never impaired. */
   async #originOf(remotePort: number, port: number): Promise<string> {
     const processes = this.#machines.flatMap(({ pid }) => (pid === null ? [] : [pid]))
     const owner = await ownerOf(remotePort, port, processes)

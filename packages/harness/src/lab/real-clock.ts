@@ -1,4 +1,4 @@
-// The wall clock of a real machine, which libfaketime makes wrong. Its monotonic clock stays right: no kernel lets that one jump.
+// Skews a real machine's wall clock with libfaketime. The monotonic clock is left alone, because no kernel lets it jump.
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { fakeTime, findLibrary } from '../process/preload-library.ts'
@@ -7,11 +7,11 @@ import type { Machine } from './machine.ts'
 import type { FaultHandle } from './network.ts'
 
 const NO_SKEW: ClockSkew = { rate: 1, wallOffsetMs: 0 }
-/** HTTP tells the time in whole seconds. */
+/** The HTTP `Date` header has a resolution of one second, so a smaller skew cannot be detected. */
 const DETECTABLE_SKEW_S_MIN = 2
 const ANSWER_MS_MAX = 2_000
 
-/** Lets `skewClock` reach the nodes of these machines. To be called before they start. */
+/** Preloads libfaketime on these machines so that `skewClock` works. Must be called before their nodes start. */
 export function prepareClocks(machines: readonly Machine[]): void {
   const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', 'none', '/dev/shm'], { encoding: 'utf8' })
   if (status !== 0) throw new Error(`cannot mount /dev/shm for libfaketime: ${stderr}`)
@@ -21,13 +21,13 @@ export function prepareClocks(machines: readonly Machine[]): void {
     setClock(machine, NO_SKEW)
     machine.environment.set('LD_PRELOAD', library)
     machine.environment.set('FAKETIME_TIMESTAMP_FILE', fileOf(machine))
-    // Seconds until the file is read again.
+    // libfaketime rereads the file after this many seconds.
     machine.environment.set('FAKETIME_CACHE_DURATION', '1')
     machine.environment.set('FAKETIME_DONT_FAKE_MONOTONIC', '1')
   }
 }
 
-/** The skew is met once the node itself tells a wrong time on this port. */
+/** Skews the machine's clock. The handle reports evidence once the node returns a wrong time over HTTP on `port`. */
 export function skewClock(machine: Machine, port: string, skew: ClockSkew): FaultHandle {
   setClock(machine, skew)
   return {
@@ -43,11 +43,14 @@ export function skewClock(machine: Machine, port: string, skew: ClockSkew): Faul
 const fileOf = ({ logFile }: Machine): string => `${logFile}.clock`
 
 function setClock(machine: Machine, { rate, wallOffsetMs }: ClockSkew): void {
-  // An offset always comes with a rate: without one, libfaketime keeps the last.
+  // Always write a rate with the offset, because libfaketime would otherwise keep the previous rate.
   writeFileSync(fileOf(machine), `${wallOffsetMs < 0 ? '' : '+'}${wallOffsetMs / 1_000}s x${rate}\n`)
 }
 
-/** Returns how far ahead the time is which the node itself gives in the answer to an HTTP request, whatever else that says; null without one. */
+/**
+ * Returns how far ahead the node's clock is, from the `Date` header of an HTTP response of any status. Returns null if there is no
+ * response.
+ */
 async function secondsAhead(address: string): Promise<number | null> {
   const signal = AbortSignal.timeout(ANSWER_MS_MAX)
   const response = await fetch(`http://${address}/`, { signal }).catch(() => null)

@@ -1,4 +1,4 @@
-// What goes wrong with the disks of real machines, and how the lab sees that it did.
+// Injects disk faults on real machines, and collects evidence that they took effect.
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import path from 'node:path'
@@ -12,19 +12,19 @@ import { waitFor } from './wait-for.ts'
 const run = promisify(execFile)
 
 const CANARY_BYTES = 65_536
-/** Nobody knows what is on the disk after a sync that failed, so the process has to end, within this time. */
+/** A node must exit within this time after a failed sync, because the contents of its disk are then unknown. */
 const HALT_MS_MAX = 5_000
-/** A node whose write has just found no space takes some time to end. */
+/** How long to wait for a node to exit after a write has failed on a full disk. */
 const EXIT_MS_MAX = 2_000
 const NO_SPACE = 'No space left on device'
-/** Smaller than anything that a store writes at once. */
+/** Smaller than any single write of a store, so no write fits once a piece has failed. */
 const PIECE_BYTES = 4_096
 const FLIPS = 8
-/** One of the flips is among the first bytes: a log file may hold old bytes behind them that nobody reads any more. */
+/** One flip always hits the start of the file, because the rest of a log file may be stale data that is never read. */
 const FIRST_BYTES = 256
-/** Logs, tables and snapshots. Stores read little else at a start. */
+/** Matches logs, tables and snapshots. Stores read little else at startup. */
 const DATA = /\/(?:log|state|wal|snap)\/[^/]+\.(?:seg|log|ldb|wal|snap|db)$/
-/** What stores say of flipped bits. */
+/** Matches the messages that stores log when they detect corruption. */
 const DAMAGE = /condemned|damage|corrupt|checksum|crc mismatch/i
 
 export class RealDisks implements Disks {
@@ -57,7 +57,7 @@ export class RealDisks implements Disks {
       },
       end: async () => {
         await tracer.detach()
-        // The first one may have failed just now.
+        // Wait for the node to exit, because its first sync may have failed only just now.
         if (await exitsWithin(machine, tracer.injectedCount > 0 ? HALT_MS_MAX : 0)) machine.start()
       },
     }
@@ -78,7 +78,10 @@ export class RealDisks implements Disks {
     }
   }
 
-  /** A round has one fault that destroys data at most, and the next round begins once all copies are complete (`NemesisRounds`). */
+  /**
+   * Always true, because a round has at most one fault that destroys data, and the next round waits until all replicas have recovered
+   * (`NemesisRounds`).
+   */
   bearsLossOf(): boolean {
     return true
   }
@@ -93,7 +96,7 @@ export class RealDisks implements Disks {
 
   flipBits(node: string, { random }: BitRot): FaultHandle {
     const machine = machineNamed(this.#machines, node)
-    // Only in the older half of a file: damage at the end of a log looks like a write that was cut off.
+    // Flip bits only in the first half of a file, because damage at the end of a log would be mistaken for a torn write.
     for (const { file, bytes, offsets } of olderFiles(machine.disk.directory)) {
       for (let flip = 0; flip < FLIPS; flip++) {
         const end = flip === 0 ? Math.min(FIRST_BYTES, offsets.length) : offsets.length / 2
@@ -110,7 +113,7 @@ export class RealDisks implements Disks {
         return line === undefined ? null : `the node logged: ${line}`
       },
       end: async () => {
-        // A damaged copy is given up as a whole, as an operator does it.
+        // Wipe the whole damaged data directory, as an operator would.
         await machine.kill()
         this.wipe(node)
         machine.start()
@@ -120,15 +123,15 @@ export class RealDisks implements Disks {
 }
 
 /**
- * Starts the node again if its current process ends for lack of space, as a service manager would. That can happen long after the disk has
- * room again: LevelDB keeps the error of a failed compaction, and reports it at the next write.
+ * Restarts the node if its current process exits for lack of space, as a service manager would. That can happen long after space was freed,
+ * because LevelDB keeps the error of a failed compaction and reports it on the next write.
  */
 export async function restartIfOutOfSpace(machine: Machine): Promise<void> {
   const exitCode = await machine.ended()
   if (exitCode !== null && machine.logTail(1).includes(NO_SPACE)) machine.start()
 }
 
-/** Loses what a killed node has not synced. Resolves with the proof: a file that was written just before is gone. */
+/** Discards the unsynced data of a killed node. The returned evidence function checks that a canary file written just before was lost. */
 export async function losePower({ name, disk }: Machine): Promise<FaultHandle['evidence']> {
   const canary = path.join(disk.directory, 'canary')
   fs.writeFileSync(canary, Buffer.alloc(CANARY_BYTES, 1))
@@ -147,10 +150,10 @@ function traceSyncs(machine: Machine, change: string): Promise<SyncTracer> {
   return SyncTracer.attach(machine.pid, change, `${machine.logFile}.syncs`)
 }
 
-/** Lets the file grow until its disk is full. Returns how many bytes that took. */
+/** Grows the file until its disk is full, and returns the number of bytes allocated. */
 async function takeAllSpace(file: string): Promise<number> {
   const { bavail, bsize } = fs.statfsSync(path.dirname(file))
-  // What the node takes meanwhile makes this fail, after it has taken the rest.
+  // fallocate fails if the node has used some space in the meantime. That is harmless, because it allocates the remaining space first.
   await run('fallocate', ['--length', String(bavail * bsize), file]).catch(() => {})
   for (let bytes = bavail * bsize; ; bytes += PIECE_BYTES)
     try {
@@ -162,15 +165,15 @@ async function takeAllSpace(file: string): Promise<number> {
 }
 
 /**
- * Returns each file of data but the newest of its folder, with the places of the bytes that were written. One file alone may be one that
- * the store no longer needs.
+ * Returns all data files except the newest in each directory, with the offsets of their written bytes. Damaging only one file would not be
+ * enough, because the store may no longer need that file.
  */
 function olderFiles(directory: string): { file: string; bytes: Buffer; offsets: number[] }[] {
   const written = filesOf(directory)
     .filter((file) => DATA.test(file))
     .toSorted()
     .map((file) => ({ file, bytes: fs.readFileSync(file) }))
-    // Zeros were reserved, and hold nothing yet.
+    // Skip zero bytes, which are preallocated space that holds no data yet.
     .map(({ file, bytes }) => ({ file, bytes, offsets: [...bytes.keys()].filter((at) => bytes[at] !== 0) }))
     .filter(({ offsets }) => offsets.length > 0)
   if (written.length === 0) throw new Error(`no data files in ${directory}`)

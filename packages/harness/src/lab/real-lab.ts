@@ -18,15 +18,15 @@ export interface LabSpec {
   /** Names of the ports of each node. */
   readonly ports: readonly string[]
   readonly directory: string
-  /** Makes the disk of a machine, below this path. */
+  /** Creates a machine's disk under the given path. */
   readonly openDisk: (path: string) => Disk
 }
 
-/** Where a machine is in the network. */
+/** A machine's location in the network. */
 export interface NetworkHost {
-  /** By the name of the port. */
+  /** Keyed by port name. */
   readonly addresses: Readonly<Record<string, Address>>
-  /** What stands before each command, to run it there. */
+  /** The command prefix that runs a command on this host. */
   readonly prefix: readonly string[]
 }
 
@@ -39,7 +39,7 @@ export class RealLab implements Lab {
   readonly disks: RealDisks
   readonly #clientPort: string
 
-  /** Puts a machine with a disk of its own at each place of the network. */
+  /** Creates a machine with its own disk for each host of the network. */
   constructor(
     { directory, openDisk, ports }: LabSpec,
     network: Network,
@@ -114,7 +114,7 @@ export function isStopped(pid: number | null): boolean {
   if (process.platform !== 'linux')
     return spawnSync('ps', ['-o', 'state=', '-p', String(pid)], { encoding: 'utf8' }).stdout.startsWith('T')
   try {
-    // The name of the program may have spaces and brackets, and ends with the last bracket (proc_pid_stat(5)).
+    // The state follows the last closing parenthesis, because the program name may contain spaces and parentheses (proc_pid_stat(5)).
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.startsWith('T') === true
   } catch {
     return false

@@ -1,4 +1,4 @@
-// The operator of a real cluster: a client of its own, which connects when it is first needed.
+// The operator of a real cluster. It uses a dedicated client, which connects lazily.
 import type { Cache } from '@quorate/client'
 import { type ClusterView, type PlanChange, QuorateError } from '@quorate/protocol'
 import type { Store } from '../store/store.ts'
@@ -23,7 +23,7 @@ export class RealOperator implements Operator {
 
   async slotOwners(): Promise<number[]> {
     const cache = await this.cache()
-    // A client that asks for nothing hears nothing either, once all its nodes were killed.
+    // Send a request first, because an idle client receives no shard map updates after all its nodes have been killed.
     await cache?.health()
     return [...(cache?.shardMap().slots ?? [])]
   }
@@ -45,7 +45,7 @@ export class RealOperator implements Operator {
     }
   }
 
-  /** Resolves with the operator's client; null while there is nobody to connect to. */
+  /** Resolves with the operator's client, or with null if no node is reachable. */
   async cache(): Promise<Cache | null> {
     this.#connected ??= this.#store
       .connect(this.#machines)
@@ -61,7 +61,7 @@ export class RealOperator implements Operator {
   }
 }
 
-/** What the cluster cannot do under faults it may do a moment later. */
+/** Maps a `QuorateError` to null, because a request that fails under faults may succeed a moment later. */
 export function ignoreQuorateError(error: unknown): null {
   if (error instanceof QuorateError) return null
   throw error

@@ -1,4 +1,4 @@
-// Changes what the syncs of a running process do, with strace, and counts those that it met.
+// Uses strace to delay or fail the syncs of a running process, and to count the affected calls.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ export class SyncTracer {
     this.#file = file
   }
 
-  /** Attaches to all threads of the process. `injection` is an injection as strace(1) describes it: `error=EIO`. */
+  /** Attaches to all threads of the process. `injection` uses the syntax of strace(1), for example `error=EIO`. */
   static async attach(pid: number, injection: string, file: string): Promise<SyncTracer> {
     const calls = 'fdatasync,fsync'
     const flags = [
@@ -46,12 +46,12 @@ export class SyncTracer {
     return new SyncTracer(child, file)
   }
 
-  /** The syncs that were changed so far. */
+  /** The number of syncs that were delayed or failed so far. */
   get injectedCount(): number {
     return readFileSync(this.#file, 'utf8').match(/\((?:INJECTED|DELAYED)\)/g)?.length ?? 0
   }
 
-  /** Lets the process go on as before. */
+  /** Detaches strace, so that the process continues normally. */
   async detach(): Promise<void> {
     if (!running.has(this.#child)) return
     const gone = once(this.#child, 'exit')

@@ -1,4 +1,4 @@
-// Holds events back while a fault lasts, and then lets them pass in their order.
+// Buffers events while a fault is active, and then releases them in order.
 import type { Timers } from '@quorate/runtime'
 
 export class Valve {
@@ -6,7 +6,7 @@ export class Valve {
   delayed = 0
   readonly #timers: Timers
   readonly #waiting: (() => void)[] = []
-  /** Faults that keep the valve shut. */
+  /** The number of active faults that keep the valve shut. */
   #shuts = 0
   #isDraining = false
 
@@ -33,13 +33,13 @@ export class Valve {
     this.#shuts += 1
   }
 
-  /** Undoes one `shut`. No event passes before this returns. */
+  /** Undoes one `shut`. Buffered events are released asynchronously, never during this call. */
   open(): void {
     this.#shuts -= 1
     this.#drain()
   }
 
-  /** Each event gets a turn of its own, so that its promise callbacks run before the next event. */
+  /** Releases one event per turn of the event loop, so that each event's promise callbacks run before the next event. */
   #drain(): void {
     if (this.#isDraining || this.isShut || this.#waiting.length === 0) return
     this.#isDraining = true

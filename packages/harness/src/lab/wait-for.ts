@@ -1,4 +1,4 @@
-// Waits until something can be seen, in real or in virtual time.
+// Polls for a condition, in real or virtual time.
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const POLL_MS = 50
@@ -10,7 +10,9 @@ export interface Time {
 
 const realTime: Time = { nowMs: () => performance.now(), sleep: (ms) => sleep(ms) }
 
-/** Returns what `poll` finds, as soon as that is not null; null after the timeout. A fault for both labs passes its lab as `time`. */
+/**
+ * Returns the first non-null result of `poll`, or null after the timeout. Faults that also run in the simulator pass their lab as `time`.
+ */
 export async function waitFor<Found>(
   poll: () => Found | null | Promise<Found | null>,
   timeoutMs: number,

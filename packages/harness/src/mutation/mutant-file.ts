@@ -1,24 +1,24 @@
-// Mutants: deliberate bugs, each one exact change of one source file (docs/contributing/testing.md, "Mutants").
+// A mutant is a deliberate bug, defined as one exact text replacement in one source file (docs/contributing/testing.md, "Mutants").
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 
 export interface Mutant {
-  /** The bug as a sentence. Names are unique. */
+  /** A sentence that describes the bug. It must be unique. */
   readonly name: string
-  /** What it breaks: rules of docs/correctness.md and numbers of the bug catalogue; or a promise in words. */
+  /** The guarantee that the bug breaks: rules from docs/correctness.md or ids from the bug catalogue, or a description in words. */
   readonly breaks: string
   /** The source file, relative to `packages/`. */
   readonly file: string
   /** Text that occurs exactly once in the file. */
   readonly original: string
   readonly replacement: string
-  /** Test files, relative to `packages/`, that are expected to find it. May be empty. */
+  /** The test files that are expected to catch the mutant, relative to `packages/`. May be empty. */
   readonly tests: readonly string[]
-  /** Belongs to the short run in `npm run test:slow`. */
+  /** Whether the mutant is included in the short run of `npm run test:slow`. */
   readonly short: boolean
 }
 
-/** Reads all mutants of a folder, in the order of their files and lines. Throws if one cannot be read or a name occurs twice. */
+/** Reads all mutants in a directory, in file and line order. Throws if a mutant cannot be parsed or a name occurs twice. */
 export function readMutants(folder: string): Mutant[] {
   const mutants = readdirSync(folder)
     .filter((file) => file.endsWith('.txt'))
@@ -31,7 +31,7 @@ export function readMutants(folder: string): Mutant[] {
   return mutants
 }
 
-/** Parses the mutants of one file. Errors name `source`. */
+/** Parses the mutants of one file. `source` is the file name to use in error messages. */
 export function parseMutants(source: string, text: string): Mutant[] {
   const blocks = text.split(/\n>>>$/m)
   if (linesOf(blocks.pop() ?? '').length > 0)
@@ -62,7 +62,7 @@ function linesOf(text: string): string[] {
   return text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
 }
 
-/** Says why a mutant does not fit the sources in `packages`; null if it fits. */
+/** Returns the reason why a mutant cannot be applied to the sources in `packages`, or null if it can. */
 export function whyNotApplicable(packages: string, { name, file, original, tests }: Mutant): string | null {
   const missing = [file, ...tests].filter((each) => !existsSync(path.join(packages, each)))
   if (missing.length > 0) return `"${name}" names ${missing.join(' ')}, which does not exist`

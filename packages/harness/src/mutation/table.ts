@@ -1,17 +1,17 @@
-// The table in packages/harness/mutants/found-by.json: which layer and which test or seed found each mutant.
+// Reads and writes packages/harness/mutants/found-by.json, which records the test layer and the test or seed that caught each mutant.
 import type { Mutant } from './mutant-file.ts'
 
-/** Scripted tests, tests that import fast-check, and seeds of the simulator: the cheapest layer first. */
+/** The test layers, cheapest first: scripted tests, property tests that import fast-check, and simulator seeds. */
 export const layers = ['scripted', 'property', 'simulator'] as const
 export type Layer = (typeof layers)[number]
 
 export interface Finding {
   readonly layer: Layer
-  /** `package/test/file.test.ts: name of the test`, or `seed 7: checker: message`. */
+  /** The test or seed that caught the mutant: `package/test/file.test.ts: name of the test`, or `seed 7: checker: message`. */
   readonly by: string
 }
 
-/** The findings of each mutant, by its name; at most one for each layer. A mutant without findings survives. */
+/** Maps each mutant's name to its findings, at most one per layer. A mutant without findings has survived. */
 export type Table = ReadonlyMap<string, readonly Finding[]>
 
 /** Parses `{ "name of a mutant": { "layer": "what found it" } }`. Throws if the text has another form. */
@@ -35,7 +35,7 @@ function membersOf(value: unknown, where: string): [string, unknown][] {
   return Object.entries(value)
 }
 
-/** Returns the JSON of the table, in the order of `mutants`. Rows of other mutants are dropped. */
+/** Serializes the table as JSON, in the order of `mutants`. Rows for mutants that are not in the list are dropped. */
 export function writeTable(mutants: readonly Mutant[], table: Table): string {
   const rows = mutants.flatMap(({ name }) => {
     const findings = table.get(name)?.map(({ layer, by }) => [layer, by] as const)

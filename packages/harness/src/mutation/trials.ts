@@ -1,4 +1,4 @@
-// The trials of a mutant: which tests and seeds look for it, in which order, and how each is run.
+// Chooses, orders and runs the tests and simulator seeds that try to catch a mutant.
 import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { type Mutant, packageOf } from './mutant-file.ts'
@@ -7,7 +7,7 @@ import type { WorkspaceCopy } from './workspace-copy.ts'
 
 const VIOLATION_CHARS_MAX = 120
 
-/** One start of Vitest: the tests of `files` (relative to `packages/`), or only those of them with one of the `names`. */
+/** One Vitest invocation. It runs the tests in `files` (relative to `packages/`), filtered by `names` if given. */
 export interface TestTrial {
   readonly files: readonly string[]
   readonly names?: readonly string[]
@@ -15,15 +15,15 @@ export interface TestTrial {
 export type Trial = TestTrial | { readonly seed: number }
 
 export interface Failure {
-  /** As in the table. */
+  /** The test or seed that failed, in the format of found-by.json. */
   readonly by: string
   /** The part of the trial that failed. */
   readonly rerun: Trial
 }
 
 /**
- * Yields the trials in the order of their prospects: the tests that found the mutant last time, the files that it names, the
- * other unit tests of its package, the seeds.
+ * Yields the most promising trials first: the tests that caught the mutant last time, then the test files that it lists, then the other
+ * unit tests of its package, and finally the simulator seeds.
  */
 export function* trialsOf(
   packages: string,
@@ -53,7 +53,7 @@ function unitTests(packages: string, name: string): string[] {
     .toSorted()
 }
 
-/** Returns `property` for a test file that imports fast-check, itself or through a relative import. */
+/** Returns `property` for a test file that imports fast-check, directly or through a relative import. */
 function layerOf(packages: string, test: string): Layer {
   const reached = new Set([path.join(packages, test)])
   for (const file of reached)
@@ -64,7 +64,9 @@ function layerOf(packages: string, test: string): Layer {
   return 'scripted'
 }
 
-/** Runs a trial up to its first failure. Throws if a test file does not even load, which proves nothing about what it tests. */
+/**
+ * Runs a trial until its first failure. Throws if a test file fails to load, because that does not show that its tests catch the mutant.
+ */
 export function runTrial(copy: WorkspaceCopy, trial: Trial): Promise<Failure | 'passed' | 'timed out'> {
   return 'seed' in trial ? runSeed(copy, trial.seed) : runTests(copy, trial)
 }
@@ -95,7 +97,7 @@ async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): Retur
     '--bail=1',
     '--reporter=json',
     `--outputFile=${report}`,
-    // Transformed modules are kept by their content, so the next trial transforms only the patched file.
+    // Cache transformed modules by content, so that the next trial only transforms the patched file.
     '--experimental.fsModuleCache',
     ...new Set(
       files.map((file) => `--project=${packageOf(file)}:${file.includes('.system.') ? 'system' : 'unit'}`),
@@ -103,7 +105,7 @@ async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): Retur
     ...(pattern === undefined ? [] : [`--testNamePattern=${pattern}`]),
     ...files.map((file) => `packages/${file}`),
   ]
-  // To shrink a counterexample takes far longer than to find it, and nobody reads it here.
+  // Disable shrinking, which takes far longer than finding a counterexample, and whose result is not needed.
   const { code, output, timedOut } = await copy.run(args, { PROPERTY_SHRINK: 'no' })
   if (timedOut) return 'timed out'
   if (!existsSync(report)) throw new Error(`Vitest gave no report:\n${output}`)
@@ -120,7 +122,7 @@ async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): Retur
   return code === 0 ? 'passed' : { by: `${files[0]}: an error outside of any test`, rerun: { files } }
 }
 
-/** Joins trials into as few as run the same tests and seeds, as each start of Vitest takes seconds. */
+/** Merges trials into as few as possible that cover the same tests and seeds, because Vitest takes seconds to start. */
 export function joinTrials(trials: readonly Trial[]): Trial[] {
   const seeds = new Set(trials.flatMap((trial) => ('seed' in trial ? [trial.seed] : [])))
   const tests = trials.filter((trial) => 'files' in trial)

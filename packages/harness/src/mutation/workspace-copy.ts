@@ -1,5 +1,5 @@
-// A copy of the built workspace in a temporary directory, into which mutants are put. Tests in it run the patched source,
-// processes and simulations the patched build.
+// A temporary copy of the built workspace, to which mutants are applied. Tests in the copy run the patched source, while child processes
+// and simulations run the patched build.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -7,15 +7,17 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { whyNotApplicable, type Mutant, packageOf } from './mutant-file.ts'
 
-/** A mutant can make code run for ever. A program that has found nothing in this time is ended, and has not found it. */
+/**
+ * A mutant can cause an infinite loop. A test process that exceeds this limit is killed, and is treated as not having caught the mutant.
+ */
 const TIME_LIMIT_MS = 600_000
-/** The last output of a program is enough to tell why it failed. */
+/** Only the tail of a program's output is kept, which is enough to see why it failed. */
 const OUTPUT_CHARS_MAX = 1_000_000
-/** Git's history, modules that are linked instead, and the data of `quorate dev`. */
+/** The copy omits the Git history, node_modules (which is symlinked instead), and the data of `quorate dev`. */
 const NOT_COPIED = new Set(['.git', 'node_modules', '.quorate'])
 
 export interface ProcessResult {
-  /** Null if a signal ended it. */
+  /** The exit code, or null if the process was killed by a signal. */
   readonly code: number | null
   /** stdout and stderr, in the order of their arrival. */
   readonly output: string
@@ -31,7 +33,7 @@ export class WorkspaceCopy {
     this.#workspace = workspace
     process.once('exit', () => fs.rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 }))
     for (const name of fs.readdirSync(workspace)) if (!NOT_COPIED.has(name)) this.#copy(name)
-    // Packages of the workspace are copied, as they link one another by relative paths. Modules from outside are linked.
+    // Workspace packages are copied, because they link to each other by relative paths. External modules are symlinked.
     this.#copy('node_modules/@quorate')
     for (const name of fs.readdirSync(path.join(workspace, 'node_modules'))) {
       const module = path.join('node_modules', name)
@@ -39,7 +41,7 @@ export class WorkspaceCopy {
     }
   }
 
-  /** Patches and compiles one file. Throws if the patch does not fit or does not compile. */
+  /** Patches and compiles one file. Throws if the patch does not apply or does not compile. */
   async apply(mutant: Mutant): Promise<void> {
     const packages = path.join(this.directory, 'packages')
     const problem = whyNotApplicable(packages, mutant)
@@ -47,29 +49,29 @@ export class WorkspaceCopy {
     const file = path.join(packages, mutant.file)
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').split(mutant.original).join(mutant.replacement))
     const project = ['-p', `packages/${packageOf(mutant.file)}`, '--skipLibCheck', '--singleThreaded']
-    // The bug may leave variables unused, which must not count as an error of types.
+    // The mutant may leave variables unused, which must not fail the compilation.
     const lenient = ['--noUnusedLocals', 'false', '--noUnusedParameters', 'false']
     const { code, output } = await this.run(['node_modules/typescript/bin/tsc', ...project, ...lenient])
     if (code !== 0) throw new Error(`"${mutant.name}" does not compile:\n${output}`)
   }
 
-  /** Takes a mutant out again. The compiler's record stays, so that it checks only changed files for the next mutant. */
+  /** Reverts a mutant. The compiler's incremental build info is kept, so that it only rechecks changed files for the next mutant. */
   restore({ file }: Mutant): void {
     this.#copy(`packages/${file}`)
     this.#copy(`packages/${packageOf(file)}/dist`)
   }
 
-  /** Makes the package anew, which is what the command runs. */
+  /** Rebuilds the packaged bundle, which is the code that the `quorate` command runs. */
   package(): void {
     execFileSync(process.execPath, ['scripts/package.mjs'], { cwd: this.directory, stdio: 'ignore' })
   }
 
-  /** Runs Node in the copy to its end or the time limit, and then ends all processes that it started. */
+  /** Runs Node in the copy until it exits or times out, and then kills all processes that it started. */
   async run(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<ProcessResult> {
     const child = spawn(process.execPath, args, {
       cwd: this.directory,
       env: { ...process.env, ...environment },
-      // A process group of its own, so that workers of workers can be ended too.
+      // Use a separate process group, so that all descendants can be killed too.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
@@ -85,7 +87,8 @@ export class WorkspaceCopy {
     }
     const limit = AbortSignal.timeout(TIME_LIMIT_MS)
     limit.addEventListener('abort', endGroup)
-    // A Ctrl-C does not reach the child's group, so the exit of this process ends it: before the directory is removed.
+    // Ctrl-C does not reach the child's process group, so kill the group on exit. Prepending makes that happen before the directory is
+    // removed.
     process.prependOnceListener('exit', endGroup)
     await once(child, 'close')
     limit.removeEventListener('abort', endGroup)

@@ -1,4 +1,4 @@
-// A node is away for so long that the others delete the log that it needs: it can come back by a snapshot only.
+// Keeps a node down until the others have compacted the log entries that it needs, so that it can only catch up from a snapshot.
 import type { NodeStatus } from '@quorate/node'
 import type { Machine } from '../lab/machine.ts'
 import { type RealOperator, ignoreQuorateError } from '../lab/real-operator.ts'
@@ -8,7 +8,7 @@ import type { Nemesis } from './fault.ts'
 
 const COMPACTION_TIMEOUT_MS = 60_000
 const STATUS_TIMEOUT_MS = 5_000
-/** Written while the node is away: workloads alone may take a minute to fill what the others keep of their log. */
+/** Extra data written while the node is down, because the workloads alone may take a minute to trigger enough log compaction. */
 const FILLER = { keys: 16, value: 'x'.repeat(4_096) }
 
 export const away: Nemesis = {
@@ -22,7 +22,7 @@ export const away: Nemesis = {
   strike: async ({ lab: { machines }, operator, claim }) => {
     const [machine] = claim(1) ?? []
     if (machine === undefined) return null
-    // Without it nobody could tell later what the node needs. Other faults may keep it from answering for a while.
+    // Record the node's status first, to know which log entries it will need. Other faults may keep it from responding for a while.
     const before = await waitFor(
       async () => (await statusesOf(machines)).find(({ id }) => id === machine.name) ?? null,
       STATUS_TIMEOUT_MS,
@@ -43,7 +43,7 @@ export const away: Nemesis = {
   },
 }
 
-/** Writes to all shards. Some may refuse it while other faults go on. */
+/** Writes filler to all shards. Errors are ignored, because other faults may make some shards refuse writes. */
 async function fillLogs(operator: RealOperator): Promise<void> {
   const cache = await operator.cache()
   if (cache === null) return
@@ -51,7 +51,7 @@ async function fillLogs(operator: RealOperator): Promise<void> {
   await Promise.all(keys.map((key) => cache.set(key, FILLER.value).catch(ignoreQuorateError)))
 }
 
-/** Returns in how many groups no node has the entry behind the last one that this node had. */
+/** Returns the number of groups in which all other replicas have compacted the next log entry that this node needs. */
 function groupsMissed({ id, shards }: NodeStatus, statuses: readonly NodeStatus[]): number {
   const others = statuses.filter((status) => status.id !== id).flatMap((status) => status.shards)
   return shards.filter(({ group, lastIndex }) => {

@@ -1,4 +1,4 @@
-// A client dies with its operation under way, and another one takes its place.
+// Crashes a client while its operation is in flight, and replaces it with a new client.
 import { milliseconds, processName } from '../schedule/argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 

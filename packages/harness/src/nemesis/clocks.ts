@@ -4,13 +4,13 @@ import { type Effect, effectOf, type Fault, fault, type FaultContext } from './f
 import { busiestLeader, claimOne } from './victims.ts'
 
 const HOUR_MS = 3_600_000
-/** A real node tells its time in whole seconds, so that only a coarse error can be proved. */
+/** Real nodes get large skews, because they report their time in whole seconds and a small skew could not be verified. */
 const COARSE_SKEWS = [
   ...[HOUR_MS, -HOUR_MS, 10_000, -10_000].map((wall) => ({ rate: 1, wall })),
   { rate: 3, wall: 0 },
   { rate: 0.2, wall: 0 },
 ]
-/** Other faults may keep the node from telling its time for a while. */
+/** Generous, because other faults may keep the node from reporting its time for a while. */
 const PROOF_TIMEOUT_MS = 60_000
 
 export const clock: Fault = fault({

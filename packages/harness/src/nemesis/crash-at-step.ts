@@ -1,11 +1,11 @@
-// Kills a leader at a chosen step of a move of slots: most steps last for milliseconds, and chance alone would hardly find them.
+// Kills a leader at a chosen step of a slot move. Most steps last only milliseconds, so random crashes would rarely hit them.
 import { flag, milliseconds, oneOf } from '../schedule/argument.ts'
 import { moveRoles, type MoveStep, moveSteps, movesInFlight } from '../simulation/moves-in-flight.ts'
 import { type Fault, virtualFault } from './fault.ts'
 
-/** Slots stand still for longer than that. */
+/** The polling interval is shorter than the time for which a move freezes its slots. */
 const POLL_MS = 4
-/** Steps of a move that is given up. Few are, unless an operator wants it. */
+/** The steps that only occur when a move is aborted, which is rare unless an operator cancels the move. */
 const abortSteps: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
 
 export const crashAtStep: Fault = virtualFault({

@@ -1,4 +1,4 @@
-// Faults that end processes: kills and losses of power, also at any boundary of the disk, and one after the other.
+// Faults that terminate processes: kills, power losses, crashes just before a disk operation, and a kill followed by a power loss.
 import type { BoundaryHook } from '@quorate/runtime'
 import {
   flag,
@@ -11,12 +11,12 @@ import {
 import { effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 
-/** A crash at a boundary happens at one of so many next boundaries. */
+/** `crash-at-boundary` picks its crash point among this many upcoming disk operations. */
 const BOUNDARIES_MAX = 40
-/** From a start until the power is lost. A real process needs some of it before it reads anything. */
+/** The maximum time from the restart to the power loss. It is longer for a real process, which must start up before it reads any data. */
 const RECOVERING_MS_MAX = { virtual: 400, real: 1_500 }
 
-/** The page cache survives a kill, so that it does not test durability. */
+/** The page cache survives a kill, so this fault does not test durability. */
 export const crash: Fault = killFault({
   name: 'crash',
   about: 'kill -9 of a node, which then restarts',
@@ -25,7 +25,7 @@ export const crash: Fault = killFault({
   power: false,
 })
 
-/** The directories have to hold every acknowledged write, as no node keeps one in memory. */
+/** All nodes lose their memory at once, so every acknowledged write must be recoverable from the data directories. */
 export const crashAll: Fault = killFault({
   name: 'crash-all',
   nemesis: 'outage',
@@ -45,7 +45,7 @@ export const powerLossAll: Fault = killFault({
   name: 'power-loss-all',
   nemesis: 'power-loss',
   about: 'all machines lose power at once',
-  // A majority that keeps its data hides what the others lost.
+  // Drawn often, because when only a minority loses power, the intact majority masks any data loss.
   isEverySecond: true,
   victims: claimAll,
   power: true,
@@ -64,7 +64,7 @@ function killFault({ victims, power, ...described }: KillFaultSpec): Fault {
     ...described,
     abilities: power ? ['own-disks'] : [],
     family: 'crash',
-    // `back`: when each of the nodes is started again, in ms behind the end of the fault. Those that come first may elect without the rest.
+    // `back` is each node's restart delay after the fault ends, in ms. The first nodes to restart may elect a leader without the others.
     arguments: { ...nodeListArguments, back: listOf(milliseconds) },
     draw: (context) => {
       const { random } = context
@@ -85,7 +85,9 @@ function killFault({ victims, power, ...described }: KillFaultSpec): Fault {
   })
 }
 
-/** The page cache survives the crash, so recovery reads data that is nowhere else. The node must sync it before it relies on it. */
+/**
+ * The page cache survives the crash, so recovery may read data that is not on disk yet. The node must sync that data before relying on it.
+ */
 export const crashThenPowerLoss: Fault = fault({
   name: 'crash-then-power-loss',
   nemesis: 'power-loss',

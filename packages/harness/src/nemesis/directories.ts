@@ -1,4 +1,4 @@
-// Faults of a data directory while its node is down: bits flip, it is emptied, or it is put back as it was some time ago.
+// Faults that damage a stopped node's data directory: flipping bits, wiping it, or restoring an old copy of it.
 import { flag, milliseconds, nodeArguments, integer } from '../schedule/argument.ts'
 import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { SimulatedMachine } from '../simulation/simulated-machine.ts'
@@ -14,22 +14,25 @@ import {
 import { claimOne } from './victims.ts'
 
 const FLIPS_MAX = 3
-/** A start takes long on a busy machine. */
+/** Generous, because a node starts slowly on a busy machine. */
 const DETECTION_TIMEOUT_MS = 60_000
-/** Within this time a peer that knows better must make an old copy halt. It is enough for several redials, greetings and heartbeats. */
+/**
+ * A node started from an old copy of its directory must be detected by a peer and halt within this time. It allows for several reconnects,
+ * handshakes and heartbeats.
+ */
 const REFUSAL_BUDGET_MS = 4_000
 const SETTLE_POLL_MS = 50
-/** Lives of the node between the copy and its return. */
+/** The maximum number of times that the node runs between taking the copy and restoring it. */
 const RESTARTS_MAX = 2
 
-/** The damage must be found, by a refused start or a condemned replica, and is never served. */
+/** The node must detect the damage, by refusing to start or by quarantining the replica, and must never serve the damaged data. */
 export const bitRot: Fault = fault({
   name: 'bit-rot',
   about: 'bits flip in the files of a node, which must detect the corruption',
   family: 'crash',
   destroysData: true,
   proofMsMax: DETECTION_TIMEOUT_MS,
-  // `chance` is the seed for the places where bits flip. The node starts again at `back`.
+  // `chance` seeds the choice of the bits to flip. The node restarts after `back` ms.
   arguments: {
     ...nodeArguments,
     power: flag,
@@ -60,7 +63,7 @@ export const bitRot: Fault = fault({
   },
 })
 
-/** The node comes back under the same flags as a blank node, which is not the former member. */
+/** The node restarts with the same flags but an empty directory, so it is a new node and must not act as the former member. */
 export const wipe: Fault = fault({
   name: 'wipe',
   about: 'the data of a node is deleted, and it starts empty at `back`',
@@ -90,19 +93,19 @@ export const wipe: Fault = fault({
   },
 })
 
-/** Draws whether the node goes down by a loss of power, if its disk can have one. */
+/** Randomly decides whether the node is stopped by a power loss, if the lab's disks support that. */
 const drawPower = ({ lab, random }: FaultContext): boolean =>
   random.chance(0.5) && lab.lacks('own-disks') === null
 
 /**
- * The node does not know what it acknowledged after the copy was made, so it must halt before anybody believes it. Peers recognise the copy
- * by what they remember of the node: they all run and have met its newest life, as the product asks for.
+ * The node has forgotten everything that it acknowledged after the copy was taken, so it must halt before any peer trusts it. Peers detect
+ * the copy by its outdated run id. As Quorate requires for this, all peers are running and have seen the node's latest run.
  */
 export const oldCopy: Fault = virtualFault({
   name: 'old-copy',
   about: 'the directory of a node is copied, and a few restarts later the node starts from the copy',
   family: 'crash',
-  // `chance` is the seed for how long each life lasts.
+  // `chance` seeds the duration of each run of the node.
   arguments: { ...nodeArguments, lives: integer, chance: integer },
   draw: (context) => {
     const { lab, random } = context
@@ -139,14 +142,14 @@ function restartThenRestoreCopy(
   }
   const endRun = (): void => {
     if (healed || !machine.running) return
-    // Waits until every peer has met the newest life. A peer that restarted may have forgotten it, and then nobody could
-    // recognise the copy.
+    // Wait until every peer has seen the node's latest run id. A restarted peer may have forgotten it, and then could not detect the old
+    // copy.
     if (
       !world.conditions.isFullyConnected ||
       !cluster.machines.every((other) => other === machine || other.hasRecentContactWith(name))
     )
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
-    // The copy halts for good, and a plan may have shrunk a group to two voters since the fault began.
+    // Wait until the cluster can lose this node, because the old copy halts permanently and a group may since have shrunk to two voters.
     if (left === 0 && !cluster.bearsLossOf(name))
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
     machine.crash(random.chance(0.5))
@@ -167,7 +170,7 @@ function restartThenRestoreCopy(
   }
 }
 
-/** Fails the run if the node goes on. Counts only the time in which it ran and could reach everybody. */
+/** Fails the run if the node does not halt in time. The timeout only advances while all nodes are running and connected. */
 function expectRefusal(context: VirtualContext, machine: SimulatedMachine, seenMs: number): void {
   const { world, cluster } = context
   world.process.schedule(SETTLE_POLL_MS, 'must-refuse', () => {

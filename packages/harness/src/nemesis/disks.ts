@@ -1,15 +1,15 @@
-// Disks that are slow, fail or are full under a node that runs.
+// Faults that make a running node's disk slow, failing or full.
 import type { Lab } from '../lab/lab.ts'
 import { flag, milliseconds, nodeArguments, nodeListArguments, oneOf, integer } from '../schedule/argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 
-/** The slowest sync. A real run has too few faults to spend one on a disk that is hardly slower than usual. */
+/** The range for the maximum sync delay. A real run has few faults, so it always uses a delay that is long enough to matter. */
 const SYNC_MS = { virtual: [10, 3_000], real: [500, 500] } as const
 const OPERATIONS = ['write', 'sync', 'syncDirectory'] as const
-/** A failing disk fails at one of this many next operations. */
+/** The failing operation is picked among this many upcoming disk operations. */
 const OPERATIONS_MAX = 40
-/** Free bytes on a full disk: none, or room for a few more batches. */
+/** The most free space left on a "full" disk, which is enough for a few more batches. */
 const FREE_BYTES_MAX = 262_144
 
 export const diskSlow: Fault = fault({
@@ -48,7 +48,7 @@ export const diskError: Fault = fault({
     effectOf(`the disk of ${node} fails`, [node], await lab.disks.fail(node, failure)),
 })
 
-/** The node refuses writes or hands its groups over, and halts if it needs room all the same. */
+/** The node is expected to refuse writes or transfer its leaderships, and to halt if it still runs out of space. */
 export const diskFull: Fault = fault({
   name: 'disk-full',
   nemesis: 'full-disk',
@@ -59,7 +59,7 @@ export const diskFull: Fault = fault({
     const { lab, random } = context
     const node = claimOne(context)
     if (node === null) return null
-    // A real run has too few faults to spend one on a disk that may never fill up.
+    // A real run has few faults, so it always fills the disk completely. With some space left, the fault might have no effect.
     const free = lab.kind === 'real' || random.chance(0.3) ? 0 : random.below(FREE_BYTES_MAX)
     return { node, free, for: random.wholeBetween(2_000, 6_000) }
   },
@@ -73,7 +73,7 @@ export const disksFull: Fault = fault({
   about: 'the disks of a minority or of all nodes are full, and those nodes may restart',
   abilities: ['own-disks'],
   isEverySecond: true,
-  // If all peers of an old copy start again, none remembers the node's newest life, and `old-copy` would fail a run for no reason.
+  // Opt-in, because restarting all peers makes them forget a node's latest run id, so a concurrent `old-copy` fault would fail spuriously.
   isOnRequest: true,
   arguments: { ...nodeListArguments, restart: flag },
   draw: (context) => {
@@ -93,14 +93,14 @@ export const disksFull: Fault = fault({
       ...effect,
       heal: async () => {
         await effect.heal()
-        // A node may be about to end, as its start found no space.
+        // Restart again, because a node that started on a full disk may be about to exit.
         await restartAll(lab, nodes)
       },
     }
   },
 })
 
-/** Some of the nodes may have ended already, as one of their writes has failed. */
+/** Restarts the nodes. Some of them may already have exited after a failed write. */
 async function restartAll(lab: Lab, nodes: readonly string[]): Promise<void> {
   const running = lab.machines.filter((machine) => machine.running && nodes.includes(machine.name))
   await Promise.all(running.map(({ name }) => lab.kill(name)))

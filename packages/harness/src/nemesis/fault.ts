@@ -1,4 +1,4 @@
-// The one form of a fault, for real processes and for the simulator (docs/contributing/harness.md, "A fault for both worlds").
+// The common interface of all faults, for real processes and for the simulator (docs/contributing/harness.md, "A fault for both worlds").
 import type { Ability } from '../lab/abilities.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Lab, Operator } from '../lab/lab.ts'
@@ -12,37 +12,37 @@ import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import type { World } from '../simulation/world.ts'
 import type { Feature, Store } from '../store/store.ts'
 
-/** What a fault has in either lab. */
+/** The context available to a fault in both the real and the virtual lab. */
 export interface FaultContext {
   readonly lab: Lab
   readonly operator: Operator
-  /** For `draw` alone: with the same arguments, `strike` has to make the same fault. */
+  /** Only `draw` may use randomness, because `strike` must inject the same fault whenever it gets the same arguments. */
   readonly random: SeededRandom
   /**
-   * Takes so many machines at random, `preferred` first if it is to be had. Returns null if there are too few. The virtual lab gives nodes
-   * that run. The real one gives those whose processes and disks no other fault has until it is healed, and only a minority or all.
+   * Reserves `count` random machines, starting with `preferred` if it is available. Returns null if there are too few. The virtual lab
+   * picks running nodes. The real lab picks machines that no active fault has reserved, and only grants a minority or all of them.
    */
   readonly claim: (count: number, preferred?: string | null) => Lab['machines'] | null
 }
 
-/** What a fault has on real processes. */
+/** The context available to a fault on real processes. */
 export interface RealContext extends FaultContext {
   readonly lab: RealLab
   readonly operator: RealOperator
   readonly store: Store
   readonly claim: (count: number, preferred?: string | null) => readonly Machine[] | null
-  /** Resolves once the store says that all copies are complete. */
+  /** Resolves once the store reports that all its replicas are complete. */
   readonly whole: () => Promise<void>
 }
 
-/** What a fault has in the simulator. */
+/** The context available to a fault in the simulator. */
 export interface VirtualContext extends FaultContext {
   readonly world: World
   readonly cluster: SimulatedCluster
   readonly clients: CrashableClients
 }
 
-/** The simulated clients, as far as a fault needs them. */
+/** The view of the simulated clients that faults need. */
 export interface CrashableClients {
   /** The hosts of the clients that have a near cache; none in a run without near caches. */
   readonly hosts: ReadonlySet<ClientHost>
@@ -51,80 +51,85 @@ export interface CrashableClients {
   startOne(): void
 }
 
-/** A fault that has struck. */
+/** A fault that has been injected. */
 export interface Effect {
-  /** One sentence for the page of a real run: "n1 stands still". */
+  /** A one-sentence description for the report of a real run, such as "n1 is down". */
   readonly what?: string
   readonly machines?: readonly string[]
   /**
-   * Returns an effect that only this fault can have had, with its figure; null if there is none yet. The simulator asks once, and counts the
-   * fault if there is one. A real run has few faults and needs each: it asks until `proofMsMax` have passed, and fails without one.
+   * Returns measured evidence of an effect that only this fault can have caused, or null if there is none yet. The simulator calls it once,
+   * and only counts faults with evidence. A real run has few faults and needs each to work, so it polls for up to `proofMsMax` and then
+   * fails.
    */
   proof(): string | null | Promise<string | null>
-  /** Called once, after `proof`, also if the fault has healed by itself. */
+  /** Ends the fault. Called once, after `proof`, even if the fault has already healed by itself. */
   heal(): void | Promise<void>
 }
 
 export interface Fault<Args = Arguments, Context extends FaultContext = FaultContext> {
-  /** The kind in a schedule. */
+  /** The name that identifies this kind of fault in a schedule. */
   readonly name: string
   readonly about: string
-  /** What the lab has to be able to do; default nothing. */
+  /** The abilities that the lab must have. Default: none. */
   readonly abilities?: readonly Ability[]
-  /** Faults of one family would undo each other, so that a schedule has one at a time. Default: the name. */
+  /** Faults of the same family would undo each other, so a schedule activates only one of them at a time. Default: the fault's name. */
   readonly family?: 'crash' | 'partition' | 'clock'
-  /** The type of each argument, as a schedule writes it. `for` is the time from the strike until the fault is healed, ms. */
+  /** The type of each argument, which defines its format in a schedule. The argument `for` is the time from injection to healing, in ms. */
   readonly arguments?: ArgumentTypes<Args>
-  /** Draws whom the fault hits and how. Returns null if there is nobody to hit at this moment. */
+  /** Randomly chooses the fault's targets and parameters. Returns null if there is currently no suitable target. */
   draw?(context: Context): NoInfer<Args> | null | Promise<NoInfer<Args> | null>
-  /** Makes the fault, and resolves once it is there; with null if those whom it should hit are not in the state that it needs. */
+  /** Injects the fault, and resolves once it is active. Resolves with null if the targets are not in the required state. */
   strike(context: Context, args: NoInfer<Args>): Effect | null | Promise<Effect | null>
 
-  /** In the simulator: a seed draws the fault only if a flag asks for it, or never. A schedule can always name it. */
+  /** Excludes the fault from the simulator's random selection, unless a flag enables it. An explicit schedule can always use it. */
   readonly isOnRequest?: true
 
-  // The rest is about runs on real processes.
-  /** The name under which `--nemesis` draws this fault, by chance among all that give the same. Default: the name. */
+  // The remaining fields only apply to runs on real processes.
+  /**
+   * The `--nemesis` name that selects this fault. If several faults have the same name, one is picked at random. Default: the fault's name.
+   */
   readonly nemesis?: string
-  /** It comes every second time that its nemesis strikes, from the first on. */
+  /** If set, the nemesis picks this fault for every second injection, starting with the first. */
   readonly isEverySecond?: true
-  /** What the store has to offer; default nothing. */
+  /** The features that the store must have. Default: none. */
   readonly needs?: readonly Feature[]
-  /** The least number of machines; a run has as many unless somebody says otherwise. */
+  /** The minimum number of machines. A run uses at least this many by default. */
   readonly nodesMin?: number
-  /** A majority goes on undisturbed. So a client that repeats what it can leaves no outcome unknown. */
+  /** Set if the fault does not affect a majority of the nodes, so a client that retries should end up with no unknown outcomes. */
   readonly sparesMajority?: true
-  /** What it does to a disk stays. Until all copies are complete again no other such fault may strike: a group has three copies. */
+  /**
+   * Set if the fault permanently destroys data. A group has only three replicas, so no other such fault may run until all have recovered.
+   */
   readonly destroysData?: true
-  /** Default 15,000. */
+  /** How long to wait for `proof` to return evidence, in ms. Default: 15,000. */
   readonly proofMsMax?: number
-  /** How long a fault without the argument `for` lasts, ms; drawn between the two. Default 2,000 to 6,000. */
+  /** The range from which the duration is drawn if the fault has no `for` argument, in ms. Default: 2,000 to 6,000. */
   readonly lastsMs?: readonly [number, number]
-  /** Debian packages that it needs beyond those of its abilities, with a program of each by which it is found. */
+  /** The Debian packages needed in addition to the packages for `abilities`, each with a program that shows whether it is installed. */
   readonly packages?: Readonly<Record<string, string>>
   /** Called before the first start of the nodes. */
   prepare?(context: RealContext): void
 }
 
-/** What `--nemesis` names: a fault on real processes, or several of which one is drawn each time. */
+/** The unit that `--nemesis` selects: either one fault on real processes, or a set of faults from which each injection picks one. */
 export type Nemesis = Fault<Arguments, RealContext>
 
-/** Describes a fault for both labs. The types of `arguments` become those of `draw` and `strike`. */
+/** Defines a fault that works in both labs. The argument types of `draw` and `strike` are inferred from `arguments`. */
 export function fault<Args extends Arguments>(description: Fault<Args>): Fault {
   return description
 }
 
-/** Describes a fault that needs more than `Lab` has, and so the simulator. */
+/** Defines a fault that only works in the simulator, because it needs more than the `Lab` interface. */
 export function virtualFault<Args extends Arguments>(description: Fault<Args, VirtualContext>): Fault {
   return { ...description, abilities: ['simulation'] }
 }
 
-/** Returns why the lab cannot have the fault; null if it can. */
+/** Returns the reason why the lab does not support the fault, or null if it does. */
 export function unsupportedReasonOf({ abilities = [] }: Fault, lab: Pick<Lab, 'lacks'>): string | null {
   return abilities.map((ability) => lab.lacks(ability)).find((reason) => reason !== null) ?? null
 }
 
-/** Returns the effect of what the lab has impaired, which is proved once each part was met. Null if nothing was impaired. */
+/** Combines fault handles into one `Effect`, which is proved once every handle has evidence. Returns null if all handles are null. */
 export function effectOf(
   what: string,
   machines: readonly string[],

@@ -1,4 +1,4 @@
-// The table of all faults. Schedules, the seeds of the simulator and `--nemesis` know a fault by its line here.
+// The registry of all faults. A fault must be listed in it to be available to schedules, simulator seeds and `--nemesis`.
 import { virtualLabLacks } from '../lab/abilities.ts'
 import { away } from './away.ts'
 import { clientCrash } from './client-crash.ts'
@@ -17,7 +17,7 @@ import { plan } from './plan.ts'
 import { relocate } from './relocate.ts'
 import { slots, slotsAndBack } from './slots.ts'
 
-/** A seed draws its faults in this order: a new one that is not `isOnRequest` changes what each seed means. */
+/** Seeds draw their faults in this order, so adding a fault without `isOnRequest` changes the run that each seed produces. */
 export const faults: readonly Fault[] = [
   crash,
   crashAll,
@@ -64,11 +64,11 @@ export const faults: readonly Fault[] = [
   storm,
 ]
 
-/** Returns why the simulator cannot have the fault; null if it can. */
+/** Returns the reason why the simulator does not support the fault, or null if it does. */
 export const whyNotSimulated = (fault: Fault): string | null =>
   unsupportedReasonOf(fault, { lacks: virtualLabLacks })
 
-/** The names of the faults of which each seed enables some. */
+/** The names of the faults from which each seed enables a random subset (swarm testing). */
 export const swarmFaults: readonly string[] = faults
   .filter((fault) => fault.isOnRequest !== true && whyNotSimulated(fault) === null)
   .map(({ name }) => name)

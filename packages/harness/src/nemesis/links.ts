@@ -1,4 +1,4 @@
-// Links that pass, but badly: slow, narrow, lossy, breaking, or silent on one of the three connections of a pair.
+// Faults that degrade links: delay, low bandwidth, packet loss, resets, or silence on one of the three connections between two nodes.
 import { type Channel, channels, decodePeerFrame } from '@quorate/protocol'
 import { across, among, bothWays, CLIENTS, type Impairment } from '../lab/network.ts'
 import {
@@ -18,7 +18,7 @@ import { names, shuffledNodes } from './victims.ts'
 const ONE_MACHINE_PROBABILITY = 0.5
 const linkArguments = { from: processName, to: processName, for: milliseconds }
 
-/** As between continents: leases, elections and timeouts have to bear it. */
+/** Simulates intercontinental latency, which leases, elections and timeouts must tolerate. */
 export const delay: Fault = fault({
   name: 'delay',
   about: 'packets are delayed by 10 to 150 ms, with jitter',
@@ -35,7 +35,7 @@ export const delay: Fault = fault({
   },
 })
 
-/** More than a few percent stall a stream for seconds, as TCP waits twice as long after each loss. */
+/** The loss rate is kept to a few percent. More would stall a stream for seconds, because TCP doubles its timeout after each loss. */
 export const loss: Fault = fault({
   name: 'loss',
   about: '1 to 5 % of all packets are lost',
@@ -50,7 +50,7 @@ export const loss: Fault = fault({
     impair(context, nodes, `${percent(share)} of the packets are lost`, { loss: share }),
 })
 
-/** Connections end in the midst of requests, whose outcome nobody knows then. */
+/** Resets connections in the middle of requests, so that their outcome is unknown. */
 export const resets: Fault = fault({
   name: 'resets',
   about: 'connections are reset mid-request',
@@ -77,7 +77,7 @@ export const bandwidth: Fault = fault({
     impair(context, nodes, `links are limited to ${bytes} bytes/s`, { bytesPerSecond: bytes }),
 })
 
-/** Draws the machines whose links are hurt: one, or all. */
+/** Randomly picks the machines whose links are impaired: either one machine or all of them. */
 async function drawLinks(context: FaultContext): Promise<{ nodes: string[]; for: number }> {
   const { random } = context
   const nodes = random.chance(ONE_MACHINE_PROBABILITY)
@@ -86,7 +86,7 @@ async function drawLinks(context: FaultContext): Promise<{ nodes: string[]; for:
   return { nodes, for: random.wholeBetween(200, 4_000) }
 }
 
-/** Hurts all links to and from these machines, also those of clients if the lab can. */
+/** Impairs all links to and from these machines, including client links if the lab supports that. */
 async function impair(
   context: FaultContext,
   nodes: readonly string[],
@@ -138,7 +138,7 @@ export const cut: Fault = virtualFault({
 export const storm: Fault = virtualFault({
   name: 'storm',
   about: 'all frames between nodes are delayed, and some are lost, duplicated or reordered',
-  // `delay` and `overtaking` are means, ms.
+  // `delay` and `overtaking` are mean values in ms.
   arguments: { for: milliseconds, delay: rate, loss: rate, duplication: rate, overtaking: rate },
   draw: ({ random }) => ({
     delay: asRate(random.between(1, 15)),
@@ -170,7 +170,7 @@ export const storm: Fault = virtualFault({
 export const blackHole: Fault = virtualFault({
   name: 'black-hole',
   about: 'one of the three connections that a node keeps to another is silent, in one direction or both',
-  // `once` silences only the connection of this moment: a new one gets through.
+  // With `once`, only the current connection is silenced, and a new connection works normally.
   arguments: { ...linkArguments, channel: oneOf(channels), ways: oneOf(['out', 'back', 'both']), once: flag },
   draw: (context) => {
     const { random } = context
@@ -200,7 +200,7 @@ export const blackHole: Fault = virtualFault({
     return {
       proof: () => (held > 0 ? 'frames were held' : null),
       heal: () => {
-        // Nobody sends again what a lossy link has lost, so its connections have to break.
+        // Frames dropped on a lossy link are never retransmitted, so its connections must be broken to recover.
         const isPair = (from: string, to: string): boolean => from === dialler && to === acceptor
         if (world.conditions.isLossy(dialler, acceptor)) world.hub.cut(isPair)
         world.hub.blackHole(null)
@@ -216,7 +216,7 @@ interface Handshake {
   readonly link: number
 }
 
-/** Reads the hello of a node to a node; null for a connection of a client, which opens otherwise. */
+/** Decodes the hello frame of a connection between nodes. Returns null for a client connection, which starts with a different frame. */
 function readHandshake(opening: Uint8Array): Handshake | null {
   try {
     const frame = decodePeerFrame(opening)

@@ -1,4 +1,4 @@
-// Members and leaders of groups change under load.
+// Faults that change the members and leaders of groups under load.
 import { listOf, nodeArguments, nodeListArguments, integer, integerOrNever } from '../schedule/argument.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
@@ -6,7 +6,7 @@ import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './pla
 import { claimAll, names } from './victims.ts'
 
 const RETRY_MS = 200
-/** The copies of a group that changes. There are never fewer, so that with one damaged machine a majority stays whole. */
+/** The minimum number of replicas after a membership change, so that a majority stays intact if one machine is damaged. */
 const MEMBERS = 3
 const MEMBERS_MAX = 5
 
@@ -15,7 +15,7 @@ export const drain: Fault = fault({
   nemesis: 'members',
   about: 'a node is drained and then undrained: replicas and leaders move',
   needs: ['quorate'],
-  // With three copies of everything, one more node is needed that a copy can move to.
+  // Every group has three replicas, so a drained replica needs a fourth node to move to.
   nodesMin: MEMBERS + 1,
   isOnRequest: true,
   proofMsMax: PLAN_CHANGE_TIMEOUT_MS,
@@ -28,7 +28,7 @@ export const drain: Fault = fault({
     const { operator } = context
     const nodes = (await operator.view())?.nodes ?? []
     const replicas = nodes.find(({ name }) => name === node)?.replicas ?? 0
-    // An earlier drain may still be on its way.
+    // Skip the fault if an earlier drain is still in progress.
     if (replicas === 0 || nodes.some(({ drained }) => drained)) return null
     if (!(await submitChange(context, { drain: [node] }))) return null
     return {
@@ -43,11 +43,11 @@ export const drain: Fault = fault({
   },
 })
 
-/** Asks the leader of the meta group directly, past the plan. */
+/** Sends the membership change directly to the meta group's leader, bypassing the plan. */
 export const members: Fault = virtualFault({
   name: 'members',
   about: 'a group, perhaps the meta group, moves to other nodes; often its leader is not among them',
-  // `withdraw`: the change is taken back this many ms after it was accepted.
+  // If `withdraw` is set, the change is cancelled that many ms after it was accepted.
   arguments: { group: integer, ...nodeListArguments, withdraw: integerOrNever },
   draw: (context) => {
     const { cluster, random } = context
@@ -60,7 +60,7 @@ export const members: Fault = virtualFault({
     return { group, nodes, withdraw, for: random.wholeBetween(1_000, 6_000) }
   },
   strike: ({ world, cluster }, { group, nodes, withdraw }) => {
-    // With fewer copies, or one on a directory that loses what it holds, a majority would not be whole.
+    // Skip the change if it has too few members or a member with a damaged disk, because the group could lose its intact majority.
     if (nodes.length < MEMBERS || !nodes.every((name) => cluster.machine(name).hasUsableDisk)) return null
     let change: number | null = null
     let healed = false
@@ -77,7 +77,7 @@ export const members: Fault = virtualFault({
     }
     request()
     return {
-      // It is decided one way or the other by now, or still under way.
+      // Acceptance is enough as proof, whether the change has since completed, failed or is still in progress.
       proof: () => (change === null ? null : `change ${change} was accepted`),
       heal: () => {
         healed = true
@@ -86,7 +86,7 @@ export const members: Fault = virtualFault({
   },
 })
 
-/** Draws nodes that run, half of the time without the leader. Returns null if there are too few of them. */
+/** Picks random running nodes, and excludes the leader half of the time. Returns null if there are too few. */
 function drawMembers(context: VirtualContext, leader: string): string[] | null {
   const { cluster, random } = context
   const drawn = random.shuffle(

@@ -1,4 +1,4 @@
-// Faults of programs that have a near cache. Each tries to leave a program with a copy that its leader believes to be gone.
+// Faults for clients that have a near cache. Each tries to make a client keep a cached value that the leader assumes it has dropped.
 import type { ClientHost, Direction } from '../lab/client-host.ts'
 import type { FaultHandle } from '../lab/network.ts'
 import {
@@ -14,16 +14,16 @@ import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { type Effect, effectOf, type Fault, virtualFault } from './fault.ts'
 
 const HOUR_MS = 3_600_000
-/** From less than the time for which a client trusts a copy, to several times the leader's wait. */
+/** Durations range from less than the time for which a client trusts a cached value, to several times the leader's invalidation timeout. */
 const DURATION_MS = [100, 3_000] as const
-/** Long, so that other faults meet a wrong clock. */
+/** Clock faults last longer, so that other faults overlap with them. */
 const CLOCK_DURATION_MS = [2_000, 10_000] as const
-/** The clocks of nodes have the same range, so a client and a node differ by a factor of four at most. */
+/** Node clocks use the same range of rates, so the clock speeds of a client and a node differ by at most a factor of four. */
 const [RATE_MIN, RATE_MAX] = [0.5, 2]
 
 const DIRECTIONS: readonly Direction[] = ['in', 'out', 'both']
 
-/** A fault of clients needs no lab. */
+/** The context of a client fault, which does not need a lab. */
 export interface ClientContext {
   /** The hosts of the clients that have a near cache. */
   readonly hosts: ReadonlySet<ClientHost>
@@ -66,7 +66,7 @@ const clientClock: ClientFault = clientFault({
     return {
       client: victim.client,
       for: random.wholeBetween(...CLOCK_DURATION_MS),
-      // The slowest clock is the dangerous one.
+      // Favour the slowest rate, because a slow client clock is the most dangerous case.
       rate: random.chance(0.5) ? RATE_MIN : asRate(random.between(RATE_MIN, RATE_MAX)),
       wall: random.pick([0, HOUR_MS, -HOUR_MS, random.wholeBetween(1, 500), -random.wholeBetween(1, 500)]),
     }
@@ -109,7 +109,7 @@ export const nearClientFaults: readonly ClientFault[] = [
   clientDisconnect,
 ]
 
-/** The same faults for the table of the simulator. On real processes `--near` injects them, and not `--nemesis`. */
+/** The same faults, adapted for the simulator's fault registry. On real processes they are enabled by `--near` instead of `--nemesis`. */
 export const simulatedClientFaults: readonly Fault[] = nearClientFaults.map((fault) =>
   virtualFault({
     ...fault,
@@ -119,7 +119,9 @@ export const simulatedClientFaults: readonly Fault[] = nearClientFaults.map((fau
   }),
 )
 
-/** Every second time it takes a program with wrong clocks, if there is one: a clock matters only once renewals stop. */
+/**
+ * Picks a client. Half of the time it prefers a client with skewed clocks, because skew only matters once another fault stops the renewals.
+ */
 function drawVictim(
   { hosts, random }: ClientContext,
   isCandidate: (host: ClientHost) => boolean = () => true,

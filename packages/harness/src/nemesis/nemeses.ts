@@ -1,4 +1,4 @@
-// What `--nemesis` can name, made from the table of faults.
+// The choices for `--nemesis`, derived from the fault registry.
 import { abilities } from '../lab/abilities.ts'
 import type { Arguments } from '../schedule/argument.ts'
 import { type Fault, type Nemesis, unsupportedReasonOf } from './fault.ts'
@@ -7,7 +7,7 @@ import { faults } from './faults.ts'
 const nemesisOf = (fault: Fault): string => fault.nemesis ?? fault.name
 const forRealLab = faults.filter((fault) => fault.abilities?.includes('simulation') !== true)
 
-/** What `--nemesis all` and the matrix run. Each fault that real processes can have belongs to one of them. */
+/** The nemeses that `--nemesis all` and the matrix run. Every fault that works on real processes belongs to one of them. */
 export const nemeses: readonly Nemesis[] = [...new Set(forRealLab.map(nemesisOf))].map((name) =>
   anyOf(
     name,
@@ -15,7 +15,7 @@ export const nemeses: readonly Nemesis[] = [...new Set(forRealLab.map(nemesisOf)
   ),
 )
 
-/** The nemeses, and each fault by its own name if no nemesis has that. A run refuses those that need the simulator. */
+/** All nemeses, plus each fault under its own name unless a nemesis has that name. A real run rejects faults that need the simulator. */
 export const nemesesAndFaults: readonly Nemesis[] = [
   ...nemeses,
   ...faults
@@ -26,7 +26,7 @@ export const nemesesAndFaults: readonly Nemesis[] = [
 /** The fault that a nemesis has drawn, with its arguments. */
 type Drawn = Arguments & { readonly drawn: Fault }
 
-/** Returns a nemesis that draws one of these faults each time. The first of them says for all what a run has to offer and to expect. */
+/** Returns a nemesis that picks one of `members` for each injection. It takes its requirements and expectations from the first member. */
 function anyOf(name: string, members: readonly Fault[]): Nemesis {
   const [first] = members
   if (first === undefined) throw new Error(`the nemesis ${name} has no fault`)

@@ -1,4 +1,4 @@
-// Machines do not reach each other. Each shape of a partition is the set of links that it cuts.
+// Network partitions. Each partition shape is defined by the set of links that it cuts.
 import type { Lab } from '../lab/lab.ts'
 import { across, among, bothWays, CLIENTS, type FaultHandle, type Link } from '../lab/network.ts'
 import { waitFor } from '../lab/wait-for.ts'
@@ -20,7 +20,7 @@ const REJECT_PROBABILITY = 0.25
 const FLAPPING_PROBABILITY = 0.2
 const FLAP_MS = [100, 1_000] as const
 const FLAPS = 6
-/** Some links are quiet: a cut of a flapping partition stays for up to so long, until it has met something. */
+/** Some links carry little traffic, so each cut of a flapping partition is extended by up to this time, until it has blocked something. */
 const EFFECT_TIMEOUT_MS = { virtual: 1_000, real: 15_000 }
 
 const node = processName
@@ -63,7 +63,7 @@ export const partitionBridge: Fault = partition({
   }),
 })
 
-/** Its elections must not disturb the others for ever. */
+/** Tests that the election attempts of a node that cannot send do not disrupt the other nodes forever. */
 export const partitionOneWay: Fault = partition({
   name: 'partition-one-way',
   about: 'all traffic from one machine is blocked',
@@ -75,7 +75,7 @@ export const partitionOneWay: Fault = partition({
   }),
 })
 
-/** A leader that hears nobody must not go on leading. */
+/** Tests that a leader steps down when it receives no messages. */
 export const partitionDeaf: Fault = partition({
   name: 'partition-deaf',
   about: 'all traffic to one machine is blocked',
@@ -105,7 +105,7 @@ export const partitionRing: Fault = partition({
   },
 })
 
-/** The other machines reach it, so nobody takes over from it. */
+/** The other machines can still reach the node, so no failover happens. */
 export const partitionClients: Fault = partition({
   name: 'partition-clients',
   about: 'clients cannot reach one machine',
@@ -123,18 +123,18 @@ interface PartitionShape<Args> extends Pick<
   'name' | 'about' | 'abilities' | 'isOnRequest' | 'nodesMin'
 > {
   readonly arguments: ArgumentTypes<Args>
-  /** The order of `all` machines says who gets which part. */
+  /** Assigns machines to the roles in the partition, by their order in `all`. */
   draw(all: readonly string[], random: SeededRandom): NoInfer<Args>
-  /** There are no links to cut if the machines are too few for the shape. */
+  /** Returns the links to cut. The list is empty if there are too few machines for this shape. */
   cut(args: NoInfer<Args>, all: readonly string[]): { readonly what: string; readonly links: readonly Link[] }
 }
 
-/** What partitions of all shapes have. */
+/** The arguments common to all partition shapes. */
 type PartitionOptions = {
   readonly for: number
-  /** Connections are reset. Otherwise packets vanish. */
+  /** If true, connections are reset. Otherwise packets are silently dropped. */
   readonly reject: boolean
-  /** For how long the links are cut, open, cut and so on, again and again, ms. Empty: they stay cut. */
+  /** A repeating pattern of durations in ms, for which the links are alternately cut and restored. If it is empty, the links stay cut. */
   readonly flap: readonly number[]
 }
 
@@ -177,7 +177,10 @@ function partition<Args extends Arguments>(shape: PartitionShape<Args>): Fault {
   })
 }
 
-/** Cuts links and lets them be, in turn. Its proof ends it, and waits for the cut that is there, so that even the shortest fault has one. */
+/**
+ * Alternately cuts and restores the links. Calling `evidence` stops the flapping after the current cut completes, so that even the shortest
+ * fault includes one full cut.
+ */
 function flapping(lab: Lab, cut: () => Promise<FaultHandle>, periodsMs: readonly number[]): FaultHandle {
   let isOver = false
   const wait = (period: number): Promise<void> => lab.sleep(periodsMs[period % periodsMs.length] ?? 0)
@@ -187,14 +190,14 @@ function flapping(lab: Lab, cut: () => Promise<FaultHandle>, periodsMs: readonly
       await wait(2 * cuts - 2)
       const evidence = await waitFor(() => impaired.evidence(), EFFECT_TIMEOUT_MS[lab.kind], lab)
       await impaired.end()
-      // A cut without effect stays the last one, so that the fault has no proof.
+      // Stop after a cut that had no effect, so that the fault is reported as having no proof.
       if (evidence === null) return null
       if (!isOver) await wait(2 * cuts - 1)
       if (isOver) return `${cuts} cuts; during the last one: ${evidence}`
     }
   }
   const done = flap()
-  // `evidence` and `end` throw it.
+  // Prevent an unhandled rejection. `evidence` and `end` rethrow the error.
   done.catch(() => {})
   const end = (): Promise<string | null> => {
     isOver = true
@@ -203,10 +206,10 @@ function flapping(lab: Lab, cut: () => Promise<FaultHandle>, periodsMs: readonly
   return { evidence: end, end: async () => void (await end()) }
 }
 
-/** A real run fails if a fault has no proof, so a cut has to last until some node has sent something. */
+/** A real run fails if a fault has no measurable effect, so a cut must last long enough for some node to send a packet. */
 const REAL_CLOG_MS_MIN = 2_000
 
-/** As in the simulator of FoundationDB. A link between two victims opens only when the second of them comes back. */
+/** Modelled on swizzle-clogging in FoundationDB's simulator. A link between two victims is only restored once both are unclogged. */
 export const swizzle: Fault = fault({
   name: 'swizzle',
   nemesis: 'partition',
@@ -238,7 +241,7 @@ export const swizzle: Fault = fault({
       return evidence
     }
     const clogged = Promise.all(victims.map(clogOne))
-    // `proof` throws it.
+    // Prevent an unhandled rejection. `proof` rethrows the error.
     clogged.catch(() => {})
     return {
       what: `${victims.join(', ')} lose their links one after another`,

@@ -1,9 +1,9 @@
-// A node, often the leader, stands still, and goes on with what it believed.
+// Pauses a node, often the leader, which then resumes with an outdated view of the cluster.
 import { nodeArguments } from '../schedule/argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimOne, oftenLeader } from './victims.ts'
 
-/** The longest is longer than every timeout of elections, reads and clients. A real run has too few faults to spend one on a short stall. */
+/** The longest pause exceeds every election, read and client timeout. A real run has few faults, so it skips short pauses. */
 const STALL_MS = { virtual: [100, 10_000], real: [1_000, 8_000] } as const
 
 export const pause: Fault = fault({

@@ -1,16 +1,18 @@
-// Orders of an operator, given while other faults go on.
+// Submits an operator's plan changes while other faults are active.
 import type { PlanChange } from '@quorate/protocol'
 import { waitFor } from '../lab/wait-for.ts'
 import type { FaultContext } from './fault.ts'
 
-/** Copies that other faults have destroyed are replaced first, one after the other, and each move may have to begin anew several times. */
+/**
+ * Generous, because replicas destroyed by other faults are replaced first, one at a time, and each move may have to restart several times.
+ */
 export const PLAN_CHANGE_TIMEOUT_MS = 180_000
 
 type OperatorContext = Pick<FaultContext, 'lab' | 'operator'>
 
 /**
- * Resolves with true once the order is taken, with false if it certainly changed nothing. If its outcome is unknown, it is given again: the
- * order itself may be lost with the node that heard it, and the proof would wait for nothing.
+ * Resolves with true once the change is accepted, or false if it definitely had no effect. After an unknown outcome the change is
+ * resubmitted, because it may have been lost with the node that received it, and `proof` would then wait in vain.
  */
 export async function submitChange({ lab, operator }: OperatorContext, change: PlanChange): Promise<boolean> {
   let mayBeAccepted = false
@@ -23,7 +25,7 @@ export async function submitChange({ lab, operator }: OperatorContext, change: P
   return (await waitFor(submit, PLAN_CHANGE_TIMEOUT_MS, lab)) ?? true
 }
 
-/** Gives the order until it is taken, also after refusals. Rejects if it never is. */
+/** Resubmits the change until it is accepted, even after refusals. Rejects on timeout. */
 export async function submitUntilAccepted(
   { lab, operator }: OperatorContext,
   change: PlanChange,

@@ -1,14 +1,15 @@
-// Operators who change the plan of a cluster under load: they drain nodes, change copies and labels, order moves, pause and go on.
+// Simulates operators who change the cluster's plan under load: they drain nodes, change copies and labels, request moves, pause and
+// resume.
 import type { Operation, PlanChange } from '@quorate/protocol'
 import { nodeArguments, operation as anOperation } from '../schedule/argument.ts'
 import { type Effect, type Fault, type VirtualContext, virtualFault } from './fault.ts'
 import { claimOne, names } from './victims.ts'
 
 const RETRY_MS = 500
-/** An ordered move leaves a group never fewer copies, so that with one damaged machine a majority stays whole. */
+/** A requested move keeps at least this many replicas, so that a majority stays intact if one machine is damaged. */
 const COPIES_MIN = 3
 const COPIES_MAX = 5
-/** How often an operator removes a node, if one hosts nothing. */
+/** The probability that the operator removes a node, if some node hosts no shard. */
 const REMOVAL_PROBABILITY = 0.15
 
 export const plan: Fault = virtualFault({
@@ -30,7 +31,7 @@ export const plan: Fault = virtualFault({
   strike: (context, { node, operation }) => retryOperation(context, node, operation),
 })
 
-/** Asks the node again and again, until the operation is done or refused for good. */
+/** Retries the operation on the node until it succeeds or fails with a non-retryable error. */
 export function retryOperation(
   { world, cluster }: VirtualContext,
   node: string,
@@ -57,10 +58,12 @@ export function retryOperation(
   }
 }
 
-/** Refusals after which the same may be done a moment later. */
+/** Error codes after which a retry may succeed. */
 const retryableCodes: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADED'])
 
-/** With fewer copies the loss of one damaged machine would be the loss of data, and no fault of the product. */
+/**
+ * Rejects changes that keep fewer than `COPIES_MIN` replicas, because one damaged machine could then lose data without any bug in Quorate.
+ */
 function isSafe(operation: Operation): boolean {
   if (operation.do !== 'change') return true
   const { copies = COPIES_MIN, moves = [] } = operation.change
@@ -86,7 +89,7 @@ const resume: Draw = () => ({ paused: false })
 const limit: Draw = ({ random }) => ({ movesAtOnce: 1 + random.below(8) })
 const cancel: Draw = () => ({ moves: [] })
 
-/** Mostly labels all nodes at once, as one label alone says little. */
+/** Usually labels all nodes at once, because a single label has little effect on placement. */
 const label: Draw = (context) => {
   const { random } = context
   const key = random.chance(0.7) ? 'zone' : 'host'
@@ -104,7 +107,7 @@ const manualMoves: Draw = (context) => {
   return { moves: chosen.map(({ group }) => ({ group, nodes: random.shuffle(all).slice(0, count) })) }
 }
 
-/** Those that come more often stand here more often. A pause is rarer than its end, as nothing moves meanwhile. */
+/** Entries are repeated to weight the random choice. `pause` is rarer than `resume`, because nothing moves while the plan is paused. */
 const weighted: readonly Draw[] = [
   drain,
   drain,

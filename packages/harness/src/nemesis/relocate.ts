@@ -1,12 +1,12 @@
-// Lets nodes come back at other addresses, like containers without fixed ones, or machines that were replaced under their disks.
+// Restarts nodes at different addresses, like containers without fixed addresses, or disks that were moved to new machines.
 import { listOf, nodeListArguments, processName } from '../schedule/argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 import { claimAll } from './victims.ts'
 
-/** Places where no node is at the beginning. */
+/** Hosts that no node uses initially. */
 const SPARE_HOSTS = ['p1', 'p2', 'p3', 'p4', 'p5', 'p6', 'p7']
 
-/** Mostly relocates all running nodes, so that none is where the others know it to be. */
+/** Usually relocates all running nodes, so that every address that they know for each other is outdated. */
 export const relocate: Fault = virtualFault({
   name: 'move',
   about: 'nodes crash and restart at different addresses, which other nodes may have used before',

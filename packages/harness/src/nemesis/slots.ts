@@ -1,4 +1,4 @@
-// Slots move between shards, and shards come and go, while other faults go on.
+// Moves slots between shards, and adds and removes shards, while other faults are active.
 import { META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
 import { milliseconds, nodeArguments, operation, integer } from '../schedule/argument.ts'
 import { slotsOf } from '../workload/key-slots.ts'
@@ -8,7 +8,7 @@ import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './pla
 import { retryOperation } from './plan.ts'
 import { claimOne } from './victims.ts'
 
-/** With the default, a second, a busy machine would undo each move, and the next one waits ever longer. */
+/** With the default pause limit of one second, a busy machine would abort every move, and each retry would back off for longer. */
 const PAUSE_MS_MAX = 10_000
 
 export const slotsAndBack: Fault = fault({
@@ -45,16 +45,16 @@ export const slotsAndBack: Fault = fault({
   },
 })
 
-/** An operator moves so many slots: half of a shard, or a few. */
+/** The range for the number of slots in a move, from a few slots to about half a shard. */
 const SLOTS = [1, 4_000] as const
 const PAUSES_MS = [300, 1_000, 3_000] as const
-/** How often an operator wants everything to stay where it is. */
+/** The probability that the operator cancels all moves. */
 const CANCEL_PROBABILITY = 0.2
-/** How often somebody names the slots that shall move: those that clients write to. */
+/** The probability that a move explicitly lists slots to which the clients write. */
 const NAMED_SLOTS_PROBABILITY = 0.6
-/** How often a change is about shards and not about slots alone. */
+/** The probability that a change adds, removes or reweights shards instead of only moving slots. */
 const SHARD_CHANGE_PROBABILITY = 0.3
-/** A run opens no more shards than this beyond those that it began with, or its nodes would have little time for anything else. */
+/** The maximum number of shards added to the initial count. With more, the nodes would have little time for other work. */
 const OPENED_MAX = 4
 const workloadSlots = slotsOf(keysOf(registerShape))
 

@@ -1,4 +1,4 @@
-// Whom a fault hits.
+// Helpers that choose the targets of a fault.
 import type { FaultContext } from './fault.ts'
 
 const LEADER_PROBABILITY = 0.5
@@ -9,7 +9,7 @@ export function claimOne({ claim }: FaultContext, preferred: string | null = nul
   return claim(1, preferred)?.[0]?.name ?? null
 }
 
-/** Claims one machine or more, but fewer than half if there are more than two. */
+/** Reserves a random minority of the machines, but always at least one machine. */
 export function claimMinority({ lab, random, claim }: FaultContext): string[] | null {
   const count = 1 + random.below(Math.floor((lab.machines.length - 1) / 2))
   return claim(count)?.map(({ name }) => name) ?? null
@@ -26,12 +26,15 @@ export async function busiestLeader({ operator }: FaultContext): Promise<string 
   return leaders.toSorted((left, right) => led(right) - led(left))[0] ?? null
 }
 
-/** Resolves with the busiest leader half of the time, and else with null. */
+/** Resolves with the busiest leader half of the time, and with null otherwise. */
 export async function oftenLeader(context: FaultContext): Promise<string | null> {
   return context.random.chance(LEADER_PROBABILITY) ? busiestLeader(context) : null
 }
 
-/** Resolves with all nodes in an order drawn by chance, often with the busiest leader first. Links need no claim. */
+/**
+ * Resolves with all nodes in random order, often with the busiest leader first. The nodes are not reserved, because link faults may
+ * overlap.
+ */
 export async function shuffledNodes(context: FaultContext): Promise<string[]> {
   const shuffled = context.random.shuffle(names(context))
   const leader = await oftenLeader(context)

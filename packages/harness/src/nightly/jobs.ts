@@ -1,10 +1,10 @@
-// The jobs of `npm run test:nightly`, in their order (docs/contributing/testing.md, "The three tiers"). No I/O.
+// Defines the jobs of `npm run test:nightly` and their order (docs/contributing/testing.md, "The three tiers"). This module does no I/O.
 import type { NamedRun } from '../command/named-run.ts'
 
 export interface Job {
-  /** Selects the job in `--only`. */
+  /** The name by which `--only` selects the job. */
   readonly name: string
-  /** `npm run` starts this script, so the command that is printed for a failure is the command that ran. */
+  /** The npm script to run. Jobs are started with `npm run`, so the command printed for a failure is exactly the command that ran. */
   readonly script: string
   readonly args: readonly string[]
   readonly environment?: Readonly<Record<string, number>>
@@ -15,10 +15,10 @@ export const REDIS_SUITE = 'redis-suite'
 
 const SEEDS_PER_JOB = 20
 const FUZZ_SECONDS = 1_200
-/** Jobs of seeds take these flags in turn: first the features that each seed draws, then all of them. */
+/** Simulator jobs alternate between these flag sets: the first lets each seed pick its features, and the second enables all features. */
 const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']] as const
 
-/** CI runs a short case of each of these repetitions. The variables are read by the test files. */
+/** Long versions of tests that CI runs with only a few iterations. The test files read these environment variables. */
 const repetitions = (seed: number): Job[] => [
   tests('hostile-wire', 'node:unit', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
   tests('fill-leases', 'harness:unit', 'fill-leases', { FILL_CLIENTS: 1_000 }),
@@ -37,7 +37,7 @@ function tests(name: string, project: string, file: string, environment: Record<
   return { name, script: 'test', args: ['--project', project, `test/${file}`], environment }
 }
 
-/** Returns the job of simulated seeds with this number, counted from 0. No two of them share a seed. */
+/** Returns the simulator job with the given zero-based number. The seed ranges of different jobs do not overlap. */
 export function seedsJob(seed: number, number: number, out: string): Job {
   const first = seed + number * SEEDS_PER_JOB
   const flags = SEED_FLAGS[number % SEED_FLAGS.length] ?? []
@@ -52,8 +52,8 @@ function namedRunJob({ name, flags }: NamedRun, seed: number): Job {
 }
 
 /**
- * Returns the jobs that run once. The seed chooses the first of them, so that nights which are too short for all jobs do not always leave
- * out the same ones.
+ * Returns the jobs that run once. The list is rotated by the seed, so that a nightly run that runs out of time does not always skip the
+ * same jobs.
  */
 export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
   const jobs: Job[] = [
@@ -71,7 +71,7 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
   return [...jobs.slice(first), ...jobs.slice(0, first)]
 }
 
-/** Yields two jobs of seeds, then the planned jobs, and then more seeds without end. `only` selects jobs by name. */
+/** Yields two simulator jobs, then the planned jobs, and then further simulator jobs indefinitely. `only` selects jobs by name. */
 export function* allJobs(
   planned: readonly Job[],
   { seed, out, only }: { seed: number; out: string; only: readonly string[] | undefined },

@@ -1,4 +1,4 @@
-// Runs one job of the nightly tier in a process group of its own, so that a time limit ends all its processes.
+// Runs one nightly job in its own process group, so that a timeout can kill all its processes.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
@@ -6,7 +6,7 @@ import { EXIT_SKIPPED } from '../process/errors.ts'
 import type { Job } from './jobs.ts'
 import type { Outcome } from './summary.ts'
 
-/** The longest job, all mutants, takes about half of this on two cores. */
+/** The time limit for one job. The longest job, which tests all mutants, takes about half of it on two cores. */
 export const JOB_MS_MAX: number = 60 * 60_000
 /** After SIGTERM a job has this long to remove its nodes and directories. */
 const STOP_MS_MAX = 30_000
@@ -15,7 +15,7 @@ export interface JobOptions {
   /** The folder whose `package.json` has the job's script. */
   readonly directory: string
   readonly logFile: string
-  /** The time that is left of the whole run. */
+  /** The time remaining for the whole nightly run. */
   readonly remainingMs: number
   readonly jobMsMax?: number
 }
@@ -42,7 +42,7 @@ export async function runJob(job: Job, options: JobOptions): Promise<Outcome> {
     }, limitMs),
     setTimeout(kill, limitMs + STOP_MS_MAX),
   ]
-  // Ctrl-C does not reach another process group.
+  // Stop the job on exit, because Ctrl-C does not reach its process group.
   process.once('exit', stop)
   try {
     const [code] = (await once(child, 'exit')) as [number | null]
@@ -52,7 +52,7 @@ export async function runJob(job: Job, options: JobOptions): Promise<Outcome> {
   } finally {
     for (const timer of timers) clearTimeout(timer)
     process.off('exit', stop)
-    // A process that the job left behind would disturb the next job.
+    // Stop any leftover processes, which would disturb the next job.
     stop()
   }
 }
@@ -61,6 +61,6 @@ function signalGroup(leader: number | undefined, signal: NodeJS.Signals): void {
   try {
     if (leader !== undefined) process.kill(-leader, signal)
   } catch {
-    // The group has no process any more.
+    // All processes in the group have already exited.
   }
 }

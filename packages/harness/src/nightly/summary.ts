@@ -1,8 +1,11 @@
-// What `npm run test:nightly` prints at its end. No I/O.
+// Formats the final summary of `npm run test:nightly`. This module does no I/O.
 import { quote } from '../command/flags.ts'
 import type { Job } from './jobs.ts'
 
-/** `unavailable`: this machine lacks something. `interrupted`: the time of the whole run ended first. `hung`: the job's own limit did. */
+/**
+ * A job is `unavailable` if this machine lacks a prerequisite, `interrupted` if the nightly run ran out of time, and `hung` if it exceeded
+ * its own time limit.
+ */
 export type Outcome = 'passed' | 'failed' | 'hung' | 'unavailable' | 'interrupted'
 
 export interface JobResult {
@@ -11,13 +14,13 @@ export interface JobResult {
   readonly logFile: string
 }
 
-/** Returns the command that repeats a job, as a POSIX shell takes it. */
+/** Returns the POSIX shell command that reruns a job. */
 export function commandOf({ script, args, environment = {} }: Job): string {
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`)
   return [...variables, 'npm run', script, '--', ...args.map(quote)].join(' ')
 }
 
-/** `wanted` names the jobs that should have run once. A run in which no job has passed proves nothing, and fails. */
+/** `wanted` lists the jobs that should have run at least once. A run in which no job passed proves nothing, so it fails. */
 export function summarize(
   results: readonly JobResult[],
   wanted: readonly string[],

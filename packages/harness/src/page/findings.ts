@@ -1,15 +1,15 @@
-// What went wrong in a run or a seed: the first finding with its operations drawn, the others as a table.
+// Renders the findings of a run or seed: the first with a diagram of its operations, and the rest as a table.
 import type { Block, DrawnOperation, Fault } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
 import type { Evidence, Finding } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
 import { formatDuration, formatTimestamp, plural } from './numbers.ts'
 
-/** Further findings mostly show the same mistake again. */
+/** The table is limited to this many findings, because further findings usually repeat the same bug. */
 const FINDINGS_MAX = 50
-/** Operations on the same keys that are drawn around that of the finding. */
+/** The maximum number of nearby operations on the same keys that are drawn as context for a finding. */
 const NEIGHBOURS_MAX = 40
-/** Longer values are cut: a page is for people. */
+/** Longer values are truncated to keep the report readable. */
 const VALUE_MAX = 80
 
 export function findingBlocks(
@@ -78,13 +78,13 @@ function evidenceBlocks(
   ]
 }
 
-/** A client has one operation at a time, so its name and the time of the call name the operation. */
+/** A client runs one operation at a time, so its name and the call time identify the operation. */
 const nameOf = ({ process, callMs }: Operation): string => `${process} ${callMs}`
 
-/** Rounds to microseconds: further digits say nothing to a reader. */
+/** Converts to nanoseconds, rounded to whole microseconds because more digits would not help the reader. */
 const nanosecondsOf = (ms: number): number => Math.round((ms * NS_PER_MS) / 1_000) * 1_000
 
-/** `focus` is the suspect; if the checker has found none, the last operation. */
+/** `focus` is the suspect operation, or the last operation if the checker found no suspect. */
 function explain(evidence: readonly Evidence[], focus: Evidence, keys: string): string {
   if (evidence.length === 1) return `Nothing that clients did explains this operation on ${keys}.`
   const sentences = [`No order of these ${evidence.length} operations on ${keys} explains what clients saw.`]
@@ -100,7 +100,7 @@ function explain(evidence: readonly Evidence[], focus: Evidence, keys: string): 
   return sentences.join(' ')
 }
 
-/** Returns how long before a read its value had been replaced, if the evidence shows that; null otherwise. */
+/** Returns how long the value had already been overwritten when the read started, or null if the evidence does not show a stale read. */
 function staleForMs({ f, seen, callMs }: Evidence, evidence: readonly Evidence[]): number | null {
   const written = evidence.find(({ applied, argument }) => applied && argument === seen?.value)
   if (f !== 'get' || written === undefined || written.returnMs === null) return null
@@ -110,7 +110,7 @@ function staleForMs({ f, seen, callMs }: Evidence, evidence: readonly Evidence[]
   return replacedMs < callMs ? callMs - replacedMs : null
 }
 
-/** Puts an operation into a few words: what was asked, and the answer. */
+/** Formats an operation briefly, as its request and its answer. */
 export function formatOperation(operation: Operation): string {
   const { f, argument, expectedVersion } = operation
   const condition = expectedVersion === null ? '' : ` if version ${expectedVersion}`
@@ -125,7 +125,7 @@ function formatAnswer({ f, type, applied, seen, error }: Operation): string {
   return shown === '' ? 'not done' : `not done, saw ${shown}`
 }
 
-/** Takes any value, as stores and workloads of users may have others than these types say. */
+/** Accepts any value, because custom stores and workloads may use values outside the declared types. */
 function formatValue(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value)
   return text.length <= VALUE_MAX ? text : `${text.slice(0, VALUE_MAX)}… (${text.length} characters)`

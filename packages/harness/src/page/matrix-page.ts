@@ -1,4 +1,4 @@
-// The page of a matrix: a row for each run, with a link to the run's own page.
+// The HTML report of a test matrix, with one row per run that links to the run's own report.
 import { type Cell, renderPage } from '@quorate/linearizability'
 import type { TrialResult } from '../trial/result.ts'
 import { formatRecoveries } from './stats.ts'
@@ -9,7 +9,7 @@ export interface MatrixRow {
   readonly nemesis: string
   /** Relative to the page. */
   readonly directory: string
-  /** Null: the run did not end. */
+  /** Null if the run did not finish. */
   readonly result: TrialResult | null
 }
 

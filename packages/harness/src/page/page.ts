@@ -1,4 +1,5 @@
-// The page of a run on real processes: the verdict, what is wrong, who led, the faults with their proofs, and figures.
+// The HTML report of a run on real processes: the verdict, the findings, the leaders over time, the faults with their proofs, and
+// statistics.
 import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
 import { type FaultRecord, isProved, type LeadersSample, type TrialResult } from '../trial/result.ts'
@@ -7,9 +8,9 @@ import { statsBlocks, formatRecoveries } from './stats.ts'
 import { findingBlocks } from './findings.ts'
 import { formatCount, formatDuration, formatTimestamp, plural } from './numbers.ts'
 
-/** Nobody reads more faults than this; `verdict.json` has all. */
+/** The maximum number of faults listed in the report. `verdict.json` has the full list. */
 const FAULTS_MAX = 2_000
-/** The number of moments of a run that a screen can tell apart. */
+/** The timeline's resolution, which is about as many points in time as a screen can distinguish. */
 const TIME_BUCKETS = 400
 
 const ISOLATIONS: Readonly<Record<string, string>> = {
@@ -85,9 +86,9 @@ const bandOf = ({ nemesis, machines, fromMs, toMs }: FaultRecord): Fault => ({
   node: machines.length === 0 ? null : machines.join(', '),
 })
 
-/** Returns a bar for each time in which a machine led the same groups in the same terms. */
+/** Returns a bar for each period in which a machine led the same groups in the same terms. */
 export function leadershipBars(leaders: readonly LeadersSample[], lengthMs: number): Bar[] {
-  // The last record of each moment stands for it, so that the page of a long run stays small.
+  // Keep only the last sample in each time bucket, so that the report of a long run stays small.
   const moments = [
     ...new Map(
       leaders.map((record) => [Math.floor((record.atMs / lengthMs) * TIME_BUCKETS), record]),

@@ -1,4 +1,4 @@
-// The page of a failing seed: what is wrong, its faults, and what the nodes did and sent each other before.
+// The HTML report of a failing seed: its violations, its faults, and the node events and messages that led up to the failure.
 import { type Block, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
 import { durationOf, formatFault } from '../schedule/schedule.ts'
@@ -8,9 +8,11 @@ import type { TraceLine } from '../simulation/trace.ts'
 import { findingBlocks, formatOperation } from './findings.ts'
 import { formatTimestamp } from './numbers.ts'
 
-/** Nobody reads more events than this, so only the last ones before the violation are shown. */
+/** To keep the report readable, only this many events before the violation are shown. */
 const EVENTS_MAX = 400
-/** The events begin this long before the first operation of a violation, or before the run found the violation. */
+/**
+ * How far back the listed events reach, from the violation's first operation or, if it has none, from the time at which it was detected.
+ */
 const BEFORE_MS = 2_000
 const AFTER_MS = 200
 
@@ -47,7 +49,7 @@ export function formatSeedPage(run: TracedSeed, replay: string): string {
   ])
 }
 
-/** Returns the faults of a seed on the clock of its history. */
+/** Returns the time span of each of a seed's faults, on the same clock as its history. */
 export function bandsOf({ schedule, loadFromMs }: Pick<SeedResult, 'schedule' | 'loadFromMs'>): Fault[] {
   return schedule.map((fault) => {
     const fromMs = loadFromMs + fault.atMs
@@ -56,7 +58,7 @@ export function bandsOf({ schedule, loadFromMs }: Pick<SeedResult, 'schedule' | 
   })
 }
 
-/** Selects what happened near the violation; of the messages only those of its shard, if that is known. */
+/** Selects the events around the violation. Messages are limited to the affected shard, if it is known. */
 function eventsOf({ lines, messages, violations }: TracedSeed): TraceLine[] {
   const operations = violations.flatMap((violation) => violation.operations)
   const shards = new Set(operations.map(({ shard }) => shard))
@@ -85,7 +87,7 @@ function eventsOf({ lines, messages, violations }: TracedSeed): TraceLine[] {
 
 const isNode = (process: string): boolean => /^n\d+$/.test(process)
 
-/** Gives each node a column, in which its messages stand. Faults and clients share the last one. */
+/** Renders a table with one column per node for its events and messages. Faults and clients share the last column. */
 function eventTable(events: readonly TraceLine[]): Block {
   const nodes = [...new Set(events.map(({ process }) => process))].filter(isNode).toSorted()
   const rows = events.map(({ timeMs, process, text }) => [

@@ -1,11 +1,11 @@
-// The figures of a run: how many operations were answered and how fast, by kind and over time, and why others were not.
+// The statistics of a run: operation counts and latencies, by kind and over time, and a breakdown of the errors.
 import type { Block } from '@quorate/linearizability'
 import { percentile } from '../trial/percentile.ts'
 import { type FaultRecord, recoveriesOf, type TrialResult } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
 import { formatCount, formatDuration, formatTimestamp } from './numbers.ts'
 
-/** The rows of the table over time. */
+/** The number of rows in the table of operations over time. */
 const SPANS = 20
 const HEADERS = ['answered', 'failed', 'unknown', 'median', 'p99', 'slowest']
 
@@ -22,7 +22,7 @@ export function statsBlocks(
     'after them': formatCount(rates.after),
   }
   const kinds = [...groupBy(history, ({ f }) => f)].map(([f, operations]) => [f, ...statsOf(operations)])
-  // What was called after the end, such as the final reads, falls into no span.
+  // Operations called after the end of the run, such as the final reads, fall outside all spans.
   const bySpan = groupBy(history, ({ callMs }) => Math.floor((callMs / lengthMs) * SPANS))
   const spans = Array.from({ length: SPANS }, (_, span) => [
     formatTimestamp((span * lengthMs) / SPANS),
@@ -42,7 +42,7 @@ export function statsBlocks(
   ]
 }
 
-/** Returns the cells below `HEADERS`. The latencies are those of answered operations. */
+/** Returns the cells for the columns in `HEADERS`. Latencies only cover successful operations. */
 function statsOf(operations: readonly Operation[]): string[] {
   const byType = groupBy(operations, ({ type }) => type)
   const counts = (['ok', 'fail', 'info'] as const).map((type) => formatCount(byType.get(type)?.length ?? 0))

@@ -1,4 +1,4 @@
-// Runs Chromium without a window.
+// Runs headless Chromium.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { reboundHost } from './web-page.ts'
 
 const chromium = '/usr/bin/chromium'
-/** With a program of each. The runs that use a browser set up a network of their own with `ip`. */
+/** The required Debian packages, each with a program that it installs. Browser runs need `ip` to set up their network namespace. */
 export const browserPackages: Readonly<Record<string, string>> = { chromium, iproute2: 'ip' }
 
 const running = new Set<ChildProcess>()
@@ -14,27 +14,27 @@ process.on('exit', () => {
   for (const child of running) killBrowser(child)
 })
 
-/** A page that has not reported by then will not report. */
+/** How long to wait for a page to report its result. */
 const VISIT_TIMEOUT_MS = 30_000
 
-/** Starts a browser that keeps all it has in `profile`, and ends with this process at the latest. */
+/** Starts a browser that stores all its data in the `profile` directory. It is killed when this process exits. */
 export function startBrowser(profile: string, url: string): ChildProcess {
   const child = spawn(
     chromium,
     [
       '--headless=new',
-      // Chromium has no sandbox for root, and the page is the test's own.
+      // Chromium's sandbox does not work for root. Disabling it is safe, because the browser only loads the test's own page.
       '--no-sandbox',
       '--no-first-run',
       '--disable-background-networking',
       '--disable-gpu',
-      // Without a debugging port the browser ends once the page is loaded.
+      // Without a debugging port, the browser would exit as soon as the page has loaded.
       '--remote-debugging-port=0',
       `--user-data-dir=${profile}`,
       `--host-resolver-rules=MAP ${reboundHost} 127.0.0.1`,
       url,
     ],
-    // A process group of its own, as the browser has many processes.
+    // Use a separate process group, so that all the browser's processes can be killed together.
     { stdio: 'ignore', detached: true },
   )
   running.add(child)
@@ -42,7 +42,7 @@ export function startBrowser(profile: string, url: string): ChildProcess {
   return child
 }
 
-/** Opens a page, and closes the browser when `done` has settled. Settles as `done` does. */
+/** Opens a page, waits for `done` to settle, and closes the browser. Returns the result of `done`. */
 export async function visit<T>(url: string, directory: string, done: Promise<T>): Promise<T> {
   const child = startBrowser(path.join(directory, 'browser'), url)
   const exit = once(child, 'exit')

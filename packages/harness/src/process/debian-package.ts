@@ -3,16 +3,18 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { UnsupportedEnvironmentError } from './errors.ts'
 
-/** Debian asks this program before it starts a service. */
+/** Debian runs this script to decide whether a newly installed service may start. */
 const SERVICE_POLICY = '/usr/sbin/policy-rc.d'
 
 interface PackageRequirement {
   readonly name: string
-  /** Debian packages, with a program (or file) of each by which it is found. */
+  /** The required Debian packages, each with a program or file that shows whether it is installed. */
   readonly packages?: Readonly<Record<string, string>>
 }
 
-/** Installs what is missing if that is allowed; throws otherwise. Has to be called where the network of the system is. */
+/**
+ * Installs the missing packages if `isAllowed`, and throws otherwise. It needs the host's network, so call it before entering namespaces.
+ */
 export function ensurePackages(requirements: readonly PackageRequirement[], isAllowed: boolean): void {
   const missing = missingPackages(requirements)
   if (missing.length === 0) return
@@ -26,8 +28,8 @@ export function ensurePackages(requirements: readonly PackageRequirement[], isAl
 }
 
 /**
- * For tests, with Debian packages and a program of each. Where CI runs, which has to run every test, it installs what is missing. Elsewhere
- * it returns why a test has to be skipped; null if it can run.
+ * Returns the reason to skip a test that needs these Debian packages, or null if it can run. `packages` maps each package to a program that
+ * it installs. CI must run every test, so in CI the missing packages are installed instead.
  */
 export function skipReasonFor(packages: Readonly<Record<string, string>>): string | null {
   const part = { name: 'test', packages }
@@ -44,7 +46,8 @@ export function missingPackages(requirements: readonly PackageRequirement[]): st
 /** Installs Debian packages with their dependencies, and starts none of their services. Throws if that fails. */
 export function installPackages(...names: readonly string[]): void {
   const isOwnPolicy = !existsSync(SERVICE_POLICY)
-  // 101 forbids it. The policy ends with this process, should that be killed before it can remove the file.
+  // Exit code 101 forbids starting a service. The policy only applies while this process exists, in case it is killed before removing the
+  // file.
   const policy = `#!/bin/sh\ntest -e /proc/${process.pid} && exit 101\nexit 0\n`
   if (isOwnPolicy) writeFileSync(SERVICE_POLICY, policy, { mode: 0o755 })
   try {
@@ -60,6 +63,6 @@ export function installPackages(...names: readonly string[]): void {
   }
 }
 
-/** Returns whether there is such a program on the path, or a file if it is one. */
+/** Returns whether `program` is a command on the PATH or the path of an existing file. */
 const isFound = (program: string): boolean =>
   spawnSync('sh', ['-c', 'command -v "$1" || test -e "$1"', 'sh', program]).status === 0

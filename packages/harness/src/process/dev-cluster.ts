@@ -1,25 +1,25 @@
-// Runs `quorate dev` on its default ports, for the programs that look at its page. They run in a network of their own.
+// Runs `quorate dev` on its default ports, for the runs that test its web page. Those runs have their own network namespace.
 import type { ClusterOverview } from '@quorate/page'
 import path from 'node:path'
 import { launcher } from '../store/quorate-serve.ts'
 import { NamespacedProcess } from './namespaced-process.ts'
 
 export interface DevCluster {
-  /** The page of `quorate dev`, with a slash at the end. */
+  /** The URL of the web page of `quorate dev`, with a trailing slash. */
   readonly pageUrl: string
-  /** What a client connects to. */
+  /** The URL to which clients connect. */
   readonly url: string
   readonly data: string
   stop(): Promise<unknown>
 }
 
-/** Returns the address of a node's own page, at its port for operators. The first node has the index 0. */
+/** Returns the URL of a node's own web page, on its operator port. `index` is zero-based. */
 export const nodeUrlAt = (index: number): string => `http://127.0.0.1:${7600 + index}/`
 
 export const fetchOverview = async (pageUrl: string): Promise<ClusterOverview> =>
   (await (await fetch(`${pageUrl}page/picture`)).json()) as ClusterOverview
 
-/** Resolves when the cluster serves. */
+/** Starts the cluster, and resolves when it is ready to serve requests. */
 export async function startDev(directory: string, flags: readonly string[]): Promise<DevCluster> {
   const data = path.join(directory, 'data')
   const dev = new NamespacedProcess([process.execPath, launcher, 'dev', '--data', data, ...flags], false)

@@ -1,4 +1,4 @@
-// Looks at pages in Chromium and takes pictures of them, through the protocol of its developer tools.
+// Inspects pages in Chromium and takes screenshots, using the DevTools protocol.
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -12,13 +12,13 @@ export interface Screen {
   readonly width: number
   readonly height: number
   readonly colors: 'light' | 'dark'
-  /** A telephone has small pixels and a finger. */
+  /** Emulates a mobile device with a high-density screen. */
   readonly isPhone?: boolean
 }
 
 export const desktop: Screen = { width: 1200, height: 900, colors: 'light' }
 
-/** The beginning of a page, in its own pixels; the picture has `scale` times as many. */
+/** The top-left region of a page, in CSS pixels. The screenshot is scaled by `scale`. */
 export interface Clip {
   readonly width: number
   readonly height: number
@@ -37,7 +37,7 @@ export class DevTools {
   readonly #socket: WebSocket
   readonly #end: () => Promise<void>
   readonly #pending = new Map<number, (message: Message) => void>()
-  /** What the pages have complained about, as of something that their own policy forbids. */
+  /** The exceptions and errors that pages have logged, such as violations of their Content Security Policy. */
   readonly errors: string[] = []
 
   private constructor(socket: WebSocket, end: () => Promise<void>) {
@@ -50,7 +50,7 @@ export class DevTools {
     const profile = path.join(directory, 'browser')
     const child = startBrowser(profile, 'about:blank')
     const exit = once(child, 'exit')
-    // The browser writes its port and the path of its socket there.
+    // The browser writes its debugging port and WebSocket path to this file.
     const file = path.join(profile, 'DevToolsActivePort')
     const lines = await until('the browser opens its debugging port', async () => {
       const read = existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : []
@@ -69,7 +69,7 @@ export class DevTools {
     return this.#end()
   }
 
-  /** Opens a page in a window that shares no cache and no connection with others. `script` runs in the page before its own. */
+  /** Opens a page in an isolated browser context, with its own cache and connections. `script` runs before the page's own scripts. */
   async page(
     url: string,
     { width, height, colors, isPhone = false }: Screen,
@@ -137,7 +137,7 @@ export class BrowserPage {
     await until(condition, async () => ((await this.value(condition)) === true ? true : null))
   }
 
-  /** Waits until a person would read this text. */
+  /** Waits until the page's visible text matches the pattern. */
   async waitForText(text: RegExp): Promise<void> {
     let seen = ''
     await until(
@@ -162,7 +162,7 @@ export class BrowserPage {
     await this.value(`document.querySelector(${JSON.stringify(selector)}).click()`)
   }
 
-  /** Takes a picture of the whole page, also of what is below the screen; or of its beginning. */
+  /** Takes a screenshot of the full page, including content below the viewport, or only of the region `part`. */
   async screenshot(file: string, part?: Clip): Promise<void> {
     const clip = part === undefined ? {} : { clip: { x: 0, y: 0, ...part } }
     const { data } = await this.#send('Page.captureScreenshot', { captureBeyondViewport: true, ...clip })

@@ -1,10 +1,10 @@
-// Why a command does not even begin.
+// Errors that prevent a command from starting.
 
 export const EXIT_USAGE = 2
 export const EXIT_SKIPPED = 77
 
-/** What was asked for cannot be: the command ends with `EXIT_USAGE`. */
+/** The arguments are invalid. The command exits with `EXIT_USAGE`. */
 export class HarnessUsageError extends Error {}
 
-/** This system lacks something: nothing is proved or disproved, and the command ends with `EXIT_SKIPPED`. */
+/** This system lacks a prerequisite, so the test neither passes nor fails. The command exits with `EXIT_SKIPPED`. */
 export class UnsupportedEnvironmentError extends Error {}

@@ -1,5 +1,5 @@
-// Finds ports for children that are restarted. They lie below the range from which the kernel picks ports for outgoing
-// connections, so that nobody takes a dead child's port before the child is back.
+// Finds free ports for child processes that will be restarted. The ports are below the kernel's ephemeral range, so that no outgoing
+// connection takes a child's port while the child is down.
 import { createServer } from 'node:net'
 
 const PORT_MIN = 20_000

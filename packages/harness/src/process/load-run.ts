@@ -1,5 +1,5 @@
-// The clients of this build, for the upgrade run of any later build (released-load.ts). That run finds this module by its path and calls
-// `LoadRun` in a process of its own, so neither of them may change.
+// Runs this build's clients for the upgrade test of any later build (released-load.ts). That test imports this module by path and uses
+// `LoadRun` in a child process, so neither the path nor the interface may change.
 import { createSeededRandom } from '@quorate/runtime'
 import type { Clients } from '../workload/clients.ts'
 import { openContext } from '../workload/context.ts'
@@ -11,9 +11,9 @@ import type { Step } from '../workload/worker.ts'
 export interface LoadOptions {
   readonly endpoints: readonly string[]
   readonly clients: number
-  /** The clients stay with the keys of this shape, which those of other builds use, too. */
+  /** The workload shape. The clients only use its keys, which the clients of other builds use too. */
   readonly shape: WorkloadShape
-  /** Begins the names of the clients. */
+  /** The prefix of the client names. */
   readonly name: string
 }
 
@@ -47,7 +47,7 @@ export class LoadRun {
     this.#clients = await context.repeat(name, step, { thinkMs: shape.thinkMsMean })
   }
 
-  /** Waits for the operations under way, and closes the clients. */
+  /** Waits for the operations in flight, and closes the clients. */
   async stop(): Promise<void> {
     await this.#clients?.stop()
   }

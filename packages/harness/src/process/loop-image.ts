@@ -1,5 +1,5 @@
-// A node's data on its own ext4 file system in a loop mount. For a power loss the image is copied as the kernel has written it,
-// without unmounting, and the copy is mounted. Data that was never synced is then gone, and ext4 recovers its journal for real.
+// Keeps a node's data on its own loop-mounted ext4 file system. To simulate a power loss, the image file is copied without unmounting it,
+// and the copy is mounted. Unsynced data is then lost, and ext4 performs a real journal recovery.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ const IMAGE_MEBIBYTES = 192
 /** Enough for ext4 with a journal. */
 const PROBE_MEBIBYTES = 8
 
-/** Seconds between ext4's own commits: so long that nothing becomes durable by itself within a round. */
+/** The ext4 commit interval. It is long enough that no data becomes durable within a round unless the node syncs it. */
 const COMMIT_SECONDS = 300
 
 const mounted = new Set<LoopImage>()
@@ -19,10 +19,10 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
-/** What `loopMountBlocker` has found out. */
+/** The cached result of `loopMountBlocker`. */
 let blocker: string | null | undefined
 
-/** Returns why loop mounts cannot be used here; null if they can. */
+/** Returns the reason why loop mounts do not work on this system, or null if they do. */
 export function loopMountBlocker(): string | null {
   if (blocker === undefined) blocker = findBlocker()
   return blocker
@@ -33,13 +33,13 @@ function findBlocker(): string | null {
   if (process.getuid?.() !== 0) return 'loop mounts need root'
   for (const tool of ['mkfs.ext4', 'mount', 'losetup'])
     if (spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0) return `${tool} is not installed`
-  // Whether the root of a container may mount, and has loop devices, only a try tells.
+  // In a container, even root may lack mount permission or loop devices, and the only way to find out is to try.
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-loop-'))
   try {
     new LoopImage(path.join(directory, 'try'), PROBE_MEBIBYTES).dispose()
     return null
   } catch (error) {
-    // Behind the last colon stands what the system says, as `Operation not permitted`.
+    // The system's error message, such as `Operation not permitted`, follows the last colon.
     return `loop mounts do not work: ${String(error).trim().split(': ').at(-1) ?? ''}`
   } finally {
     rmSync(directory, { recursive: true, force: true })
@@ -53,19 +53,19 @@ export class LoopImage {
   #generation = 0
   #mounted = false
 
-  /** Makes the file system and mounts it. The paths of its files begin with `base`. */
+  /** Creates and mounts the file system. `base` is the path prefix for the image file and the mount point. */
   constructor(base: string, mebibytes: number = IMAGE_MEBIBYTES) {
     this.#base = base
     this.directory = `${base}.mnt`
     mkdirSync(path.dirname(base), { recursive: true })
     mkdirSync(this.directory, { recursive: true })
     run('truncate', '-s', `${mebibytes}M`, this.#file)
-    // No space is held back for root, which nodes may be.
+    // `-m 0` reserves no space for root, because the nodes may run as root.
     run('mkfs.ext4', '-q', '-F', '-m', '0', this.#file)
     this.#mount()
   }
 
-  /** Loses everything that the node has not synced. The node must have been killed before. Clients of other nodes go on meanwhile. */
+  /** Discards all data that the node has not synced. The node must be killed first. The copy is asynchronous, so clients keep running. */
   async losePower(): Promise<void> {
     const before = this.#file
     this.#generation += 1

@@ -1,7 +1,7 @@
-// The memory of other processes, from /proc.
+// Reads the memory usage of other processes from /proc.
 import { readFileSync } from 'node:fs'
 
-/** Returns `RssAnon` of proc(5): the resident memory without pages of files, which the system can reclaim. */
+/** Returns `RssAnon` (see proc(5)): the resident memory, excluding file-backed pages, which the system can reclaim. */
 export function anonymousBytes(pid: number | null): number {
   return Number(/^RssAnon:\s*(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) * 1_024
 }

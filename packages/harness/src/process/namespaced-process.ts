@@ -1,5 +1,4 @@
-// Runs a command in a process namespace of its own, like a container: it sees the same directories, and its process ids mean
-// nothing to others.
+// Runs a command in its own PID namespace, like a container. It sees the same directories, but its process ids are meaningless outside.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
@@ -7,7 +6,7 @@ import { killAtExit } from './restartable-process.ts'
 
 const UNSHARE = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'] as const
 
-/** Returns false if the system has no namespaces, or the user no right to make them. */
+/** Returns false if the system does not support namespaces, or if the user is not allowed to create them. */
 export function hasNamespaces(): boolean {
   const [command, ...flags] = UNSHARE
   return spawnSync(command, [...flags, 'true']).status === 0
@@ -15,7 +14,7 @@ export function hasNamespaces(): boolean {
 
 export interface ExitResult {
   readonly code: number | null
-  /** Everything that the command wrote. */
+  /** The command's combined stdout and stderr. */
   readonly output: string
 }
 
@@ -26,7 +25,7 @@ export class NamespacedProcess {
   #output = ''
   #outputWaiters: (() => void)[] = []
 
-  /** `isNamespaced` false: an ordinary child, for systems without namespaces. */
+  /** If `isNamespaced` is false, the command runs as an ordinary child process, for systems without namespaces. */
   constructor(command: readonly [string, ...string[]], isNamespaced: boolean) {
     const [program, ...rest] = isNamespaced ? [...UNSHARE, ...command] : command
     const child = spawn(program, rest, { stdio: ['pipe', 'pipe', 'pipe'] })
@@ -44,12 +43,12 @@ export class NamespacedProcess {
     }))
   }
 
-  /** What the command has written so far. */
+  /** The command's output so far. */
   get output(): string {
     return this.#output
   }
 
-  /** Resolves when the command writes something more. */
+  /** Resolves when the command writes more output. */
   nextOutput(): Promise<void> {
     return new Promise((resolve) => this.#outputWaiters.push(resolve))
   }
@@ -58,20 +57,20 @@ export class NamespacedProcess {
     this.#child.stdin?.write(`${line}\n`)
   }
 
-  /** Sends SIGTERM to the command itself, and waits for its end. */
+  /** Sends SIGTERM to the command itself, not to `unshare`, and waits for it to exit. */
   async stop(): Promise<ExitResult> {
     const pid = this.#commandPid()
     if (pid !== null) process.kill(pid, 'SIGTERM')
     return this.ended
   }
 
-  /** Sends SIGKILL; in a namespace this ends all that the command has started. */
+  /** Sends SIGKILL. In a namespace, this also kills every process that the command has started. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.ended
   }
 
-  /** Returns open files below `directory` that have been deleted. */
+  /** Returns the files under `directory` that have been deleted but that the command still has open. */
   deletedFiles(directory: string): string[] {
     const descriptors = `/proc/${this.#commandPid()}/fd`
     return readdirSync(descriptors).flatMap((name) => {
@@ -80,7 +79,7 @@ export class NamespacedProcess {
     })
   }
 
-  /** Returns the command's process id as this process sees it; null once the command is gone. */
+  /** Returns the command's pid as seen from outside its namespace, or null once it has exited. */
   #commandPid(): number | null {
     const { pid, exitCode, signalCode } = this.#child
     if (pid === undefined || exitCode !== null || signalCode !== null) return null

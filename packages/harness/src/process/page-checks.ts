@@ -1,4 +1,4 @@
-// What only a real browser can show of the page: markup stays text, foreign pages see nothing, and nobody sees a cluster without its token.
+// Checks of the web page that need a real browser: HTML is escaped, cross-origin pages get no access, and nothing is shown without a token.
 import { connect } from '@quorate/client'
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -10,13 +10,14 @@ import { type DevCluster, nodeUrlAt, fetchOverview } from './dev-cluster.ts'
 import { desktop, type DevTools } from './devtools.ts'
 import { printLine } from './report.ts'
 
-/** The page has no such element of its own. */
+/** The page never uses `<marquee>` itself, so any such element must have been injected. */
 const markup = (name: string): string => `<marquee>${name}</marquee>`
 
-/** Looks at the page of a node: a key, its value and an event have markup in them. */
+/** Checks that a node's web page escapes HTML in a key, in its value and in an event. */
 export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
   const cache = await connect(url)
-  // A node counts only the keys of the shards that it leads. So each shard needs keys, and the node must lead one.
+  // A node's page only reports keys of the shards that it leads, so pick the node that leads the most shards, and write keys to every
+  // shard.
   const { nodes } = await fetchOverview(pageUrl)
   const nodeUrl = nodeUrlAt(
     nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
@@ -24,7 +25,7 @@ export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: Dev
   const keys = Array.from({ length: 40 }, (_, index) => `${markup('key')}:${index}`)
   for (const key of keys) await cache.set(key, markup('value'))
   await cache.close()
-  // The node logs the origin that it refuses.
+  // The node logs a rejected origin, which puts the markup into an event.
   await once(get(nodeUrl, { agent: false, headers: { origin: markup('event') } }), 'response')
   const page = await browser.page(nodeUrl, desktop)
   await page.waitForText(/<marquee>event/)
@@ -40,13 +41,16 @@ export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: Dev
   printLine('HTML in keys, values and events is escaped')
 }
 
-/** Runs in a page and in its frames. A frame whose document has loaded tells the page its address. */
+/** Runs in a page and in its frames. Each frame that loads sends its title and URL to the parent page. */
 const reportFrameUrlScript = `
   window.framed = []
   addEventListener('message', ({ data }) => framed.push(data))
   if (parent !== window) addEventListener('load', () => parent.postMessage(document.title + ' ' + location.href, '*'))`
 
-/** A page of another port frames both pages and reads their pictures. It does the same with its own server, where both must succeed. */
+/**
+ * Checks that a page from another port can neither frame the dev and node pages nor fetch their data. As a control, both actions must
+ * succeed against its own server.
+ */
 export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster): Promise<void> {
   const server = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>Quorate</title>'),

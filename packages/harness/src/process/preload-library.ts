@@ -1,4 +1,4 @@
-// Libraries that change what the system tells a process, loaded in front of the C library.
+// Libraries that are preloaded before the C library, to alter the results of a process's system calls.
 import { existsSync } from 'node:fs'
 import { installPackages } from './debian-package.ts'
 
@@ -7,13 +7,13 @@ interface PreloadLibrary {
   readonly paths: readonly string[]
 }
 
-/** Sets the wall clock to what `FAKETIME` says. */
+/** libfaketime, which overrides the wall clock according to `FAKETIME`. */
 export const fakeTime: PreloadLibrary = {
   debianPackage: 'libfaketime',
   paths: inLibraryDirectories('faketime/libfaketime.so.1'),
 }
 
-/** Returns the library's path; null if it is missing and must not be installed. Throws if the installation fails. */
+/** Returns the library's path, or null if it is missing and `install` is false. Throws if the installation fails. */
 export function findLibrary({ debianPackage, paths }: PreloadLibrary, install: boolean): string | null {
   const find = (): string | null => paths.find((place) => existsSync(place)) ?? null
   const known = find()

@@ -1,4 +1,4 @@
-// Finds the programs of a release: in the archive that `test/released` has of it, in a checkout, or in a commit.
+// Locates the programs of a release, from its archive in `test/released`, from a checkout, or by building a commit.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
@@ -7,7 +7,7 @@ import { checkout as root } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from './errors.ts'
 import { progress } from './report.ts'
 
-/** The releases whose builds are packed. */
+/** The commits of the releases that have archived builds: 0.1.0, 0.2.0 and 0.3.0. */
 export const packedReleases = ['507e88b', '02fa112', '66dfe779'] as const
 export type PackedRelease = (typeof packedReleases)[number]
 export const lastRelease: PackedRelease = '66dfe779'
@@ -15,11 +15,11 @@ export const lastRelease: PackedRelease = '66dfe779'
 export interface ReleasedBuild {
   readonly name: string
   readonly launcher: string
-  /** The module of its harness that exports `LoadRun`. */
+  /** The path of the release's harness module that exports `LoadRun`. */
   readonly loadRun: string
 }
 
-/** Unpacks a release into a directory of its own, where it finds the dependencies of today. */
+/** Unpacks a release into its own directory, and links the current node_modules into it. */
 export function unpackRelease(release: PackedRelease, directory: string): ReleasedBuild {
   mkdirSync(directory, { recursive: true })
   unpackArchive(path.join(root, 'packages/harness/test/released', release, 'build/quorate.tar.br'), directory)
@@ -39,9 +39,9 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
   }
 }
 
-/** Unpacks a commit of this repository and does there what `npm run setup` does, which needs the registry. */
+/** Extracts a commit of this repository and runs the equivalent of `npm run setup` on it, which needs the package registry. */
 export function buildCommit(commit: string, directory: string): ReleasedBuild {
-  // A clone may lack that part of the history, and a copy may have no repository.
+  // The commit may be missing from a shallow clone, and a plain copy of the sources has no repository at all.
   if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status !== 0)
     throw new UnsupportedEnvironmentError(`commit ${commit} not found in this repository`)
   progress(`building ${commit}`)

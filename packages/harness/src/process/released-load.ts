@@ -1,4 +1,4 @@
-// Runs clients of any build of this repository on a cluster, in a process of their own.
+// Runs the clients of any build of this repository against a cluster, in a child process.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -8,13 +8,13 @@ import type { LoadOptions } from './load-run.ts'
 import type { ReleasedBuild } from './released-build.ts'
 import { killAtExit } from './restartable-process.ts'
 
-/** The clocks of two processes can be compared only this exactly, so operations count as longer by this much at both ends. */
+/** The precision with which the clocks of two processes can be compared. Each operation is widened by this much at both ends. */
 const CLOCK_UNCERTAINTY_MS = 0.1
 
 /** How often the process prints the operations that have ended. */
 const PRINT_MS = 50
 
-/** Its clients work until its input ends. It prints the offset of its clock, and then one operation a line. */
+/** The child's source code. It runs the clients until stdin closes, and prints its clock offset followed by one operation per line. */
 const PROGRAM = `
 import { once } from 'node:events'
 const [module, options] = process.argv.slice(1)
@@ -37,11 +37,13 @@ ${clockAhead.toString()}
 export interface ReleasedLoad {
   /** Returns the number of operations that have ended. */
   completed(): number
-  /** Waits for the operations under way. Rejects if the process has failed. */
+  /** Waits for the operations in flight. Rejects if the process has failed. */
   stop(): Promise<void>
 }
 
-/** Resolves once the clients are at work. `record` gets each operation soon after its end, in the time of this process. */
+/**
+ * Resolves once the clients are running. `record` receives each operation soon after it ends, with times converted to this process's clock.
+ */
 export async function startReleasedLoad(
   { loadRun, name }: ReleasedBuild,
   options: Omit<LoadOptions, 'name'>,
@@ -84,7 +86,7 @@ function shiftTimes(offsetMs: number, operation: Operation): Operation {
   }
 }
 
-/** Returns by how much the machine's clock, which all processes share, is ahead of this process's own, in ms. */
+/** Returns the offset in ms of the machine-wide monotonic clock from this process's `performance.now()`. */
 function clockAhead(): number {
   let best = { width: Number.POSITIVE_INFINITY, ahead: 0 }
   for (let sample = 0; sample < 100; sample += 1) {

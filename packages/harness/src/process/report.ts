@@ -1,9 +1,9 @@
-// How a program reports: progress on stderr, the outcome on stdout, and an exit code.
+// Output helpers for harness programs, which report progress on stderr, results on stdout, and an exit code.
 import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageError } from './errors.ts'
 
 const EXIT_INTERRUPTED = 130
 
-/** The keys of fill leases begin with a NUL, and grep takes any output that has one for binary. */
+/** Escapes NUL, which starts the keys of fill leases, because grep would otherwise treat the output as binary. */
 const printable = (text: string): string => text.replaceAll('\0', '\\0')
 
 export function progress(text: string): void {
@@ -14,12 +14,12 @@ export function printLine(text: string): void {
   process.stdout.write(`${printable(text)}\n`)
 }
 
-/** Runs a program's main function, and ends the process with the exit code that it returns. Children end with the program. */
+/** Runs a program's main function, and exits with the code that it returns. Child processes are killed on exit. */
 export async function runMain(main: () => Promise<number>): Promise<void> {
-  // A signal alone would end the process without the `exit` event, on which the children are killed.
+  // Exit explicitly, because by default a signal ends the process without the `exit` event, whose handler kills the children.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(EXIT_INTERRUPTED))
-  // Nodes that a failure left behind would keep this process alive; the `exit` event kills them.
+  // Exit explicitly, because nodes left over after a failure would keep this process alive. The `exit` handler kills them.
   process.exit(await main().catch(explain))
 }
 

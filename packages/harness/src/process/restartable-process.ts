@@ -1,4 +1,5 @@
-// Programs that run as child processes, to their end or to be killed, paused and started again. They end with this process.
+// Runs child processes, either to completion or as services that can be killed, paused and restarted. They are killed when this process
+// exits.
 import { type ChildProcess, execFile, type ExecFileOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
@@ -7,12 +8,12 @@ import { promisify } from 'node:util'
 export interface Launch {
   readonly program: string
   readonly arguments: readonly string[]
-  /** Added to that of this process. */
+  /** Variables that are added to this process's environment. */
   readonly environment: Readonly<Record<string, string>>
   readonly directory?: string
 }
 
-/** Room for all that a command writes, as its output says why it failed. */
+/** Large enough to capture a command's full output, which is needed to diagnose a failure. */
 const OUTPUT_BYTES_MAX = 64 * 2 ** 20
 
 const running = new Set<ChildProcess>()
@@ -25,7 +26,7 @@ export function killAtExit(child: ChildProcess): void {
   child.once('exit', () => running.delete(child))
 }
 
-/** Runs a program to its end, and resolves with its output. Rejects with what it wrote to stderr if it fails. */
+/** Runs a program to completion and resolves with its stdout. If it fails, rejects with its stderr. */
 export async function outputOf(
   program: string,
   args: readonly string[],
@@ -42,9 +43,9 @@ export async function outputOf(
 
 export abstract class RestartableProcess {
   readonly name: string
-  /** Gets what the program writes, at each start behind what is there. */
+  /** The file to which the program's output is appended, across restarts. */
   readonly logFile: string
-  /** The first is the program itself. The others run beside it, and end with it. */
+  /** The main process first, followed by its sidecar processes, which are killed when it exits. */
   #children: readonly ChildProcess[] = []
 
   constructor(name: string, logFile: string) {
@@ -52,12 +53,12 @@ export abstract class RestartableProcess {
     this.logFile = logFile
   }
 
-  /** Null while the program does not run. */
+  /** Null while the program is not running. */
   get pid(): number | null {
     return this.#children[0]?.pid ?? null
   }
 
-  /** Those of the program and of what runs beside it. */
+  /** The pids of the main process and its sidecars. */
   get pids(): number[] {
     return this.#children.flatMap(({ pid }) => pid ?? [])
   }
@@ -77,22 +78,22 @@ export abstract class RestartableProcess {
     })
   }
 
-  /** Sends SIGKILL and waits until the program is gone. Returns false if it was not running: something else had ended it. */
+  /** Sends SIGKILL and waits until the program has exited. Returns false if it had already exited for another reason. */
   async kill(): Promise<boolean> {
     return this.#end('SIGKILL')
   }
 
-  /** Stops the program in order (SIGTERM), and waits until it is gone. */
+  /** Stops the program gracefully with SIGTERM, and waits until it has exited. */
   async stop(): Promise<boolean> {
     return this.#end('SIGTERM')
   }
 
-  /** Pauses the program, or lets it go on. */
+  /** Pauses or resumes the program. */
   signal(name: 'SIGSTOP' | 'SIGCONT'): void {
     for (const child of this.#children) child.kill(name)
   }
 
-  /** Resolves once the program has ended, with its exit code. The code is null if a signal ended the program, or if it did not run. */
+  /** Resolves with the exit code once the program has exited. The code is null if it was killed by a signal or was not running. */
   async ended(): Promise<number | null> {
     const [first] = this.#children
     if (first === undefined) return null
@@ -105,7 +106,7 @@ export abstract class RestartableProcess {
     return readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-lines).join('\n')
   }
 
-  /** Returns what the next start runs, the program itself first. */
+  /** Returns the processes to launch at the next start, with the main program first. */
   protected abstract launches(): readonly Launch[]
 
   #spawn({ program, arguments: args, environment, directory }: Launch): ChildProcess {

@@ -1,4 +1,4 @@
-// A child process of the harness that carries out one order at a time, and can be stopped and killed.
+// A child process of the harness that executes one command at a time, and can be paused and killed.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { killAtExit } from './restartable-process.ts'
@@ -14,7 +14,7 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
     killAtExit(this.#child)
   }
 
-  /** Resolves when the order is carried out. */
+  /** Sends a command, and resolves with its result once the child has executed it. */
   async request(command: Command): Promise<Answer> {
     this.#child.send(command)
     const answer = await Promise.race([once(this.#child, 'message'), this.#exit.then(() => null)])
@@ -32,7 +32,7 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
   }
 }
 
-/** Runs in the child. A failure ends the process, and so does the end of the harness. */
+/** Serves commands in the child process. The child exits if a command fails or the harness exits. */
 export function serveCommands(execute: (command: never) => Promise<unknown>): void {
   process.on('message', (command) => void execute(command as never).then((answer) => process.send?.(answer)))
   process.on('disconnect', () => process.exit(0))

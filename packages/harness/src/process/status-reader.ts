@@ -14,17 +14,17 @@ export class StatusReader {
     this.#options = options
   }
 
-  /** Returns the statuses of the nodes that answer; none while no node can be reached or there is no cluster yet. */
+  /** Returns the statuses of the nodes that respond. The list is empty if no node is reachable or the cluster has not formed yet. */
   async read(): Promise<NodeStatus[]> {
     const { timeout = TIMEOUT_MS } = this.#options
     try {
       this.#cache ??= await connect(this.#endpoints, { ...this.#options, timeout })
       const reports = await this.#cache.status({ timeout })
-      // The form of the status is the node's own. It is not checked, as the tests only compare what is in it.
+      // The status format is defined by the node. It is cast without validation, because tests only compare its fields.
       const statuses = reports.flatMap(({ status }) =>
         status === null ? [] : [status as unknown as NodeStatus],
       )
-      // No node answers this client. After a loss of all data the nodes may be another cluster by now, which needs a new client.
+      // Replace the client if no node responds. After losing all data, the nodes may have formed a new cluster, which needs a new client.
       if (statuses.length === 0) await this.close()
       return statuses
     } catch {

@@ -1,9 +1,9 @@
-// Tables of text, for the controls and the benchmarks.
+// Formats plain-text tables for the `controls` command and the benchmarks.
 
-/** A cell that is a figure, or the dash in the place of one. */
+/** Matches a numeric cell, or a dash that marks a missing number. */
 const NUMERIC = /^[-\d]/
 
-/** Makes each column as wide as its widest cell. Columns of figures stand to the right, the others to the left. */
+/** Pads each column to its widest cell. Numeric columns are right-aligned, and the others are left-aligned. */
 export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const columns = header.map((title, column) => {
     const cells = rows.map((row) => row[column] ?? '')

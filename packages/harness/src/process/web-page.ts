@@ -9,17 +9,17 @@ export interface NodeAddresses {
 }
 
 /**
- * What a page can try: a connection to either port, reading metrics, learning from a script whether there is an answer, and
- * reading metrics under its own name.
+ * The ways in which the page tries to reach the node: connecting to the client or peer port, fetching metrics, probing for a response with
+ * a script element, and fetching metrics under the page's own host name (DNS rebinding).
  */
 export type Attempt = 'clients' | 'peers' | 'metrics' | 'script' | 'rebound'
 
 export interface PageServer {
-  /** Resolves with what the next page that is loaded has reached. */
+  /** Resolves with the attempts that succeeded for the next page that is loaded. */
   nextReport(): Promise<readonly Attempt[]>
 }
 
-/** The name of a page whose owner lets it lead to the node once the page is loaded (DNS rebinding). */
+/** A host name that its owner redirects to the node after the page has loaded (DNS rebinding). */
 export const reboundHost = 'rebound.example'
 
 /** Runs in the browser. */
@@ -70,7 +70,7 @@ export async function servePage(port: number, node: NodeAddresses): Promise<Page
   }
 }
 
-/** Passes a request on to the node as it is, as if the page's name led there by now. */
+/** Forwards a request to the node unchanged, as if the page's host name now resolved to the node. */
 function proxyRequest(
   address: string,
   { method, url, rawHeaders }: IncomingMessage,

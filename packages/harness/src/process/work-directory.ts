@@ -1,4 +1,4 @@
-// The directory of a test or a benchmark. A test that fails keeps it, so that logs and data can be looked at.
+// The work directory of a test or benchmark. A failed test keeps it, so that its logs and data can be inspected.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const STEP_TIMEOUT_MS = 300_000
 const POLL_MS = 250
 
-/** Orders a change, and resolves when no slot is left to move. */
+/** Submits a shard change, and resolves when no slots remain to be moved. */
 export async function applyShardChange(cache: Cache, change: ShardChange): Promise<void> {
   const endMs = performance.now() + STEP_TIMEOUT_MS
   await submit(cache, change, endMs)
@@ -19,7 +19,9 @@ export async function applyShardChange(cache: Cache, change: ShardChange): Promi
   }
 }
 
-/** Orders a change once, whatever happens to the nodes that are asked: if an order was carried out, its basis is stale. */
+/**
+ * Applies a change exactly once, even if nodes fail. Retrying is safe, because once the change is applied its `basis` is rejected as stale.
+ */
 async function submit(cache: Cache, change: ShardChange, endMs: number): Promise<void> {
   const view = await cache.admin.view().catch(nullOnQuorateError)
   if (view === null) return retry()
@@ -44,7 +46,7 @@ async function submit(cache: Cache, change: ShardChange, endMs: number): Promise
   }
 }
 
-/** A node that is killed answers nothing, and the next one is asked in a moment. */
+/** Maps a `QuorateError` to null, because the node may have been killed and the caller will soon retry on another node. */
 export function nullOnQuorateError(error: unknown): null {
   if (error instanceof QuorateError) return null
   throw error

@@ -1,4 +1,4 @@
-// What clients notice of a backup, how long it takes, and whether an empty cluster gets back what was there.
+// Measures how a backup affects clients and how long it takes, and checks that restoring it into an empty cluster recovers the data.
 import { connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { statSync } from 'node:fs'
@@ -98,7 +98,7 @@ async function backUp(
   printLine(`client p99 (median of runs): ${ratio.toFixed(2)} times as long during a backup`)
 }
 
-/** Starts an empty cluster on the same machines, and restores the last backup into it. The data of the first cluster stays beside it. */
+/** Starts an empty cluster on the same machines, and restores the last backup into it. The first cluster's data directories are kept. */
 async function restore(cluster: QuorateCluster, { restoreRate }: RunOptions): Promise<void> {
   await cluster.stop()
   for (const machine of cluster.machines)
@@ -109,7 +109,7 @@ async function restore(cluster: QuorateCluster, { restoreRate }: RunOptions): Pr
   printLine(`restore into an empty cluster: ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
 }
 
-/** `slots`: the shard of each slot in the cluster that was backed up. */
+/** `slots` maps each slot to its shard in the cluster that was backed up. */
 async function compare(
   { endpoints }: QuorateCluster,
   given: RunOptions,
@@ -134,7 +134,7 @@ function* batchesOf({ keys }: RunOptions): Generator<string[]> {
     yield Array.from({ length: Math.min(BATCH_SIZE, keys - from) }, (_, at) => `k${from + at}`)
 }
 
-/** Each value begins with a name of its own: the key for its first value, and later the number of the write. */
+/** Each value starts with a unique label: the key for its initial value, and the write's number for later values. */
 const padded = (name: string, { valueBytes }: RunOptions): string => `${name} `.padEnd(valueBytes, '.')
 
 const fileOf = (cluster: QuorateCluster): string =>

@@ -1,5 +1,5 @@
-// A web page in a real browser tries to reach a node on this machine, as any page may: over WebSocket, by reading
-// its metrics, and under a name of its own that leads to the node. Only a page that was allowed by name may succeed.
+// A web page in a real browser tries to reach a local node, as any page could: over WebSocket, by fetching its metrics, and through DNS
+// rebinding. Only a page from an explicitly allowed origin may succeed.
 import { connect } from '@quorate/client'
 import { checkRun } from '../command/check-run.ts'
 import { optional, text } from '../command/flags.ts'
@@ -50,7 +50,7 @@ export const browser: NamedRun = checkRun({
 
 const listOf = (attempts: readonly Attempt[]): string => attempts.join(', ') || 'nothing'
 
-/** Checks that the node serves the client and the command line, which are no pages. */
+/** Checks that the node still serves non-browser clients: the client library and the CLI. */
 async function checkNonBrowserClients(address: string, launcher: string | undefined): Promise<void> {
   const cache = await connect(address)
   await cache.set('key', 'value')

@@ -9,7 +9,7 @@ export const simulatedDrain: NamedRun = checkRun({
   about: 'simulate draining a node, and measure the shard map traffic to a busy client',
   flags: { shards: count('number of shards', 256), seed: count('the seed of the simulation', 1, 0) },
   check: async ({ shards, seed }) => {
-    // The simulator brings the whole node with it, which every other run would have to load, too.
+    // Imported lazily, because the simulator pulls in the whole node, which every other run would otherwise have to load too.
     const { DrainScenario } = await import('../simulation/drain.ts')
     const drain = new DrainScenario(shards, seed)
     await drain.start()

@@ -1,5 +1,5 @@
-// Nodes come and go under load, and the cluster places its replicas by itself. After each step every shard has three live copies
-// again; no operation may fail, and no acknowledged write be lost.
+// Adds and removes nodes under load, while the cluster places its replicas automatically. After each step every shard must have three live
+// replicas again. No operation may fail, and no acknowledged write may be lost.
 import { connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
@@ -15,16 +15,16 @@ import { steadyShape } from '../workload/plan.ts'
 import { RandomKills } from './random-kills.ts'
 
 const STEP_TIMEOUT_MS = 180_000
-/** An observer that asks more often takes a tenth of the CPU from the nodes that it watches. */
+/** Polling more often would take a tenth of the CPU away from the observed nodes. */
 const POLL_MS = 250
 const COPIES = 3
 
 interface Step {
   readonly what: string
-  /** The machines that it changes. */
+  /** The machines on which the step acts. */
   readonly machines: readonly string[]
   readonly act: (machine: Machine, cluster: QuorateCluster, kills: RandomKills) => unknown
-  /** The nodes that share all replicas in the end. */
+  /** The nodes that must host all replicas after the step. */
   readonly hosts: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export const elastic: NamedRun = scriptedRun({
   flags: {
     shards: count('number of shards', 8),
     clients: count('number of concurrent clients', 64),
-    // On two cores 20 would leave no CPU for the start of more nodes.
+    // On two cores, a think time of 20 ms would use up the CPU that new nodes need to start.
     think: amount('mean think time between operations, in ms', 60),
     calm: amount('seconds of baseline load before the first step', 25),
     replaceAfter: text('passed to `quorate serve --replace-after`', '10s'),
@@ -96,9 +96,9 @@ function killPermanently(machine: Machine, _: QuorateCluster, kills: RandomKills
   return kills.killNow(machine)
 }
 
-/** Returns whether every shard has three voters and as many replicas, only on these nodes, each of which has its share. */
+/** Returns whether every shard has three voters and three live replicas, spread evenly over `hosts` and on no other node. */
 function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonly string[]): boolean {
-  // A node that was wiped answers for its old directory, too.
+  // Remove duplicates, because a wiped node also responds to the status request for its former directory.
   const statuses = [...new Map(answers.map((status) => [status.dirId, status])).values()]
   if (statuses.some(({ changes }) => changes.length > 0)) return false
   const groups = assessGroups(statuses).filter(({ group }) => group !== META_GROUP)

@@ -1,5 +1,5 @@
-// A small cluster takes many times what it may keep. No write may be refused, no replica may hold more than a quarter above its
-// limit, and reads should hit nearly as often as in a least-recently-used cache in one process.
+// Writes many times more data than a small cluster's size limit. No write may be refused, no replica may exceed its limit by more than 25%,
+// and the hit rate must be close to that of an in-process LRU cache.
 import { defaultShards } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Violation } from '../check/violation.ts'
@@ -21,15 +21,17 @@ import { LocalCaches } from './local-caches.ts'
 const POLL_MS = 100
 const PROGRESS_MS = 10_000
 const MIB = 1_048_576
-/** Bytes that an entry counts besides key and value: a constant (docs/internals/time.md, "Eviction"), and the value's tag. */
+/** The bytes charged per entry in addition to key and value: a constant (docs/internals/time.md, "Eviction") plus the value's tag. */
 const ENTRY_OVERHEAD_BYTES = 64 + 1
-/** A replica may hold this multiple of its limit while evictions are under way. */
+/** A replica may grow to this multiple of its limit while evictions are in flight. */
 const BYTES_ABOVE_LIMIT = 1.25
 const HITS_OF_LRU_MIN = 0.95
 const ERRORS_SHOWN_MAX = 5
-/** Longer than any follower waits before it campaigns. */
+/** Longer than any follower's election timeout. */
 const LEADER_PAUSE_MS = 1_500
-/** All accesses count, but the history has only one in so many: millions of operations would not fit into memory. */
+/**
+ * Only one in this many accesses is recorded in the history, because millions would not fit in memory. The statistics include all accesses.
+ */
 const RECORDED_ONE_IN = 16
 
 const flags = {
@@ -93,13 +95,13 @@ async function start(
   }
 }
 
-/** What the clients do, and how it went: they read keys, and write what they miss and some of what they hit. */
+/** The cache-aside workload and its statistics. Clients read a key, and write it after every miss and after some hits. */
 class CacheAsideLoad {
   readonly #given: RunOptions
   readonly #random: SeededRandom
   readonly #nextKey: () => number
   readonly #local: LocalCaches
-  /** Values to be written. */
+  /** The total number of values to write. */
   readonly #wanted: number
   readonly #startedMs = performance.now()
   #written = 0
@@ -115,7 +117,7 @@ class CacheAsideLoad {
     this.#wanted = Math.floor((given.writeMib * MIB) / given.value)
   }
 
-  /** Enough is written, or time is up. */
+  /** True once enough values have been written or the time limit has passed. */
   get isOver(): boolean {
     return this.#written >= this.#wanted || this.#seconds > this.#given.minutes * 60
   }
@@ -150,7 +152,7 @@ class CacheAsideLoad {
     return `${this.#written} of ${this.#wanted} values written in ${this.#seconds.toFixed(0)} s, ${this.#reads} keys read, ${this.#refused} refused`
   }
 
-  /** Prints the hits, and returns what is wrong. */
+  /** Prints the hit rate, and returns the problems found. */
   judge(): string[] {
     const ratio = this.#hits / this.#reads
     const { lru, fifo } = this.#local.ratios()
@@ -174,7 +176,7 @@ class CacheAsideLoad {
 
 const percent = (part: number): string => `${(100 * part).toFixed(1)} %`
 
-/** Prints what the nodes held, and returns what is wrong. */
+/** Prints the nodes' peak usage, and returns the problems found. */
 function checkUsage({ fillRatio, samples, gapMs, residentMib, diskMib }: PeakUsage): string[] {
   printLine(
     `peak replica size: ${fillRatio.toFixed(3)} of its limit in ${samples} samples, at most ${gapMs.toFixed(0)} ms apart`,
@@ -186,8 +188,8 @@ function checkUsage({ fillRatio, samples, gapMs, residentMib, diskMib }: PeakUsa
 }
 
 /**
- * Pauses the node that leads the most groups, again and again. The groups get other leaders, which do not know which entries were used.
- * Resolves with how often a group had to get another leader.
+ * Repeatedly pauses the node that leads the most groups. This forces the election of new leaders, which do not know which entries were
+ * recently used. Resolves with the number of forced leader changes.
  */
 async function moveLeaders(
   cluster: QuorateCluster,

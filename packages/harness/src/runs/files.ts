@@ -1,5 +1,5 @@
-// Exports a cluster and imports the file into an empty one (docs/operations/files.md, "How fast"). The comparison never looks at the file:
-// it computes what each key must hold, and reads the second cluster with a client.
+// Exports a cluster and imports the file into an empty cluster (docs/operations/files.md, "How fast"). The verification never reads the
+// file: it computes each key's expected value, and reads the second cluster with a client.
 import { type Cache, connect, resolveCodec } from '@quorate/client'
 import { statSync } from 'node:fs'
 import path from 'node:path'
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 60_000
 /** The number of keys that the run writes at once. */
 const BATCH_SIZE = 2_000
 const TTL_MS = 86_400_000
-/** An imported entry lives longer by the time that its write takes, and shorter by the tolerated clock skew at most. */
+/** An imported entry may expire late by the duration of its write, and early by at most the tolerated clock skew. */
 const [LATE_MS_MAX, EARLY_MS_MAX] = [20_000, 500]
 const SHOWN_MAX = 10
 
@@ -88,7 +88,7 @@ const padded = (at: number): string => `Grüße "${at}",\r\n`.padEnd(100, '.')
 const bytesOf = (at: number): Uint8Array =>
   Uint8Array.from({ length: 64 }, (_, place) => (at >>> (place % 17)) + place)
 
-/** What the keys hold, in turn, as a client with the codec `raw` sees it. */
+/** The value generators that the keys use in rotation. They return values as a client with the `raw` codec sees them. */
 const forCsv: readonly ((at: number) => number | Uint8Array)[] = [
   (at) => at,
   (at) => msgpack.encode(padded(at)),
@@ -117,7 +117,7 @@ const keyOf = (at: number, { csv }: RunOptions): Buffer =>
 const numberOf = (key: Uint8Array): number =>
   Number.parseInt(Buffer.from(key.subarray(4)).toString('latin1'), 10)
 
-/** Resolves with the deadline of each key; 0 for none. */
+/** Writes all keys, and resolves with each key's deadline, or 0 if it has no TTL. */
 async function fill(cache: Cache, given: RunOptions): Promise<Float64Array> {
   progress(`writing ${given.keys} keys`)
   const deadlines = new Float64Array(given.keys)

@@ -1,6 +1,6 @@
-// Measures the time from an empty folder to the first answer, as a new user meets Quorate. The package is
-// installed with npm outside of this repository. Then a cluster, and a program with a node in it, are started, each without data.
-// The times in the README must be right within a factor.
+// Measures the time from an empty directory to the first answer, as a new user experiences it. The package is installed with npm outside
+// this repository. Then a dev cluster and a program with an embedded node are started without data, and their times are compared with the
+// README.
 import { connect } from '@quorate/client'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,13 +14,13 @@ import { freePorts } from '../process/free-ports.ts'
 import { printLine, progress } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 
-/** The README misleads if its times are off by more than this factor. Machines differ, and so does their other load. */
+/** The README's times are flagged if they are off by more than this factor. It is generous, because machines and their load vary. */
 const FACTOR = 5
-/** The median of the runs counts. */
+/** Each measurement is repeated this many times, and the median is used. */
 const RUNS = 3
 const TIMEOUT_MS = 60_000
 
-/** Finds the sentence in README.md whose times are compared with the measured ones. */
+/** Matches the sentence in README.md that states the startup times. */
 const README_CLAIM =
   /the first `get` is answered (?<cluster>[\d.]+) s after `quorate dev` begins, and (?<embedded>[\d.]+) s after a program/
 

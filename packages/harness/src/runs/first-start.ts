@@ -1,6 +1,5 @@
-// Two nodes of one name are started at the same moment on one blank directory, each in a process namespace of
-// its own, like two containers on one new volume. One must serve, the other must be refused, and what the first one acknowledges
-// must be there after its restart.
+// Starts two nodes with the same name simultaneously on one empty directory, each in its own PID namespace, like two containers on a new
+// volume. One node must serve and the other must be refused. A write that the surviving node acknowledges must survive its restart.
 import { type Cache, connect } from '@quorate/client'
 import { spawn } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -49,21 +48,21 @@ export const firstStart: NamedRun = checkRun({
 })
 
 interface Round {
-  /** The directory of both nodes. */
+  /** The data directory that both nodes try to use. */
   readonly data: string
   readonly launcher: string
   readonly isNamespaced: boolean
 }
 
-/** Starts a process that spins until this one ends. */
+/** Starts a child that busy-loops until this process exits. */
 function keepCoreBusy(): void {
   const spinner = spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' })
-  // At the lowest priority a spinner takes only time that nothing else wants.
+  // At the lowest priority, the spinner only uses CPU time that would otherwise be idle.
   if (spinner.pid !== undefined) os.setPriority(spinner.pid, os.constants.priority.PRIORITY_LOW)
   killAtExit(spinner)
 }
 
-/** Starts two nodes on one directory; returns what went wrong. */
+/** Starts two nodes on one directory, and returns the problems found. */
 async function startTwo(round: Round): Promise<string[]> {
   const ports = await freePorts(4)
   const portPairs = [ports.slice(0, 2), ports.slice(2)] as const
@@ -86,7 +85,7 @@ async function startTwo(round: Round): Promise<string[]> {
   }
 }
 
-/** Checks that the node that stayed takes a write, ends in order, and has the write when it is started again. */
+/** Checks that the surviving node accepts a write, shuts down cleanly, and still has the write after a restart. */
 async function checkDurability(
   round: Round,
   survivor: NamespacedProcess,
@@ -111,7 +110,7 @@ async function checkDurability(
   return faults
 }
 
-/** Asks one node alone; returns its answer, or the error if the node ends or the client gives up. */
+/** Sends a request to a single node. Returns the result, or an error if the node exits or the request fails. */
 async function queryNode<Result>(
   node: NamespacedProcess,
   [port]: readonly number[],

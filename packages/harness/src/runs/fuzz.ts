@@ -1,4 +1,4 @@
-// Feeds generated and damaged inputs to the parsers that this project wrote (docs/contributing/harness.md, "The fuzzer").
+// Feeds generated and corrupted inputs to this project's own parsers (docs/contributing/harness.md, "The fuzzer").
 import { checkRun } from '../command/check-run.ts'
 import { amount, count, optional, reproduceCommand, text, trialFlags } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
@@ -9,7 +9,7 @@ import { printLine, progress } from '../process/report.ts'
 import { formatTable } from '../process/table.ts'
 
 const TARGETS = new URL('../fuzz/targets.js', import.meta.url).href
-/** Enough to pass the largest limit of one record or line, which is 16 MiB. */
+/** Large enough to exceed the highest size limit for a record or line, which is 16 MiB. */
 const INPUT_BYTES_MAX = 20 * MIB
 
 export const fuzzRun: NamedRun = checkRun({
@@ -22,7 +22,7 @@ export const fuzzRun: NamedRun = checkRun({
     input: optional(count('only the input with this number, which is kept in a file if it fails', 1)),
   },
   check: async ({ time, seed, target: wanted, input }, directory) => {
-    // The targets load the whole product, which no other run should wait for.
+    // Imported lazily, because the targets load all of Quorate, which would slow the start of every other run.
     const { targets } = await import('../fuzz/targets.ts')
     const chosen = targets.filter(({ name }) => wanted === undefined || name === wanted)
     if (chosen.length === 0)

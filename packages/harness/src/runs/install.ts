@@ -1,5 +1,5 @@
-// Tries the ways of installing and using the package `quorate` that need other packages of the
-// registry, or take long. package.system.test.ts tries what users do every day.
+// Tests the ways of installing and using the `quorate` package that are slow or need other packages from the registry. The everyday cases
+// are covered by package.system.test.ts.
 import { messageOf } from '@quorate/runtime'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -10,10 +10,10 @@ import { writeTypeProjects } from '../install/type-projects.ts'
 import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 
-/** The commit that is checked out. */
+/** An npm specifier for the commit that is currently checked out. */
 const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
 const PNPM = 'pnpm@12.21.0'
-/** From 6 on TypeScript does not look up types as Node 10 did, or only if `ignoreDeprecations` says so. */
+/** From version 6 on, TypeScript's node10 module resolution is either removed or requires `ignoreDeprecations`. */
 const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0']
 
 const USE = `
@@ -25,7 +25,7 @@ const USE = `
   await cache.close()
   await node.stop()`
 
-/** Each way gets an empty folder and the packed file. A way that throws has failed. */
+/** Each scenario gets an empty directory and the package tarball, and throws if it fails. */
 const scenarios: Record<string, (folder: string, file: string) => Promise<void>> = {
   'installed from git': async (folder) => {
     await installInto(folder, FROM_GIT)
@@ -77,7 +77,7 @@ const scenarios: Record<string, (folder: string, file: string) => Promise<void>>
     for (const version of COMPILERS) {
       const projects = writeTypeProjects(path.join(folder, version), { types: [], skipDefaultLibCheck: true })
       const known = Number(version) < 6 ? projects : projects.filter((name) => !name.endsWith('node10'))
-      // Checking the types of Node takes longer than all else, so only one project does it.
+      // Only one project includes @types/node, because checking it takes longer than everything else.
       const beside = { types: ['node'], skipDefaultLibCheck: true }
       const last = writeTypeProjects(path.join(folder, `${version}-node`), beside).slice(-1)
       const compiler = path.join(folder, `node_modules/typescript-${version}/bin/tsc`)
@@ -125,7 +125,7 @@ function expectText(text: string, pattern: RegExp): void {
 }
 
 /**
- * Returns the message and the standard output of a failed command: tools explain failures there, and the message has only standard error.
+ * Returns a failed command's error message plus its stdout. The message only includes stderr, but some tools explain failures on stdout.
  */
 function textOf(error: unknown): string {
   const message = messageOf(error)

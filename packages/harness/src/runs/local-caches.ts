@@ -1,10 +1,10 @@
-// Caches in one process, for comparison: they get the same accesses, and count bytes the same way.
+// In-process LRU and FIFO caches that serve as a baseline. They get the same accesses as the cluster, and measure entry sizes the same way.
 import { LRUCache } from 'lru-cache'
 
 export class LocalCaches {
-  /** The bytes of each key; the least recently used key goes first. */
+  /** Maps each key to its size in bytes, and evicts the least recently used key first. */
   readonly #lru: LRUCache<string, number>
-  /** The same library, but never told of a read, so that the oldest key goes first. */
+  /** An LRU cache whose recency is never updated by reads, so it evicts the oldest key first. */
   readonly #fifo: LRUCache<string, number>
   #accesses = 0
   #lruHits = 0
@@ -25,7 +25,7 @@ export class LocalCaches {
     else this.#fifo.set(key, bytes)
   }
 
-  /** Returns the share of all accesses that hit, for each cache. */
+  /** Returns the hit ratio of each cache. */
   ratios(): { readonly lru: number; readonly fifo: number } {
     return { lru: this.#lruHits / this.#accesses, fifo: this.#fifoHits / this.#accesses }
   }

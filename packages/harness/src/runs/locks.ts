@@ -1,4 +1,5 @@
-// Measures locks on real processes: how fast a lock goes round among those who wait, and what waiting costs the log (docs/guide/locks.md).
+// Benchmarks locks on real processes: how fast a lock passes between waiters, and how many log entries waiting causes
+// (docs/guide/locks.md).
 import { type Cache, connect } from '@quorate/client'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -80,7 +81,7 @@ async function measure(cluster: QuorateCluster, size: number, sizes: RunOptions)
   }
 }
 
-/** Returns how many entries all groups have committed. */
+/** Returns the total number of committed log entries across all groups. */
 async function entriesOf(cluster: QuorateCluster): Promise<number> {
   const statuses = await cluster.waitFor(
     'every node answers',
@@ -93,10 +94,10 @@ async function entriesOf(cluster: QuorateCluster): Promise<number> {
   return [...committed.values()].reduce((sum, index) => sum + index, 0)
 }
 
-/** Callers that give the lock back as soon as they have it, and then wait again. */
+/** Callers that repeatedly acquire the lock and release it immediately. */
 class LockContenders {
   holds = 0
-  /** Grants whose token did not grow, or that overtook an earlier call of the same client. */
+  /** The number of grants whose token did not increase, or that overtook an earlier call from the same client. */
   wrong = 0
   readonly #name: string
   readonly #leaving = new AbortController()
@@ -109,14 +110,14 @@ class LockContenders {
     setMaxListeners(0, this.#leaving.signal)
   }
 
-  /** Resolves when the leader has got the calls. */
+  /** Starts the callers, and resolves once the leader has received their lock requests. */
   async join(cache: Cache, callers: number): Promise<void> {
     const turns = { requested: 0, granted: 0 }
     for (let caller = 0; caller < callers; caller += 1) this.#callers.push(this.#repeat(cache, turns))
     await cache.get(`${this.#name}-behind-the-calls`, { timeout: START_MS })
   }
 
-  /** Rejects if a call has failed. */
+  /** Stops all callers. Rejects if any of their calls failed. */
   async leave(): Promise<void> {
     this.#leaving.abort()
     await Promise.all(this.#callers)

@@ -1,4 +1,4 @@
-// Hurts the link between this process and an echo on a machine in each way, and prints what that did to a connection.
+// Applies each network fault to the link between this process and an echo server, and prints its effect on a connection.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { checkRun } from '../command/check-run.ts'
@@ -9,11 +9,11 @@ import { openLab } from '../lab/open-lab.ts'
 import { waitFor } from '../lab/wait-for.ts'
 import { printLine } from '../process/report.ts'
 
-/** What is sent there and back. */
+/** The number of bytes that are sent and echoed back. */
 const BYTES = 100_000
 const ANSWER_MS_MAX = 5_000
 const CUT_ANSWER_MS_MAX = 300
-/** The longest time until the echo listens, and until a fault has met a packet. */
+/** How long to wait for the echo server to listen, and for a fault to affect a packet. */
 const WAIT_MS_MAX = 30_000
 const ECHO = `require('node:net').createServer((socket) => socket.on('error', () => {}).pipe(socket))`
 
@@ -62,7 +62,7 @@ async function injectFaults({ machines, network }: RealLab): Promise<void> {
     const deadlineMs = performance.now() + WAIT_MS_MAX
     let seen = await exchange(host, Number(port), timeoutMs)
     let met = await impaired.evidence()
-    // Chance may have spared the few packets of one exchange.
+    // Retry, because a random fault may happen to miss the few packets of one exchange.
     while (met === null && Object.keys(impairment).length > 0) {
       if (performance.now() > deadlineMs)
         throw new Error(`${name} affected no packets within ${WAIT_MS_MAX} ms`)
@@ -74,7 +74,7 @@ async function injectFaults({ machines, network }: RealLab): Promise<void> {
   }
 }
 
-/** Resolves with how long the bytes took there and back, or with why they did not come. */
+/** Resolves with the round-trip time of the data, or with the reason why the exchange failed. */
 async function exchange(host: string, port: number, timeoutMs: number): Promise<string> {
   const fromMs = performance.now()
   const socket = connect(port, host).setTimeout(timeoutMs, () => socket.destroy(new Error('no answer')))

@@ -1,5 +1,5 @@
-// One of the two processes of open-race.ts. Carries out lines from standard input, with one answer for each. Ends when its parent
-// does, as the input then ends.
+// One of the two child processes of open-race.ts. It executes commands from stdin, and prints one line for each. It exits with its parent,
+// because stdin then closes.
 import { createRealRuntime } from '@quorate/runtime'
 import { openLevelStateStore, openStorage, type Storage } from '@quorate/storage'
 import { createInterface } from 'node:readline'
@@ -33,7 +33,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     printLine('closed')
   }
 }
-// An open directory would keep this process alive.
+// Exit explicitly, because open storage would keep this process alive.
 process.exit(0)
 
 function open(directory: string, onSynced: () => void): Promise<Storage> {

@@ -1,7 +1,6 @@
-// Two processes open one blank data directory at the same moment, again and again, each in a process namespace
-// of its own. This is much faster than with whole nodes (first-start.ts), and the two opens are closer together. One process
-// must get the directory, the other must be refused and change nothing. What the first has synced must be there when the other
-// opens the directory after it.
+// Two processes, each in its own PID namespace, repeatedly open the same empty data directory at the same moment. This is much faster than
+// starting full nodes (first-start.ts), and makes the race tighter. One process must win, and the other must be refused without changing
+// anything. Data that the winner has synced must be present when the loser opens the directory afterwards.
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
@@ -15,7 +14,7 @@ import { printLine, progress } from '../process/report.ts'
 import { removeWorkDirectory } from '../process/work-directory.ts'
 
 const ANSWER_WITHIN_MS = 60_000
-/** The moment is so far ahead that both processes have read the command by then, and wait for it without a timer. */
+/** The open is scheduled this far ahead, so that both processes have time to read the command and can busy-wait for the same instant. */
 const AHEAD_MS = 20
 const OPENER = fileURLToPath(new URL('open-race-opener.js', import.meta.url))
 
@@ -42,7 +41,7 @@ export const openRace: NamedRun = checkRun({
   },
 })
 
-/** Lets both open one directory; returns what went wrong. */
+/** Makes both processes open the same directory, and returns the problems found. */
 async function race(data: string, openers: readonly Opener[]): Promise<string[]> {
   const moment = Date.now() + AHEAD_MS
   const answers = await Promise.all(openers.map((opener) => opener.request(`open ${moment} ${data}`)))
@@ -70,7 +69,9 @@ async function race(data: string, openers: readonly Opener[]): Promise<string[]>
   return faults
 }
 
-/** Returns every file with its inode and a hash of its content. Leaves out the log, to which the holder may be writing. */
+/**
+ * Lists every file with its inode and content hash. The log is excluded, because the process that owns the directory may be writing to it.
+ */
 function contentOf(directory: string): string[] {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
   return names

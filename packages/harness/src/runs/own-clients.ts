@@ -1,5 +1,5 @@
-// Measures the clients that share a thread with their node: an embedded `lease` read without a near cache, and a `GET` through the Redis
-// port. Each build runs a single node. The builds take turns, so that other load on the machine hits them alike.
+// Benchmarks the clients that run on their node's thread: an embedded `lease` read without a near cache, and a `GET` through the Redis
+// port. Each build runs a single node. The builds alternate, so that other load on the machine affects them equally.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -16,13 +16,13 @@ import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 
 const ROUND_MS = 500
-/** The first reads do not count: until V8 has optimised their code, they take several times as long. */
+/** The number of warm-up reads. Reads are several times slower until V8 has optimised their code. */
 const WARM_READS = 20_000
 /** Keeps the run under a minute on a slow machine. */
 const WARM_ROUNDS_MAX = 14
 const VALUE = 'v'.repeat(100)
 
-/** For each line of its input, reads for one round and prints the mean microseconds of a read. */
+/** The child's source code. For each line on stdin, it runs one round of reads and prints their mean latency in µs. */
 const PROGRAM = `import { createInterface } from 'node:readline'
 const [dist, dataDirectory] = process.argv.slice(1)
 const { connect } = await import(dist + '/index.js')
@@ -44,7 +44,7 @@ await node.stop()
 
 /** One build under measurement. */
 interface Reader {
-  /** Reads one key again and again, and resolves with the mean microseconds of a read. */
+  /** Reads one key repeatedly for one round, and resolves with the mean latency in µs. */
   round(): Promise<number>
   close(): Promise<void>
 }
@@ -74,7 +74,7 @@ export const inProcessClients: NamedRun = checkRun({
   },
 })
 
-/** Returns the microseconds of each build's rounds. */
+/** Returns, for each build, the mean read latency of each round in µs. */
 async function runInterleaved(
   open: Open,
   builds: readonly string[],
@@ -145,7 +145,7 @@ async function redisPort(dist: string, data: string): Promise<Reader> {
   const child = spawn(process.execPath, [path.join(dist, 'quorate.cjs'), 'serve', ...flags], {
     stdio: ['ignore', 'ignore', 'inherit'],
   })
-  // Connections are refused until the node listens. After 30 s of that, the first command fails.
+  // Connections are refused until the node is listening, so retry for up to 30 s before the first command fails.
   const redis = new Redis({ port, host: '127.0.0.1', retryStrategy: () => 100, maxRetriesPerRequest: 300 })
   redis.on('error', () => undefined)
   let stored: Promise<unknown> | undefined

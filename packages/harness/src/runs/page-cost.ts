@@ -1,5 +1,5 @@
-// Measures what the page costs. Its viewers pay bytes and time until it shows the cluster; the nodes pay CPU for each
-// operation, with no viewer, one and twenty; scrapers and probes must get their answers while twenty browsers look.
+// Measures the cost of the web page: its download size and load time, and the nodes' CPU per operation with 0, 1 and 20 viewers. It also
+// checks that metrics scrapes and health probes are still answered while 20 browsers have the page open.
 import { connect, type Cache } from '@quorate/client'
 import type { ClusterOverview } from '@quorate/page'
 import { setMaxListeners } from 'node:events'
@@ -16,19 +16,19 @@ import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 
 const VIEWERS = 20
-/** A person takes so long to type the address. Meanwhile the browser finishes opening its window, which is no cost of the page. */
+/** A pause as long as typing the URL would take. It lets the browser finish opening its window, which should not be charged to the page. */
 const TYPING_MS = 1500
 /**
- * The load begins so many writes, and as many reads, at each beat: 2,000 operations a second. A load as fast as possible would change the
- * size of its batches from run to run, and with that the cost of an operation by half.
+ * Each tick starts this many writes and as many reads, which gives 2,000 operations per second. The rate is fixed because, at full speed,
+ * batch sizes would vary between runs and change the cost per operation by up to half.
  */
 const KEYS_PER_TICK = 20
 const TICK_MS = 20
 const WARM_RUNS = 4
 const KEYS = 10_000
-/** As `main-page.ts` of the page has it. */
+/** The interval at which the web page polls for events, as in its `main-page.ts`. */
 const EVENTS_MS = 5000
-/** The default of a probe of Kubernetes. */
+/** The default timeout of a Kubernetes probe. */
 const PROBE_TIMEOUT_MS = 1000
 const nodeUrl = nodeUrlAt(0)
 
@@ -60,14 +60,16 @@ function spreadOf(stats: readonly number[], digits: number): string {
   return `${median} (${lowest} to ${highest})`
 }
 
-/** Runs in the page, and notes when the browser has painted the verdict. The Element Timing API tells that for an element with its attribute. */
+/**
+ * Runs in the page and records when the health verdict is painted. The Element Timing API reports that for elements with `elementtiming`.
+ */
 const recordFirstPaint = `
 new MutationObserver(() => document.querySelector('#well')?.setAttribute('elementtiming', 'verdict'))
   .observe(document, { childList: true, subtree: true })
 new PerformanceObserver((list) => (window.firstSight ??= list.getEntries()[0].startTime)).observe({ type: 'element' })`
 const bytesLoaded = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)`
 
-/** Each run is a browser window that has nothing in its caches. The first one also finds a server that has no connection to the nodes. */
+/** Each run uses a new browser window with empty caches. In the first run, the server also has yet to connect to the nodes. */
 async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWanted: number): Promise<void> {
   for (const [name, url] of Object.entries({ 'quorate dev': pageUrl, 'a node': nodeUrl })) {
     const times: number[] = []
@@ -88,7 +90,7 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWante
   }
 }
 
-/** The viewers look at the page of a node, so that the nodes bear all of the cost. */
+/** The viewers use a node's own page, so that the nodes bear the full cost. */
 async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: number): Promise<void> {
   const cache = await connect(url)
   const pids = (await cache.status()).map(({ status }) => Number(status?.['pid']))
@@ -100,7 +102,7 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
     const [operations] = await Promise.all([load(cache, end), ...viewerLoops])
     return (cpuMsOf(pids) - before) / operations
   }
-  // In the first runs the leaders gather, and Node compiles the code of the nodes.
+  // Warm up, so that leader placement settles and the nodes' code is JIT-compiled.
   for (let run = 0; run < WARM_RUNS; run += 1) await cpuMsPerOperation(VIEWERS)
   const viewerCounts = [0, 1, VIEWERS]
   const runs: Map<number, number>[] = []
@@ -129,7 +131,10 @@ async function load(cache: Cache, end: AbortSignal): Promise<number> {
   return ticks * KEYS_PER_TICK * 2
 }
 
-/** Asks what the page asks, from `phase` seconds on. Browsers would take the cores from the nodes, and change what an operation costs. */
+/**
+ * Simulates a viewer by sending the page's requests, starting after `phase` seconds. Real browsers would compete with the nodes for CPU and
+ * distort the measurement.
+ */
 async function view(url: string, phase: number, end: AbortSignal): Promise<void> {
   const pause = (ms: number) => sleep(ms, undefined, { signal: end }).catch(() => undefined)
   let eventsFetchedAt = 0
@@ -145,7 +150,7 @@ async function view(url: string, phase: number, end: AbortSignal): Promise<void>
   }
 }
 
-/** Asks over a new connection, as a probe does. Rejects unless the answer is 200. */
+/** Sends a GET over a new connection, as a health probe does. Rejects unless the status is 200. */
 function httpGet(url: string, signal?: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
     get(url, { agent: false, ...(signal === undefined ? {} : { signal }) }, (response) => {
@@ -159,7 +164,10 @@ function httpGet(url: string, signal?: AbortSignal): Promise<string> {
   })
 }
 
-/** Twenty browser windows open the page of a node at once, and all count hot keys, which holds connections. Returns whether every probe was answered. */
+/**
+ * Opens a node's page in 20 browser windows and starts a hot key count in each, which keeps connections busy. Returns whether all health
+ * probes were answered meanwhile.
+ */
 async function probeBesideViewers(browser: DevTools): Promise<boolean> {
   const end = new AbortController()
   const times: number[] = []

@@ -1,5 +1,5 @@
-// Takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
-// well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up. Then it runs `page-checks.ts`.
+// Takes screenshots of the `quorate dev` page in Chromium, and checks its text for real nodes that are healthy, killed and restarted from
+// the page, or drained. A full disk and a 300-node cluster are mocked. Finally it runs `page-checks.ts`.
 import type { NodeOverview, ClusterOverview } from '@quorate/page'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
@@ -14,9 +14,9 @@ import { checkCrossOriginBlocked, checkHtmlEscaping, checkTokenRequired } from '
 import { printLine } from '../process/report.ts'
 import { runQuorate } from '../store/quorate-serve.ts'
 
-/** Long enough for curves that one can see. */
+/** Long enough for the charts to show visible curves. */
 const CURVE_MS = 12_000
-/** What docs/operations/page.png shows of the page. */
+/** The region of the page that is shown in docs/operations/page.png. */
 const guide = { width: 800, height: 960, scale: 0.75 }
 const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
 
@@ -33,7 +33,7 @@ export const pageScreenshots: NamedRun = checkRun({
     await screenshotRealNodes(browser, dev.pageUrl, out)
     await screenshotMockStates(browser, dev.pageUrl, out)
     await checkHtmlEscaping(browser, dev)
-    // The checks below are refused, of which the browser complains rightly.
+    // Collect the browser errors now, because the checks below make forbidden requests and so cause expected errors.
     const complaints = [...browser.errors]
     await checkCrossOriginBlocked(browser, dev)
     await dev.stop()
@@ -82,7 +82,7 @@ async function screenshotRealNodes(browser: DevTools, url: string, out: string):
   await page.close()
 }
 
-/** Shows what cannot be had on one machine: the page is the real one, and gets other answers. */
+/** Captures states that are hard to produce on one machine, by feeding mocked responses to the real page. */
 async function screenshotMockStates(browser: DevTools, url: string, out: string): Promise<void> {
   const real = await fetchOverview(url)
   const [first] = real.nodes
@@ -122,7 +122,7 @@ async function screenshotMockStates(browser: DevTools, url: string, out: string)
 const manyNodes = (like: NodeOverview, turn: number): NodeOverview[] =>
   Array.from({ length: 300 }, (_, index) => ({
     ...like,
-    // Names are text, whatever they look like.
+    // A name that contains HTML must be rendered as plain text.
     name: index === 4 ? '<i>n5</i>' : `n${index + 1}`,
     state: index === 4 ? 'recovering' : 'serving',
     readsPerSecond: 1000 + ((index * 37) % 400) + 100 * Math.sin(turn / 3 + index),

@@ -1,4 +1,4 @@
-// Trials of this build under one nemesis, whose length is given in faults or rounds.
+// Preset trials that run this build under one nemesis. Their length is given as a number of faults or rounds.
 import { count, type Flag, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { presetRun } from '../command/trial-run.ts'
@@ -7,13 +7,13 @@ import { quorateUnsynced } from '../store/quorate-controls.ts'
 const rounds = (seconds: number, fallback: number): Flag<number> =>
   count(`rounds of ${seconds} s each`, fallback)
 
-/** A kill, the time that the node is down, and the calm after it. */
+/** The time for one kill, the node's downtime, and the fault-free period after it. */
 const KILL_SECONDS = 4
-/** Two pauses of up to 8 s, or two wrong clocks, and the calm between them. */
+/** The time for two pauses of up to 8 s or two clock faults, with a fault-free period between them. */
 const PAIR_SECONDS = 16
-/** Until the log has turned over, and the node has caught up. */
+/** The time for the log to be compacted and for the node to catch up. */
 const SNAPSHOT_SECONDS = 10
-/** A power loss, the start after it, and the calm before the next one. */
+/** The time for one power loss, the restart, and the fault-free period before the next power loss. */
 const POWER_LOSS_SECONDS = 6
 
 export const presets: readonly NamedRun[] = [

@@ -1,5 +1,4 @@
-// Beside the steps of a script, kills a node again and again, and starts it again at once: a random one, or one that has a part in what
-// goes on.
+// Periodically kills and immediately restarts a node while a script runs. The victim is either random or has a role in the current step.
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
@@ -8,12 +7,12 @@ import type { ScriptSteps } from '../trial/script.ts'
 
 export interface Victim {
   readonly node: string
-  /** Its part in what goes on, as the count of kills names it. */
+  /** The node's role in the current step, used as a label in the kill counts. */
   readonly role: string
 }
 
 export interface VictimSelector {
-  /** Resolves with the node that is to die next; null if any will do. */
+  /** Resolves with the next node to kill, or with null to kill a random node. */
   next(): Promise<Victim | null>
 }
 
@@ -21,16 +20,16 @@ export class RandomKills {
   readonly #machines: readonly Machine[]
   readonly #steps: ScriptSteps
   readonly #random: Random
-  /** How many nodes were killed, by their part. */
+  /** The number of kills, by the victim's role. */
   readonly #killed = new Map<string, number>()
   /** Machines that the script itself is killing. */
   readonly #spared = new Set<Machine>()
   readonly #ended: Promise<void>
-  /** The last kill, until its node is started again. */
+  /** Resolves once the most recently killed node has been restarted. */
   #restarted: Promise<void> = Promise.resolve()
   #isStopped = false
 
-  /** Begins at once. `everyMs` 0: kills nobody. */
+  /** Starts the kill loop immediately, unless `everyMs` is 0. */
   constructor(
     machines: readonly Machine[],
     steps: ScriptSteps,
@@ -44,7 +43,7 @@ export class RandomKills {
     this.#ended = everyMs > 0 ? this.#run(everyMs, victims) : Promise.resolve()
   }
 
-  /** Kills a node for the script. It stays down until the script starts it. */
+  /** Kills a node on behalf of the script. The node stays down until the script restarts it. */
   async killNow(machine: Machine): Promise<void> {
     this.#spared.add(machine)
     await this.#restarted
@@ -52,7 +51,7 @@ export class RandomKills {
     this.#spared.delete(machine)
   }
 
-  /** Ends the kills, and prints how many there were. */
+  /** Stops the kill loop, and prints the number of kills. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#ended

@@ -1,4 +1,4 @@
-// Sends the commands of packages/redis/suite/answers.txt to redis-server and writes down what it answers.
+// Sends the commands in packages/redis/suite/answers.txt to redis-server, and records its replies.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'

@@ -1,4 +1,4 @@
-// Runs packages that need Redis's pub/sub against three nodes. The programs are in packages/redis/suite/packages.
+// Runs npm packages that depend on Redis pub/sub against three nodes. The test programs are in packages/redis/suite/packages.
 import { cpSync } from 'node:fs'
 import path from 'node:path'
 import { messageOf } from '@quorate/runtime'

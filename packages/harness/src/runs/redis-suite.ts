@@ -1,4 +1,4 @@
-// Runs the tests that Redis has for its own server against a node, but for those that packages/redis/suite/skip.txt names.
+// Runs Redis's own test suite against a node, except for the tests listed in packages/redis/suite/skip.txt.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -24,10 +24,10 @@ const FILES = [
   'multi',
   'pubsub',
 ]
-/** What needs a switch of Redis's own, a replica, or its files. */
+/** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
 const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
 const SERVED_TIMEOUT_MS = 30_000
-/** A test that hangs keeps the others from being counted. */
+/** Each file has a timeout, because a hanging test would otherwise block the results of all the others. */
 const FILE_TIMEOUT_MS = 120_000
 const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))
 
@@ -55,7 +55,7 @@ export const redisSuite: NamedRun = checkRun({
     await cluster.start(SERVED_TIMEOUT_MS)
     const all: Counts = { passed: 0, failed: [] }
     for (const file of FILES) {
-      // One file after the other: the tests of two files would meet in one database.
+      // Run the files sequentially, because their tests use the same database and would interfere.
       const { passed, failed } = await runFile(source, `unit/${file}`, port)
       printLine(`${file}: ${passed} passed, ${failed.length} failed`)
       all.passed += passed
@@ -79,7 +79,7 @@ async function runFile(source: string, file: string, port: number): Promise<Coun
   const output = stripVTControlCharacters(colored)
   const passed = output.match(/^\[ok\]:/gm)?.length ?? 0
   const failed = [...output.matchAll(/^\[(?:err|exception)\]: (.*)/gm)].map(([, what = '']) => what)
-  // A file that did not come to its end has proved nothing.
+  // Report a file that crashed or passed no tests as a failure, because it has proved nothing.
   if ((code !== 0 || passed === 0) && failed.length === 0)
     failed.push(`${file} exited with ${code ?? 'a signal'}`)
   return { passed, failed }

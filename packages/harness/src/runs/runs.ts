@@ -1,4 +1,4 @@
-// The runs that have a name: `quorate-harness run NAME`.
+// The list of named runs, which are started by `quorate-harness run NAME`.
 import type { NamedRun } from '../command/named-run.ts'
 import { backup } from './backup.ts'
 import { browser } from './browser.ts'
@@ -30,10 +30,10 @@ import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
-/** Trials whose steps a script gives. */
+/** Trials whose steps are defined by a script. */
 const scripted = [elastic, shardChanges, upgrade, eviction, backup]
 
-/** Runs that are no trial. */
+/** Standalone checks and benchmarks, which are not trials. */
 const checks = [
   firstStart,
   openRace,

@@ -1,4 +1,4 @@
-// Shards come and go under load, and slots move between them. No operation may fail, and no acknowledged write be lost.
+// Adds and removes shards under load, which moves slots between them. No operation may fail, and no acknowledged write may be lost.
 import { type Cache, connect } from '@quorate/client'
 import { META_GROUP, type ShardChange } from '@quorate/protocol'
 import { readFileSync } from 'node:fs'
@@ -49,7 +49,7 @@ export const shardChanges: NamedRun = scriptedRun({
   }),
 })
 
-/** Ids go on where the cluster was founded. */
+/** New shards get consecutive ids, starting after `initialShards`. */
 const plan = (initialShards: number): readonly (readonly [string, readonly ShardChange[]])[] => [
   ['add four shards', [{ do: 'add', count: 4 }]],
   [
@@ -63,7 +63,7 @@ const plan = (initialShards: number): readonly (readonly [string, readonly Shard
   ['merge two shards', [{ do: 'merge', shard: 3, into: 4 }]],
 ]
 
-/** Reads from the nodes' logs how long slots stood still while they moved. */
+/** Returns the longest time for which a move paused its slots, according to the nodes' logs. */
 function longestPauseMs({ machines }: QuorateCluster): number {
   const logs = machines.map(({ logFile }) => readFileSync(logFile, 'utf8')).join('\n')
   return Math.max(0, ...[...logs.matchAll(/"slots_moved".*"pauseMs":(\d+)/g)].map(([, ms]) => Number(ms)))
@@ -71,7 +71,7 @@ function longestPauseMs({ machines }: QuorateCluster): number {
 
 const ROLES = ['source', 'target', 'meta'] as const
 
-/** The nodes that take part while slots move, each in its turn: those that lead the source, the target and the meta group. */
+/** Selects the nodes involved in a slot move in rotation: the leaders of the source shard, the target shard and the meta group. */
 class SlotMoveVictims implements VictimSelector {
   readonly #cluster: QuorateCluster
   readonly #admin: Cache
@@ -82,7 +82,7 @@ class SlotMoveVictims implements VictimSelector {
     this.#admin = admin
   }
 
-  /** Resolves with null while no slot moves or nobody leads the group. */
+  /** Resolves with null if no slot is moving or the group has no leader. */
   async next(): Promise<Victim | null> {
     const view = await this.#admin.admin.view({ timeout: VIEW_TIMEOUT_MS }).catch(nullOnQuorateError)
     const [move] = view?.slots?.underWay ?? []

@@ -1,4 +1,5 @@
-// A control: shows that the checkers see an old value from a near cache and two holders of a lock, and where the product's promise about clocks ends.
+// A negative control. It shows that the checkers detect a stale near cache read and two holders of one lock, and at which clock slowdown
+// Quorate's guarantees end.
 import { describeOperation, type Violation } from '../check/violation.ts'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
@@ -15,7 +16,7 @@ export const slowClock: NamedRun = checkRun({
     'simulated negative control: near caches and locks must fail when clocks run over four times too slow',
   flags: {},
   check: async () => {
-    // The simulator brings the whole node with it, which every other run would have to load, too.
+    // Imported lazily, because the simulator pulls in the whole node, which every other run would otherwise have to load too.
     const { readWithSlowClock } = await import('../simulation/near-cache-scenario.ts')
     const { holdWithSlowClock } = await import('../simulation/lock-scenario.ts')
     const scenes = { reader: readWithSlowClock, holder: holdWithSlowClock }

@@ -1,6 +1,6 @@
-// A cluster of the last release is upgraded to today's version, node by node, and back, while clients of today and of all releases
-// write the same keys. Their operations are judged as one history: none may fail, be lost, doubled or unknown. Where all nodes are
-// upgraded in the end, the slots of these keys move to another shard.
+// Upgrades a cluster node by node from the last release to the current build, and back, while clients of all versions write the same keys.
+// Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
+// upgraded, the slots of these keys are then moved to another shard.
 import { connect } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
@@ -31,7 +31,7 @@ import { mixedShape } from '../workload/plan.ts'
 import { applyShardChange } from './apply-shard-change.ts'
 
 const POLL_MS = 100
-/** Operations that the clients of each version end before every step, and after the last one. */
+/** The number of operations that each version's clients must complete before every step, and after the last step. */
 const OPERATIONS_BETWEEN = 100
 
 const currentBuild = releaseIn(thisCheckout, 'today')
@@ -45,7 +45,7 @@ export const upgrade: NamedRun = scriptedRun({
       lastRelease,
     ),
     checkout: optional(text('a checkout in which that version is already built')),
-    // One of them goes back and forth while the cluster has both versions.
+    // By default, n2 switches back and forth while the cluster has mixed versions.
     steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
     shards: count('number of shards', 4),
     clients: count('total number of clients across all versions', 16),
@@ -73,9 +73,9 @@ export const upgrade: NamedRun = scriptedRun({
 interface Plan {
   /** The versions of the clients. */
   readonly builds: readonly ReleasedBuild[]
-  /** The version of the nodes at the beginning. */
+  /** The version that the nodes run initially. */
   readonly released: ReleasedBuild
-  /** The nodes that change to the other version. */
+  /** The nodes to switch to the other version, in order. */
   readonly order: readonly string[]
 }
 
@@ -85,7 +85,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
     history.push(operation)
     context.record(operation)
   }
-  // The keyed workload has no clients of its own here: it reads the keys at the end, and judges what the clients of all builds saw.
+  // The keyed workload runs no clients of its own. It only does the final reads, and checks the combined history of all builds' clients.
   const keyed = await startKeyed(
     context,
     'upgrade',
@@ -106,14 +106,14 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
     },
     stop: async () => void (await Promise.all(loads.map((load) => load.stop()))),
     judge: () => keyed.judge(),
-    // The first release knows no moves, and its clients are called `c1`, `c2` and so on. An operation that was under way may be asked
-    // again under another name where the slot has gone, and its client cannot tell then what became of the first request.
+    // Clients of 0.1.0 (named `c1`, `c2` and so on) do not know about slot moves. They may resend an in-flight operation to the slot's new
+    // shard under a new id, and then cannot determine the outcome of the first attempt.
     allowsFailure: ({ process: client, type, callMs }) =>
       type === 'info' && /^c\d/.test(client) && callMs > movesFromMs - limits.operationTimeoutMsDefault,
   }
 }
 
-/** Resolves with the number of nodes that have today's version in the end. */
+/** Resolves with the number of nodes that end up running the current build. */
 async function changeVersions(
   cluster: QuorateCluster,
   steps: ScriptSteps,
@@ -136,7 +136,7 @@ async function changeVersions(
   return upgraded.size
 }
 
-/** Lets one shard have the slots of all keys that the clients write. */
+/** Moves the slots of all the clients' keys to a single shard. */
 async function moveSlotsToOneShard(
   { endpoints }: QuorateCluster,
   steps: ScriptSteps,
@@ -150,7 +150,7 @@ async function moveSlotsToOneShard(
   await admin.close()
 }
 
-/** Waits until the clients of each version have ended OPERATIONS_BETWEEN more operations. */
+/** Waits until each version's clients have completed `OPERATIONS_BETWEEN` more operations. */
 async function waitForWork(loads: readonly ReleasedLoad[]): Promise<void> {
   const untilMs = performance.now() + SERVED_TIMEOUT_MS
   const goals = loads.map((load) => ({ load, goal: load.completed() + OPERATIONS_BETWEEN }))
@@ -160,7 +160,7 @@ async function waitForWork(loads: readonly ReleasedLoad[]): Promise<void> {
   }
 }
 
-/** Stops a node in order and starts it as the other version. Waits until the version that it leaves calls the cluster healthy. */
+/** Stops a node gracefully and restarts it as version `to`. Waits until `quorate health` of version `from` reports a healthy cluster. */
 async function replace(
   cluster: QuorateCluster,
   node: Machine,
@@ -171,7 +171,7 @@ async function replace(
   cluster.install(node, { launcher: to.launcher })
   node.start()
   const startedMs = performance.now()
-  // Costs less than the command, which is a process of its own each time.
+  // Poll in-process first, which is cheaper than spawning `quorate health` for each attempt.
   await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
   let healthError = await healthErrorOf(from, cluster.endpoints)
   while (healthError !== null) {
@@ -184,7 +184,7 @@ async function replace(
   }
 }
 
-/** Returns what `quorate health` of this build says against the cluster; null if nothing. */
+/** Runs the given build's `quorate health`, and returns its output if it fails, or null if the cluster is healthy. */
 function healthErrorOf({ launcher }: ReleasedBuild, endpoints: readonly string[]): Promise<string | null> {
   const args = [launcher, 'health', '--endpoints', endpoints.join(',')]
   return new Promise((resolve) => {

@@ -1,22 +1,22 @@
-// Watches how much the replicas of a bounded cluster hold, and how much memory and disk their processes take.
+// Monitors the size of the replicas in a size-limited cluster, and the memory and disk usage of the nodes.
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 
 const POLL_MS = 100
-/** Measuring a directory reads the size of every file, so it is not done at every look. */
+/** Disk usage is sampled less often, because measuring a directory means reading the size of every file. */
 const SAMPLES_PER_DISK_SCAN = 50
 const MIB = 1_048_576
 const BLOCK_BYTES = 512
 
 export interface PeakUsage {
-  /** The highest share of its limit that any replica held at a look. */
+  /** The highest sampled size of any replica, as a fraction of its limit. */
   readonly fillRatio: number
   readonly samples: number
-  /** The longest time between two looks. */
+  /** The longest time between two samples. */
   readonly gapMs: number
-  /** The most that any node took. */
+  /** The peak memory and disk usage of any node. */
   readonly residentMib: number
   readonly diskMib: number
 }
@@ -72,7 +72,7 @@ function residentMib(pid: number): number {
   }
 }
 
-/** Returns the space that the files take; some may be deleted meanwhile. */
+/** Returns the disk usage of the directory. Files that are deleted during the scan are ignored. */
 function diskMib(directory: string): number {
   let bytes = 0
   for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }))

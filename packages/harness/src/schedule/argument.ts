@@ -1,13 +1,13 @@
-// The types of the arguments of faults, and how each is written in a schedule.
+// The types of fault arguments, and their text formats in a schedule.
 import type { Operation } from '@quorate/protocol'
 
 export interface ArgumentType<Value> {
-  /** Shown to a person who wrote something else. */
+  /** Describes the expected format, for error messages. */
   readonly description: string
-  /** Returns undefined if the text is no such value. */
+  /** Returns undefined if the text is not a valid value of this type. */
   parse(text: string): Value | undefined
   format(value: Value): string
-  /** The value of an argument that is not written. Without one, it has to be. */
+  /** The default for an omitted argument. Without a default, the argument is required. */
   readonly absent?: Value
 }
 
@@ -17,9 +17,9 @@ export type Arguments = Readonly<Record<string, unknown>>
 /** The type of each argument. */
 export type ArgumentTypes<Args> = { readonly [Name in keyof Args]: ArgumentType<Args[Name]> }
 
-/** A name must not contain what separates parts of a list, arguments or lines. */
+/** A name must not contain the characters that separate list items, arguments or lines. */
 const NAME = /^[a-z][a-z0-9-]*$/
-/** A longer list is a slip of the pen, as no run needs one. */
+/** No run needs a longer list, so a longer list is rejected as a mistake. */
 const LIST_MAX = 1_000
 const RATE_DECIMALS = 3
 
@@ -32,7 +32,7 @@ export const integer: ArgumentType<number> = {
   format: String,
 }
 
-/** Milliseconds are whole, so that a printed value is exactly the one that was used. */
+/** Durations are integers, so that a printed schedule reproduces the exact values that were used. */
 export const milliseconds: ArgumentType<number> = {
   ...integer,
   description: 'a non-negative integer (milliseconds)',
@@ -56,7 +56,7 @@ export const rate: ArgumentType<number> = {
   format: String,
 }
 
-/** Rounds a value to what `rate` can write. */
+/** Rounds a value to the precision that `rate` can represent in a schedule. */
 export function asRate(value: number): number {
   return Number(value.toFixed(RATE_DECIMALS))
 }
@@ -88,7 +88,7 @@ export function oneOf<Word extends string>(words: readonly Word[]): ArgumentType
   }
 }
 
-/** What an operator asks for, as it is sent to a node. The node checks what it says. */
+/** An operator's request, in the JSON form that is sent to a node. Validating its contents is left to the node. */
 export const operation: ArgumentType<Operation> = {
   description: 'an operation, as JSON without spaces',
   parse: (text) => {
@@ -102,7 +102,7 @@ export const operation: ArgumentType<Operation> = {
   format: (value) => JSON.stringify(value),
 }
 
-/** A list with commas between its parts, at least one. */
+/** A non-empty, comma-separated list. */
 export function listOf<Value>(part: ArgumentType<Value>): ArgumentType<readonly Value[]> {
   return {
     description: `a comma-separated list in which each item is ${part.description}`,
@@ -125,7 +125,7 @@ export function optional<Value>(type: ArgumentType<Value>, absent: Value): Argum
   return { ...type, absent }
 }
 
-/** Whom most faults hit, and for how long. */
+/** The arguments common to most faults: the target node and the duration. */
 export const nodeArguments: ArgumentTypes<{ node: string; for: number }> = {
   node: processName,
   for: milliseconds,

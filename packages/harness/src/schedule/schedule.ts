@@ -1,13 +1,13 @@
 /**
- * A schedule of faults as text: one fault a line, `time kind name=value ...`, the time in seconds since the load began. Lines
- * that begin with `#` and empty lines are ignored. Every argument of a kind is written once, in any order; a few may be left out.
+ * The text format of a fault schedule. Each line is one fault, `time kind name=value ...`, with the time in seconds since the load started.
+ * Empty lines and lines that start with `#` are ignored. Each argument appears once, in any order, and a few are optional.
  */
 import type { Fault } from '../nemesis/fault.ts'
 import { faultNamed, faults as knownFaults, whyNotSimulated } from '../nemesis/faults.ts'
 import type { Arguments } from './argument.ts'
 
 export interface ScheduledFault {
-  /** Whole milliseconds since the load began. */
+  /** The time since the load started, in whole ms. */
   readonly atMs: number
   /** The name of the fault. */
   readonly kind: string
@@ -25,7 +25,7 @@ export type ScheduleErrorCode =
   | 'MISSING_ARGUMENT'
   | 'OVERLAP'
 
-/** A schedule that cannot be followed. `line` counts from 1. */
+/** Thrown for an invalid schedule. `line` is 1-based. */
 export class ScheduleError extends Error {
   override readonly name = 'ScheduleError'
   readonly code: ScheduleErrorCode
@@ -40,7 +40,7 @@ export class ScheduleError extends Error {
 
 const TIME = /^(\d{1,9})(?:\.(\d{1,3}))?$/
 
-/** Formats faults as `parseSchedule` reads them, one line for each. */
+/** Formats faults in the syntax that `parseSchedule` reads, one per line. */
 export function formatSchedule(faults: readonly ScheduledFault[]): string {
   return faults.map((fault) => `${(fault.atMs / 1000).toFixed(3)} ${formatFault(fault)}\n`).join('')
 }
@@ -54,7 +54,7 @@ export function formatFault({ kind, arguments: given }: Omit<ScheduledFault, 'at
   return [kind, ...tokens].join(' ')
 }
 
-/** Parses a schedule. Throws ScheduleError at the first line that cannot be followed. */
+/** Parses a schedule. Throws a `ScheduleError` for the first invalid line. */
 export function parseSchedule(text: string): ScheduledFault[] {
   const faults: ScheduledFault[] = []
   const ends = new Map<string, number>()
@@ -73,7 +73,7 @@ export function parseSchedule(text: string): ScheduledFault[] {
   return faults
 }
 
-/** Returns how long the fault lasts, ms; 0 if it is over as soon as it has happened. */
+/** Returns the fault's duration in ms, or 0 for an instantaneous fault. */
 export function durationOf({ arguments: given }: ScheduledFault): number {
   return Number(given['for'] ?? 0)
 }

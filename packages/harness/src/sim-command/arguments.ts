@@ -3,13 +3,16 @@ import { parseArgs } from 'node:util'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {
-  /** Run many seeds and sum them up; or, with one seed: print it event by event, print its faults, or shrink them. */
+  /**
+   * `summary` runs many seeds and prints totals. The other modes take one seed, and print its events, print its faults, or shrink its
+   * faults.
+   */
   readonly mode: 'summary' | 'events' | 'print-schedule' | 'shrink'
   readonly seeds: readonly number[]
   readonly common: CommonSeedOptions
-  /** A file with the faults of a single seed; undefined: the seed draws them. */
+  /** A file with the fault schedule for a single seed. If undefined, the faults are generated from the seed. */
   readonly scheduleFile: string | undefined
-  /** Directory for the files that a failing seed leaves. */
+  /** The directory for the output files of failing seeds. */
   readonly out: string
   readonly jobs: number
   readonly twice: boolean
@@ -36,7 +39,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --jobs J          worker processes (default 1)
   --twice           runs each seed in two processes with different time zones, stack and heap sizes; the traces must match`
 
-/** Parses the flags. Throws with a sentence if they make no sense. */
+/** Parses the flags, and throws if they are invalid. */
 export function parseSimArguments(argv: readonly string[]): SimArguments {
   const { values } = parseArgs({
     args: [...argv],

@@ -1,11 +1,11 @@
-// What the simulator prints: the events of one run with a column per node, the result of a run, and the sums of many.
+// Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
 import { describeOperation } from '../check/violation.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'
 import type { SeedResult } from '../simulation/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 
 const COLUMN_WIDTH = 26
-/** `world` and as many nodes as a run can have; clients share one column. */
+/** There is one column for `world` and one for each node that a run can have. All clients share one additional column. */
 const columns = ['world', 'n1', 'n2', 'n3', 'n4', 'n5'] as const
 
 export const eventHeader: string = [
@@ -14,7 +14,7 @@ export const eventHeader: string = [
   'client',
 ].join(' | ')
 
-/** Formats an event in the column of its process. A text wider than its column goes on to the right, so that nothing is cut off. */
+/** Formats an event in the column of its process. Long text overflows to the right instead of being truncated. */
 export function formatEvent({ timeMs, process, text }: TraceLine): string {
   const time = (timeMs / 1000).toFixed(4).padStart(9)
   const column = columns.findIndex((name) => name === process)
@@ -39,7 +39,7 @@ export function describeResult(result: SeedResult): string[] {
   ]
 }
 
-/** Sums up many runs: how much was simulated and checked, and which faults had an effect. */
+/** Summarizes many runs: how much was simulated and checked, and which faults had an effect. */
 export function describeTotals(results: readonly SeedResult[], realSeconds: number): string[] {
   const total = (value: (result: SeedResult) => number): number =>
     results.reduce((sum, result) => sum + value(result), 0)
@@ -67,7 +67,7 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
   ]
 }
 
-/** Returns no line if none of the runs had near caches. */
+/** Summarizes near cache usage. Returns no lines if none of the runs had near caches. */
 function describeNear(results: readonly SeedResult[]): string[] {
   const near = results.filter(({ plan }) => plan.clientFaultPauseMsMean !== undefined)
   if (near.length === 0) return []
@@ -83,7 +83,7 @@ function describeNear(results: readonly SeedResult[]): string[] {
   ]
 }
 
-/** Returns no line if no workload has counted anything. */
+/** Summarizes the workloads' own counters. Returns no lines if there are none. */
 function describeTally(results: readonly SeedResult[]): string[] {
   const tallies = results.map(({ tally }) => tally).filter((tally) => Object.keys(tally).length > 0)
   return tallies.length === 0 ? [] : [sumByName(tallies)]

@@ -1,28 +1,28 @@
-// An order to run a seed, with options that replace some of what the seed draws.
+// A job that runs one seed, with options that override some of the seed's random choices.
 import { resolvePlugins } from '../command/resolve-plugin.ts'
 import { parseSchedule } from '../schedule/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../simulation/run-seed.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 
-/** Options for every seed of a command, in place of what each draws. */
+/** Options that apply to every seed of a command, and override the seed's random choices. */
 export interface CommonSeedOptions extends Pick<
   RunOptions,
   'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near'
 > {
-  /** Names of workloads and paths of modules, with commas between them. */
+  /** A comma-separated list of workload names and module paths. */
   readonly workload?: string | undefined
 }
 
 export interface SeedJob extends CommonSeedOptions {
   readonly seed: number
-  /** The text of exactly those faults that are injected; undefined: the seed draws them. */
+  /** The exact faults to inject, as schedule text. If undefined, the faults are generated from the seed. */
   readonly schedule?: string | undefined
 }
 
 export type RunObservers = Pick<RunOptions, 'sink' | 'message'>
 
-/** Runs a seed. Rejects before anything runs if its schedule or its workloads cannot be followed. */
+/** Runs a seed. Rejects before starting if the schedule or the workloads are invalid. */
 export async function runSeedJob(
   { seed, schedule, workload, ...common }: SeedJob,
   observers: RunObservers = {},
@@ -36,7 +36,7 @@ export async function runSeedJob(
   })
 }
 
-/** Rejects if the list names something that is no workload, or one that cannot be simulated. */
+/** Resolves a list of workloads. Rejects if a workload is unknown or cannot be simulated. */
 export async function findWorkloads(list = ''): Promise<Workload[]> {
   const found = await resolvePlugins('workload', list, workloads)
   const overloading = found.find(({ overloads }) => overloads === true)

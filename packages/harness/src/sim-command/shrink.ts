@@ -1,4 +1,4 @@
-// Shrinks a failing seed to a short schedule that still fails, and writes the schedule and the page of that run.
+// Shrinks a failing seed to a short fault schedule that still fails, and writes that schedule and its HTML report.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { formatSeedPage } from '../page/seed-page.ts'
@@ -9,21 +9,21 @@ import type { ObservedMessage } from '../simulation/observed-message.ts'
 import { replayCommand } from './arguments.ts'
 import type { SeedJob, RunObservers } from './seed-job.ts'
 
-/** How many runs one seed may take. */
+/** The maximum number of runs spent on shrinking one seed. */
 const RUNS_MAX = 24
 
 export interface ShrinkOptions {
   readonly job: SeedJob
-  /** Directory for the files. */
+  /** The output directory. */
   readonly out: string
   readonly print: (line: string) => void
-  /** Runs an order in a process of its own; null if that gave no result. */
+  /** Runs a job in a child process. Resolves with null if the child produced no result. */
   readonly run: (job: SeedJob) => Promise<SeedResult | null>
-  /** Runs an order in this process, and reports what happens. */
+  /** Runs a job in this process, and reports its events to the observers. */
   readonly watch: (job: SeedJob, observers: RunObservers) => Promise<SeedResult>
 }
 
-/** Shrinks the faults of `result`, which the order gave: a run with violations. */
+/** Shrinks the fault schedule of `result`, which must be a failing run of `options.job`. */
 export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Promise<void> {
   const { job, out, print, run, watch } = options
   const { seed } = job
@@ -32,7 +32,7 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
     ...job,
     schedule: formatSchedule(faults),
   })
-  // A run that fails by another checker has another bug.
+  // Only accept failures from the original checkers, because a failure of another checker indicates a different bug.
   const fails = async (faults: readonly ScheduledFault[]): Promise<boolean> =>
     (await run(jobOf(faults)))?.violations.some(({ checker }) => checkers.has(checker)) === true
   const { faults, runs } = await shrinkFaults(result.schedule, fails, RUNS_MAX)
@@ -56,10 +56,10 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
 }
 
 /**
- * Leaves out faults, in halves and then one by one, as long as the run still fails (delta debugging: Zeller and Hildebrandt,
- * "Simplifying and isolating failure-inducing input", TSE 2002). Returns those that are left, in the order given.
+ * Removes faults, first in halves and finally one by one, as long as the run still fails (delta debugging: Zeller and Hildebrandt,
+ * "Simplifying and isolating failure-inducing input", TSE 2002). Returns the remaining faults in their original order.
  *
- * `fails` runs the seed with only these faults. It is called at most `runsMax` times; a fault that could not be tried stays.
+ * `fails` runs the seed with only the given faults. It is called at most `runsMax` times, and faults that were not tried by then are kept.
  */
 export async function shrinkFaults<Part>(
   faults: readonly Part[],
@@ -70,7 +70,7 @@ export async function shrinkFaults<Part>(
   let runs = 0
   for (let chunk = left.length; left.length > 0; chunk = Math.ceil(chunk / 2)) {
     const before = left.length
-    // Begins at the end: faults that came after the failure are the first to go.
+    // Start from the end, so that faults injected after the failure are removed first.
     for (let to = left.length; to > 0; to -= chunk) {
       if (runs === runsMax) return { faults: left, runs }
       const without = [...left.slice(0, Math.max(0, to - chunk)), ...left.slice(to)]

@@ -1,29 +1,31 @@
-// Worker processes that run seeds: a simulation shares its process neither with a test runner nor with runs in another time zone.
+// Runs seeds in worker processes, which isolates a simulation from the test runner and from runs that use another time zone.
 import { type ChildProcess, fork } from 'node:child_process'
 import type { SeedResult } from '../simulation/run-seed.ts'
 import { runSeedJob, type SeedJob } from './seed-job.ts'
 
-/** A run takes a few seconds of a core, or ten minutes on a busy machine. One that takes this long computes for ever. */
+/**
+ * A run takes a few seconds of CPU, or up to ten minutes on a busy machine. A run that reaches this timeout is stuck in an infinite loop.
+ */
 const SEED_TIMEOUT_MS = 1_800_000
 
-/** A program that is started with this flag calls `serveParent`. */
+/** A program that is started with this flag must call `serveParent` to act as a worker. */
 export const WORKER_FLAG = '--worker'
 
-/** Surroundings that must not change a run. */
+/** Process settings that must have no effect on the result of a run. */
 export interface WorkerEnvironment {
   readonly environment: Readonly<Record<string, string>>
   readonly nodeFlags: readonly string[]
 }
 
 /**
- * Each seed makes other code hot. With a third of the usual inlining, less time goes into compiling, which saves more than the
- * remaining calls cost.
+ * Reduces V8's inlining budget to a third. Each seed has different hot code, so the saved compile time outweighs the cost of the extra
+ * calls.
  */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=300'
 
 export const defaultEnvironment: WorkerEnvironment = {
   environment: { TZ: 'UTC' },
-  // A run makes many short-lived objects and frames. In so much room most of them die before the garbage collector copies them.
+  // A run allocates many short-lived objects and frames. With a large semi-space, most die before the garbage collector has to copy them.
   nodeFlags: ['--max-semi-space-size=32', LESS_INLINING],
 }
 export const alternateEnvironment: WorkerEnvironment = {
@@ -31,12 +33,12 @@ export const alternateEnvironment: WorkerEnvironment = {
   nodeFlags: ['--stack-size=1500', '--max-semi-space-size=1', LESS_INLINING],
 }
 
-/** The result of a seed, or why its process gave none. */
+/** The result of a seed, or the reason why its worker produced none. */
 export type SeedReport =
   | { readonly seed: number; readonly result: SeedResult }
   | { readonly seed: number; readonly error: string }
 
-/** Runs every seed once, `jobs` at a time. Reports each when it ends. */
+/** Runs every seed once, `jobs` at a time, and calls `report` as each seed finishes. */
 export async function runSeeds(
   program: string,
   seedJobs: readonly SeedJob[],
@@ -91,9 +93,9 @@ function runOne(worker: ChildProcess, job: SeedJob): Promise<SeedReport> {
   })
 }
 
-/** Makes this process a worker: it answers each order of its parent with the result. */
+/** Turns this process into a worker that runs each job from its parent and sends back the result. */
 export function serveParent(): void {
-  // A worker ends with its parent, as nobody else wants its results.
+  // Exit with the parent, which is the only consumer of the results.
   process.on('disconnect', () => process.exit(1))
   process.on('message', (job: SeedJob) => void runSeedJob(job).then((result) => process.send?.(result)))
 }

@@ -1,5 +1,5 @@
-// The clients of a simulated run: starts the workloads that the seed has drawn, records what their clients see, and lets faults
-// kill a client.
+// Manages the clients of a simulated run: starts the workloads that the seed selected, records their histories, and lets faults kill
+// clients.
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import {
@@ -20,24 +20,27 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 import type { DrawnWorkload } from './swarm.ts'
 import type { World } from './world.ts'
 
-/** Loyal clients take these nodes in turns: every cluster has them. */
+/** Pinned (`isLoyal`) clients are assigned round-robin to the first three nodes, which every cluster has. */
 const PINNED_NODES = 3
-/** A simulated key is written about once a second. */
+/**
+ * The mean gap between near cache reads of a key. A simulated key is written about once per second, so it is read many times between
+ * writes.
+ */
 const BURST_GAP_MS = 40
 
 export class ClientFleet {
-  /** What the clients of each workload have seen, by its name. */
+  /** The client history of each workload, by workload name. */
   readonly histories: Map<string, Operation[]> = new Map()
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #invariants: InvariantMonitor
   readonly #near: NearCacheHosts | undefined
   readonly #groups: ClientGroup[] = []
-  /** The group of each client that a fault has killed, and that was not replaced yet. */
+  /** One entry for each killed client that has not been replaced yet: the group to which it belonged. */
   readonly #awaitingReplacement: ClientGroup[] = []
-  /** By the name of the workload. */
+  /** Keyed by workload name. */
   #loads: ReadonlyMap<string, Load> = new Map()
-  /** What each judge that has ended has found, by the name of its workload. */
+  /** The violations found by each workload's `judge` once it has finished, by workload name. */
   readonly #verdicts = new Map<string, readonly Violation[]>()
   #evictions: WorkloadContext['evictions']
   #started: Promise<unknown> = Promise.resolve()
@@ -55,7 +58,7 @@ export class ClientFleet {
     return this.#near?.hosts ?? new Set()
   }
 
-  /** Does not wait until clients are connected, so that faults also meet those that connect. */
+  /** Starts the workloads without waiting for their clients to connect, so that faults also hit clients that are connecting. */
   start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions']): void {
     this.#evictions = evictions
     const starts = mix.map(
@@ -69,7 +72,7 @@ export class ClientFleet {
     await Promise.all([...this.#loads.values()].map((load) => load.stop()))
   }
 
-  /** Lets each workload make its last reads, and judge. */
+  /** Runs each workload's final reads and checks. */
   async judge(): Promise<void> {
     await Promise.all(
       [...this.#loads].map(async ([name, load]) => this.#verdicts.set(name, await load.judge())),
@@ -77,8 +80,8 @@ export class ClientFleet {
   }
 
   /**
-   * Returns what the judges have found. A judge fails or hangs if the cluster does not answer its last reads. What clients saw of
-   * single keys is then judged without these reads, as it may show why the cluster broke.
+   * Returns the violations of all workloads. A workload's `judge` fails or hangs if the cluster does not answer its final reads. Its
+   * per-key history is then checked without those reads, because it may show why the cluster broke.
    */
   violations(): Violation[] {
     return [...this.histories].flatMap(
@@ -91,7 +94,7 @@ export class ClientFleet {
     return judgeHistory(withEvictions(planned, { evictions: this.#evictions }))
   }
 
-  /** Returns what the workloads had to show, and did not. */
+  /** Returns a violation for each behaviour that a workload was required to exercise but did not. */
   lacks(): Violation[] {
     const findings = [...this.#loads.values()].flatMap(
       (load) => load.lacks?.({ faults: [], leaders: [] }) ?? [],
@@ -103,18 +106,20 @@ export class ClientFleet {
     return tallyOf(this.#loads.values())
   }
 
-  /** Returns the name of a client that may die; null if there is none to spare: one of each group stays, so that there is load. */
+  /**
+   * Picks a client to kill, or returns null if there is no candidate. The last client of each group is spared, so that the load continues.
+   */
   pickVictim(random: SeededRandom): string | null {
-    // Most loyal clients wait for a leader that they cannot reach, and have sent nothing that could be lost.
+    // Skip pinned clients: most are waiting for a leader that they cannot reach, so they have no request in flight to lose.
     const groups = this.#groups.filter(({ options, running }) => !options.isLoyal && running.size > 1)
     const living = groups.flatMap(({ running }) => [...running])
     if (living.length === 0) return null
-    // Prefers a client that waits for an answer, as the others lose nothing.
+    // Prefer a client with an operation in flight, because killing an idle client loses nothing.
     const waiting = living.filter(hasWork)
     return random.pick(waiting.length > 0 ? waiting : living).process.name
   }
 
-  /** Kills a client; returns whether it had an operation under way. Null if no such client lives. */
+  /** Kills a client, and returns whether it had an operation in flight. Returns null if no such client is running. */
   crash(name: string): { readonly hadWork: boolean } | null {
     for (const group of this.#groups) {
       const client = [...group.running].find(({ process }) => process.name === name)
@@ -127,7 +132,7 @@ export class ClientFleet {
     return null
   }
 
-  /** Starts a client in the place of one that `crash` has killed. */
+  /** Starts a replacement for a client that `crash` has killed. */
   startOne(): void {
     this.#awaitingReplacement.shift()?.startOne()
   }
@@ -165,7 +170,10 @@ export class ClientFleet {
     }
   }
 
-  /** Clients are `c1`, `c2`, ... whatever their workload, as the network and the check of the disks know them by such names. */
+  /**
+   * Clients are named `c1`, `c2`, ... regardless of workload, because the simulated network and the durability checker rely on that
+   * pattern.
+   */
   #spawn(role: string, kind: ClientKind): SimulatedClient {
     const { isLoyal, isNear } = kind
     this.#spawned += 1

@@ -1,14 +1,13 @@
-// Tells on which side of a partition a client is.
+// Determines which side of a partition a client is on.
 
 /** Nodes that are in every cluster. */
 const HOMES = ['n1', 'n2', 'n3'] as const
-/** Clients that look for leaders: `c7`. A loyal client, `c8-at-n1`, sees the one node that it knows. */
+/** Matches ordinary clients such as `c7`, which discover leaders. A pinned client such as `c8-at-n1` can always reach its one node. */
 const clientName = /^c(\d+)$/
 
 /**
- * Returns the node beside which a host lives. Every other client lives beside a node: what cuts that node off from the others
- * cuts the client off as well, so that a deposed leader is still asked. The other clients see all nodes. Any other host is its
- * own home.
+ * Returns the node with which a host is co-located. Odd-numbered clients are co-located with a node and are partitioned along with it, so
+ * that a deposed leader still gets requests. Even-numbered clients can reach all nodes. They, and all other hosts, map to themselves.
  */
 export function homeOf(host: string): string {
   const number = Number(clientName.exec(host)?.[1] ?? 0)

@@ -1,4 +1,4 @@
-// Checks whether the replicas of a healed cluster are those that its groups name, and hold the same.
+// Checks whether a healed cluster has converged: each group's replicas match its configuration, and have applied the same entries.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { servingLeader } from '@quorate/protocol'
 
@@ -6,15 +6,15 @@ interface Replica extends ShardStatus {
   readonly node: string
 }
 
-/** Names of machines. */
+/** The machines that faults have damaged, by name. */
 export interface Damage {
   /** Machines that may have lost replicas. */
   readonly damaged: ReadonlySet<string>
-  /** Machines on which no new replica stays. */
+  /** Machines that cannot keep a new replica. */
   readonly broken: ReadonlySet<string>
 }
 
-/** Returns the groups that are not (yet) whole and equal. */
+/** Returns the groups whose replicas are still incomplete or out of sync. */
 export function groupsThatDiffer(
   statuses: readonly NodeStatus[],
   groups: readonly number[],
@@ -43,8 +43,8 @@ function isConverged(
   const missing = leader.voters.filter((name) => !hosts.has(name))
   const unexplained = missing.filter((name) => !damaged.has(name))
   if (unexplained.some((name) => machines.has(name))) return false
-  // The damaged machine of a run may lose two replicas of a group. After a wipe its former replica has a name to which no node
-  // answers, and its next one may be damaged as well.
+  // Tolerate one more missing voter if a machine is damaged, because it may lose two replicas of a group. After a wipe, its former replica
+  // has a name that matches no node, and the replacement may be damaged too.
   if (unexplained.length > Math.sign(damaged.size)) return false
   if (missing.length * 2 >= leader.voters.length) return false
   return replicas.every(

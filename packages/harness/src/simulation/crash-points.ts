@@ -1,8 +1,8 @@
-// Counts who died at which step of a move of slots, whatever ended the process.
+// Counts which leaders died at each step of a slot move, regardless of the cause.
 import { type MoveRole, moveRoles, type MoveStep, moveSteps, movesInFlight } from './moves-in-flight.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-/** How many leaders died, by step and role: `frozen source`. */
+/** The number of leaders that died, keyed by step and role, such as `frozen source`. */
 export type CrashPointCounts = Readonly<Record<string, number>>
 
 export class CrashPoints {
@@ -17,7 +17,7 @@ export class CrashPoints {
     return this.#counts
   }
 
-  /** To be called right before the process of the machine ends. */
+  /** Must be called just before the machine's process exits. */
   dying(machine: string): void {
     const points = new Set<string>()
     for (const { leaders, steps } of movesInFlight(this.#cluster))

@@ -1,5 +1,4 @@
-// Moves every shard off a node in a simulated world, and measures what clients notice: how many bytes of shard maps they get, and how long
-// their operations take.
+// Moves every shard off a simulated node, and measures the impact on clients: the bytes of shard maps that they receive, and their latency.
 import type { Cache } from '@quorate/client'
 import { decodeServerFrame } from '@quorate/protocol'
 import { createSimulatedClient } from './simulated-client.ts'
@@ -8,25 +7,25 @@ import { Trace } from './trace.ts'
 import { World } from './world.ts'
 
 const BUDGET_MS = 600_000
-/** To ask nodes for their status costs more than their own work. */
+/** Poll sparingly, because querying the nodes' status costs more CPU than their actual work. */
 const POLL_MS = 25
 const THINK_MS = 2
-/** Keys for each shard: enough that hardly any shard has none. */
+/** The average number of keys per shard, which is high enough that almost every shard gets a key. */
 const KEYS_PER_SHARD = 4
 
 export interface MapTraffic {
-  /** Connections to nodes: each brings a map. */
+  /** The number of welcome frames. Each new connection receives one, and it contains a shard map. */
   readonly welcomes: number
-  /** Maps that nodes sent by themselves. */
+  /** The number of shard maps that nodes pushed unrequested. */
   readonly pushes: number
-  /** Bytes of all frames with a map. */
+  /** The total size of all frames that contain a shard map. */
   readonly bytes: number
 }
 
 export interface ClientStats {
   readonly operations: number
   readonly slowestMs: number
-  /** Codes of operations that failed. */
+  /** The error messages of the operations that failed. */
   readonly failures: readonly string[]
 }
 
@@ -36,7 +35,7 @@ export class DrainScenario {
   readonly #shards: number
   readonly #seen = new Map<string, MapTraffic>()
 
-  /** Three nodes host all shards. A fourth is there to take over. */
+  /** Initially three nodes host all shards, and a fourth node is a spare that will take over replicas. */
   constructor(shards: number, seed: number) {
     this.#shards = shards
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
@@ -66,7 +65,7 @@ export class DrainScenario {
     return client.cache
   }
 
-  /** Moves the shards to these nodes, one after the other. Returns how long that took, ms. */
+  /** Moves the shards to the given nodes one at a time, and returns the total duration in ms. */
   async move(nodes: readonly string[] = ['n2', 'n3', 'n4']): Promise<number> {
     const startedMs = this.world.time.nowMs
     for (let group = 1; group <= this.#shards; group += 1) {
@@ -83,7 +82,7 @@ export class DrainScenario {
     return this.world.time.nowMs - startedMs
   }
 
-  /** Reads and writes keys of all shards until `done`, or each of them once. */
+  /** Reads and writes keys in all shards, repeating until `done` returns true. By default it makes a single pass. */
   async use(cache: Cache, done: () => boolean = () => true): Promise<ClientStats> {
     const { time, process } = this.world
     const failures: string[] = []
@@ -101,7 +100,7 @@ export class DrainScenario {
     return { operations, slowestMs, failures }
   }
 
-  /** Returns which maps the client has got so far. */
+  /** Returns the shard map traffic that the client has received so far. */
   mapsOf(client: string): MapTraffic {
     return this.#seen.get(client) ?? { welcomes: 0, pushes: 0, bytes: 0 }
   }

@@ -1,4 +1,4 @@
-// Makes real time, chance and timers throw while a run lasts, so that the first call that bypasses the runtime port is found.
+// Makes real clocks, random sources and timers throw during a simulation, to catch the first call that bypasses the injected runtime.
 import nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import nodeTimers from 'node:timers'
@@ -11,12 +11,12 @@ interface Trap {
 }
 
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate']
-// `getRandomValues` of this module needs no trap, as it calls the global one.
+// `getRandomValues` from node:crypto needs no trap, because it calls the global function, which is trapped.
 const randomNames = ['randomBytes', 'randomFillSync', 'randomFill', 'randomInt', 'randomUUID']
 const localeText = ['localeCompare', 'toLocaleUpperCase', 'toLocaleLowerCase']
 
-// Each line is a way around the port. Locale functions depend on the machine; the two signals and weak references depend on the
-// garbage collector.
+// Each of these APIs would bypass the injected runtime and break determinism. Locale functions depend on the machine, while weak references
+// and the two AbortSignal methods depend on the garbage collector.
 const traps: readonly Trap[] = [
   ...named(Math, 'Math', ['random']),
   ...named(globalThis, 'globalThis', [...timerNames, 'WeakRef', 'FinalizationRegistry']),
@@ -35,14 +35,14 @@ const traps: readonly Trap[] = [
   ...named(Intl, 'Intl', ['Collator', 'DateTimeFormat', 'NumberFormat']),
 ]
 
-/** Names of all that throws during a run. */
+/** The names of all APIs that throw during a simulation. */
 export const guarded: readonly string[] = [
   'Date',
   'process.hrtime.bigint',
   ...traps.map(({ label }) => label),
 ]
 
-/** Thrown when a run uses real time, chance or a real timer. */
+/** Thrown when a simulation uses a real clock, random source or timer. */
 export class DeterminismError extends Error {
   override readonly name = 'DeterminismError'
 }
@@ -53,7 +53,7 @@ export function installGuards(onTrapped: (error: DeterminismError) => void = () 
     replace(target, property, trapped(label, onTrapped)),
   )
   restorers.push(replace(globalThis, 'Date', trappedDate(onTrapped)))
-  // `process.hrtime` is a trap by now, which gets its own `bigint` here.
+  // `process.hrtime` has just been replaced by a trap function, which needs a trapped `bigint` property too.
   restorers.push(replace(process.hrtime, 'bigint', trapped('process.hrtime.bigint', onTrapped)))
   syncBuiltinESMExports()
   return () => {
@@ -67,16 +67,16 @@ function named(target: object, name: string, properties: readonly string[]): Tra
 }
 
 function trapped(label: string, onTrapped: (error: DeterminismError) => void): () => never {
-  // A function, not an arrow, as some of the originals are constructors.
+  // This cannot be an arrow function, because some of the trapped APIs are called as constructors.
   return function forbidden(): never {
-    // A caller may swallow the exception. The report makes the run fail all the same.
+    // Report the error as well as throwing it, so that the run fails even if the caller swallows the exception.
     const error = new DeterminismError(`${label} was used inside a simulation`)
     onTrapped(error)
     throw error
   }
 }
 
-/** Traps `Date` as a function, as a constructor and as a clock. Parsing does no harm. */
+/** Traps `Date()`, `new Date()` and `Date.now()`. `Date.parse` is harmless and stays available. */
 function trappedDate(onTrapped: (error: DeterminismError) => void): typeof Date {
   const fail = trapped('Date', onTrapped)
   return new Proxy(Date, {

@@ -1,4 +1,4 @@
-// Checks the invariants that hold at every moment of every run, on nodes, wire, disks and answers.
+// Checks the invariants that must hold at all times in every run, by observing nodes, messages, disks and client answers.
 import { DurableQuorumChecker } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'
@@ -17,14 +17,14 @@ import type { SimulatedMachine } from './simulated-machine.ts'
 import type { RunPlan } from './swarm.ts'
 import type { World } from './world.ts'
 
-/** A group whose members change never has fewer copies than this. */
+/** Membership changes never shrink a group below this number of replicas. */
 const MEMBERS_MIN = 3
 
-/** A broken rule is broken again and again, so only the first violations are shown. */
+/** Only the first violations of each checker are reported, because the same violation tends to repeat. */
 const SHOWN_MAX = 5
 
 const CHECK_INTERVAL_MS = 600
-/** A slot stands still for longer than that while it moves. */
+/** The interval is shorter than the time for which a move freezes a slot. */
 const MOVE_CHECK_INTERVAL_MS = 20
 
 export class InvariantMonitor {
@@ -38,11 +38,11 @@ export class InvariantMonitor {
   readonly #owners = new SlotOwners()
   readonly #evictions: Evictions
   readonly #crashPoints: CrashPoints
-  /** The slots of the workload's keys, if slots move. */
+  /** The slots of the workload's keys. Empty if the run has no slot moves. */
   readonly #slots: readonly number[]
-  /** Whether members change, so that a group may have been smaller than it is now. */
+  /** Whether the run has membership changes, in which case a group may have been smaller than it is now. */
   readonly #changing: boolean
-  /** The quorum of each group. */
+  /** The cached quorum size of each group. */
   readonly #quorums = new Map<number, number>()
 
   constructor(
@@ -59,7 +59,7 @@ export class InvariantMonitor {
     if (plan.slotPauseMsMean !== undefined) world.nodeDying = (name) => this.#crashPoints.dying(name)
     this.#slots = plan.slotPauseMsMean === undefined ? [] : slotsOf(keysOf(registerShape))
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
-    // Looks at the node before a peer has told it anything.
+    // Check a restarted node's recovered state before any peer message can update it.
     world.nodeStarted = (name) => {
       this.#progress.started(name)
       const machine = cluster.machine(name)
@@ -79,12 +79,12 @@ export class InvariantMonitor {
     }
   }
 
-  /** How many states were compared with a counterpart, how many acknowledged writes were looked for on the disks, and how many slots moved. */
+  /** The numbers of state hashes compared, of acknowledged writes checked against the disks, and of slots moved. */
   get compared(): { readonly hashes: number; readonly durable: number; readonly moved: number } {
     return { hashes: this.#hashes.compared, durable: this.#durable.checkedWrites, moved: this.#owners.moved }
   }
 
-  /** Counts the leaders that died, by the step of a move of slots. */
+  /** The number of leaders that died at each step of a slot move. */
   get crashPoints(): CrashPointCounts {
     return this.#crashPoints.counts
   }
@@ -95,13 +95,13 @@ export class InvariantMonitor {
     )
   }
 
-  /** Checks an answer that a client got at this moment. */
+  /** Checks an answer that a client has just received. */
   answered(operation: Operation): void {
     if (operation.type === 'ok' && operation.shard !== null)
       this.#durable.acknowledged(operation, this.#quorumOf(operation.shard))
   }
 
-  /** Returns the quorum of the smallest configuration that may have committed what was just answered. */
+  /** Returns the quorum size of the smallest configuration that could have committed a write in this group. */
   #quorumOf(group: number): number {
     const known = this.#quorums.get(group)
     if (known !== undefined) return known
@@ -110,13 +110,13 @@ export class InvariantMonitor {
       .flatMap(({ shards }) => shards.filter((one) => one.group === group))
     const copies = this.#changing ? MEMBERS_MIN : Math.min(...replicas.map(({ voters }) => voters.length))
     const quorum = Math.floor(copies / 2) + 1
-    // Perhaps no node of the group can be asked at this moment.
+    // Fall back to the minimum quorum if no replica of the group is currently responsive.
     if (!Number.isFinite(quorum)) return Math.floor(MEMBERS_MIN / 2) + 1
     this.#quorums.set(group, quorum)
     return quorum
   }
 
-  /** Looks at the nodes from now on. */
+  /** Starts the periodic checks of the nodes. */
   start(): void {
     const movesSlots = this.#slots.length > 0
     this.#every(CHECK_INTERVAL_MS, () => this.check(!movesSlots))
@@ -137,7 +137,8 @@ export class InvariantMonitor {
       this.#hashes.observe(status)
       this.barrierWaits.observe(status)
       this.#progress.observe(status, !machine.damaged)
-      // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
+      // Skip the size check while slots move, because a shard that loses slots or receives full slots exceeds its limit until it has
+      // evicted.
       if (areSlotsSettled) this.#evictions.observe(status)
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)
@@ -146,7 +147,7 @@ export class InvariantMonitor {
     if (clusters.size > 1) this.#world.fail(`there is more than one cluster: ${[...clusters].join(' ')}`)
   }
 
-  /** Asks both shards of every open move for the slots of the workload's keys. Costs little, so that it can be done often. */
+  /** Checks the ownership of the workload's slots in the source and target shard of every open move. It is cheap enough to run often. */
   #checkMoves(): void {
     for (const machine of this.#cluster.machines)
       for (const { from, to } of machine.slotMoves())

@@ -1,4 +1,4 @@
-// The control for the checker of locks: a holder whose clocks are too slow believes in its lock for too long.
+// The negative control for the lock checker: a holder whose clocks run too slowly keeps using its lock after it has expired.
 import { checkLocks } from '../check/locks.ts'
 import type { Violation } from '../check/violation.ts'
 import { LockHistory } from '../workload/lock-history.ts'
@@ -8,8 +8,8 @@ const LOCK = 'job'
 const TTL_MS = 2_000
 
 /**
- * The clocks of a holder run at `rate`, it is cut off, and another client gets the lock. Resolves with what the checker finds. The clocks of
- * the nodes are right, so a rate below a quarter is beyond the promise.
+ * Partitions a lock holder whose clocks run at `rate`, and lets another client acquire the lock. Resolves with the checker's violations.
+ * The nodes' clocks are correct, so Quorate's guarantee only covers a `rate` of at least 0.25.
  */
 export async function holdWithSlowClock(rate: number): Promise<Violation[]> {
   const scene = await NearCacheScenario.start()
@@ -22,7 +22,8 @@ export async function holdWithSlowClock(rate: number): Promise<Violation[]> {
   }
   host.skewClocks({ rate, wallOffsetMs: 0 })
   await take('reader', 'slow')
-  // The first grant of a cluster waits for its level. Renewals bring the holder's time as close to the leader's as it gets.
+  // The first lock grant is delayed while the cluster raises its feature level. Let some renewals pass, so that the holder's timer is as
+  // close to the leader's as possible.
   await world.pass(TTL_MS)
   host.cut('both')
   await take('writer', 'next')

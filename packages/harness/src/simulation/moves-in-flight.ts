@@ -1,11 +1,11 @@
-// How far the open moves of slots are, by the logs of both shards: the points at which one of their leaders may die.
+// Derives the current step of each open slot move from the state of both shards. The steps serve as crash points for their leaders.
 import { META_GROUP, type SlotMove } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/node'
 import { slotsOf } from '../workload/key-slots.ts'
 import { keysOf, registerShape } from '../workload/plan.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-/** In the order in which a move takes them; the last two are those of one that is given up. */
+/** The steps of a slot move, in order. The last two only occur when the move is aborted. */
 export const moveSteps = [
   'recorded',
   'expected',
@@ -17,18 +17,18 @@ export const moveSteps = [
 ] as const
 export type MoveStep = (typeof moveSteps)[number]
 
-/** Whom a move needs: the leaders of both shards and of the meta group. */
+/** The roles in a slot move: the leaders of the source shard, the target shard and the meta group. */
 export const moveRoles = ['source', 'target', 'meta'] as const
 export type MoveRole = (typeof moveRoles)[number]
 
 export interface MoveInFlight {
-  /** The machines that lead at this moment, as far as there is one. */
+  /** The machine that currently has each role, or undefined if that group has no leader. */
   readonly leaders: Readonly<Record<MoveRole, string | undefined>>
-  /** Steps that some of its slots have reached and not left. */
+  /** The steps at which at least one of the move's slots currently is. */
   readonly steps: ReadonlySet<MoveStep>
 }
 
-/** Slots that have come are no longer named by the record of their move. */
+/** The workload's slots are always inspected too, because a move's record stops listing a slot once it has arrived. */
 const workloadSlots = slotsOf(keysOf(registerShape))
 
 export function movesInFlight(cluster: SimulatedCluster): MoveInFlight[] {
@@ -44,13 +44,13 @@ export function movesInFlight(cluster: SimulatedCluster): MoveInFlight[] {
         const step = from === null || to === null ? null : stepOf(move, slot, from, to)
         if (step !== null) steps.add(step)
       }
-    // Most slots of a move wait for their batch: that says something only where no batch is on its way.
+    // Most slots of a move wait in `recorded` for their batch, so that step is only reported when no batch is in flight.
     if (steps.size > 1) steps.delete('recorded')
     return { leaders: { source, target, meta: leaders.get(META_GROUP) }, steps }
   })
 }
 
-/** Returns null for a slot that the move is not about. */
+/** Returns the step that the slot has reached, or null if it is not part of this move. */
 function stepOf({ id, slots }: SlotMove, slot: number, from: SlotOwner, to: SlotOwner): MoveStep | null {
   const isFrozen = from.state === 'gone' && from.move === id
   if (to.state === 'arriving' && to.move === id) return isFrozen ? 'frozen' : 'expected'

@@ -1,4 +1,4 @@
-// A writer and a client with a near cache on a simulated cluster, for histories that are made step by step instead of by a seed.
+// A writer and a near cache reader on a simulated cluster, for histories that are scripted step by step instead of generated from a seed.
 import type { Cache } from '@quorate/client'
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
@@ -14,7 +14,7 @@ import { World } from './world.ts'
 const KEY = 'key-0'
 const BOOT_BUDGET_MS = 30_000
 const READ_AGAIN_MS = 10
-/** The first grant of a cluster waits for its level and for the mark. */
+/** Many reads may be needed, because nothing is cached until the cluster has raised its feature level and set the shard's tracking flag. */
 const READS_MAX = 500
 
 type Role = 'reader' | 'writer'
@@ -51,7 +51,7 @@ export class NearCacheScenario {
     return cacheOf(this.#clients[role])
   }
 
-  /** Calls the operation at once, and lets time pass until a moment after its end. */
+  /** Starts the operation immediately, and advances virtual time until just after it completes. */
   async run(process: Role, plan: Omit<OperationSpec, 'key'>): Promise<Operation> {
     const { time } = this.world
     const planned = { key: KEY, argument: null, expectedVersion: null, ...plan }
@@ -63,7 +63,7 @@ export class NearCacheScenario {
     return operation
   }
 
-  /** Writes a value, and lets the reader read until it has the value in memory. */
+  /** Writes a value, and then reads it until the reader serves it from its near cache. */
   async warmCache(value: string): Promise<void> {
     await this.run('writer', { f: 'set', argument: value })
     for (let reads = 0; reads < READS_MAX; reads += 1) {
@@ -75,8 +75,9 @@ export class NearCacheScenario {
 }
 
 /**
- * The clocks of a reader run at `rate`, and it hears of no recall. A writer replaces the value, and then the reader reads. Resolves with what
- * the checkers of every seed find. The clocks of the nodes are right, so a rate below a quarter is beyond the promise.
+ * Partitions a reader whose clocks run at `rate`, so that it receives no invalidations. A writer replaces the value, and the reader then
+ * reads it. Resolves with the violations that the standard checkers find. The nodes' clocks are correct, so Quorate's guarantee only covers
+ * a `rate` of at least 0.25.
  */
 export async function readWithSlowClock(rate: number): Promise<Violation[]> {
   const scene = await NearCacheScenario.start()
@@ -84,7 +85,7 @@ export async function readWithSlowClock(rate: number): Promise<Violation[]> {
   await scene.warmCache('old')
   const cut = scene.host.cut('both')
   await scene.run('writer', { f: 'set', argument: 'new' })
-  // A read that asks a node needs the link again. No frame arrives before the call.
+  // Restore the link in case the read has to contact a node. The buffered frames are only delivered after the read has been called.
   void cut.end()
   await scene.run('reader', { f: 'get', how: 'lease' })
   return judgeHistory(scene.history)

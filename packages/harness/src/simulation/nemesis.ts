@@ -1,5 +1,5 @@
-// The nemesis injects faults, one or two at a time, of the kinds that the seed enables, or exactly those of a schedule. When it
-// is told to stop, it heals everything.
+// The nemesis injects faults, one or two at a time. It either draws them from the kinds that the seed enables, or follows a given schedule.
+// When it is stopped, it heals all faults.
 import { limits } from '@quorate/protocol'
 import { UNTRACED } from '@quorate/runtime'
 import type { Effect, VirtualContext } from '../nemesis/fault.ts'
@@ -13,40 +13,42 @@ import type { RunPlan } from './swarm.ts'
 import { VirtualLab } from './virtual-lab.ts'
 import { VirtualOperator } from './virtual-operator.ts'
 
-/** With more faults at once the cluster would only stand still. */
+/** With more concurrent faults, the cluster would simply make no progress. */
 const ACTIVE_MAX = 2
 
 /** Mean time between two attempts to kill a leader at some step of a move. */
 const STEP_PAUSE_MS_MEAN = 5_000
 
 /**
- * Pause between two faults of clocks. A leader counts a node's last reading for an election timeout, even if the node has died meanwhile. A
- * second wrong clock within that time would make a majority of three, which may move the log clock (docs/internals/time.md).
+ * The minimum gap between two clock faults. A leader keeps using a node's last clock reading for an election timeout, even if the node has
+ * died. A second faulty clock within that time would form a majority of three nodes, which may move the log clock (docs/internals/time.md).
  */
 const CLOCK_PAUSE_MS = 2 * limits.electionTimeoutMsMax
 
 const CLIENT_FAULT_KINDS = nearClientFaults.map(({ name }) => name)
 
-/** Faults that are told to end have healed within this time. Most do at once; some have steps left, or have to ask the cluster. */
+/**
+ * The time allowed for faults to heal after `stop`. Most heal immediately, but some have steps left or must send requests to the cluster.
+ */
 const HEALING_BUDGET_MS = 60_000
 
-/** A moment at which a fault of this kind may be injected. Whom it hits is drawn at that moment. */
+/** A time at which a fault of this kind may be injected. Its targets are only chosen when that time comes. */
 interface Attempt {
   readonly atMs: number
   readonly kind: string
 }
 
-/** A fault from the beginning of its strike until it is healed. */
+/** A fault that is being injected or has not been healed yet. */
 interface ActiveFault {
   readonly kind: string
-  /** Says that its time is over. */
+  /** Signals that the fault's duration is over, so that it is healed. */
   end: () => void
 }
 
 type Run = Pick<VirtualContext, 'world' | 'cluster' | 'clients'>
 
 export class Nemesis {
-  /** Every fault that came up. Another run of the seed that is given this schedule is the same. */
+  /** Every fault injected so far. Rerunning the seed with this schedule reproduces the run. */
   readonly schedule: ScheduledFault[] = []
   readonly #context: Omit<VirtualContext, 'random' | 'claim'>
   readonly #plan: RunPlan
@@ -54,10 +56,10 @@ export class Nemesis {
   readonly #active = new Set<ActiveFault>()
   readonly #counts = new Map<string, number>()
   #stopped = false
-  /** When the last fault of a node's clock was healed, virtual ms. */
+  /** The virtual time in ms at which the last clock fault on a node was healed. */
   #clockHealedAt = -Infinity
 
-  /** `given`: these faults replace those that the seed draws. */
+  /** If `given` is set, exactly those faults are injected instead of faults drawn from the seed. */
   constructor(run: Run, plan: RunPlan, given?: readonly ScheduledFault[]) {
     this.#context = { ...run, lab: new VirtualLab(run.cluster), operator: new VirtualOperator(run.cluster) }
     this.#plan = plan
@@ -69,7 +71,10 @@ export class Nemesis {
     return this.#counts
   }
 
-  /** Without the faults of near clients, which must not make up for a cluster that nothing has hurt. */
+  /**
+   * The number of faults that took effect. Near cache client faults are excluded, so that they cannot mask a run with too few cluster
+   * faults.
+   */
   get total(): number {
     return [...this.#counts].reduce(
       (sum, [kind, count]) => (CLIENT_FAULT_KINDS.includes(kind) ? sum : sum + count),
@@ -77,11 +82,11 @@ export class Nemesis {
     )
   }
 
-  /** Schedules the faults. To be called when the load begins. */
+  /** Schedules the faults. Must be called when the load starts. */
   start(): void {
     const { world } = this.#context
-    // All are scheduled at once, and the trace does not show those that come to nothing. So the order of everything else depends
-    // on the faults alone.
+    // Schedule all attempts up front and keep them out of the trace. The order of all other events then depends only on the faults that are
+    // actually injected.
     const at = (atMs: number, inject: () => Promise<void>): void =>
       void world.process.schedule(atMs, UNTRACED, () => {
         if (!this.#stopped)
@@ -93,7 +98,7 @@ export class Nemesis {
         at(attempt.atMs, () => this.#attempt(attempt, index + 1))
   }
 
-  /** Injects no more faults, and resolves once those that are active are undone. */
+  /** Stops injecting faults, and resolves once all active faults are healed. */
   async stop(): Promise<void> {
     const { world } = this.#context
     this.#stopped = true
@@ -102,7 +107,7 @@ export class Nemesis {
       world.fail(`faults not healed in time: ${[...this.#active].map(({ kind }) => kind).join(', ')}`)
   }
 
-  /** Operators and clients have streams of chance of their own, so that all other faults are the same with and without them. */
+  /** Operator and client faults use their own random streams, so that enabling them does not change the other faults. */
   #attempts(): Attempt[] {
     const { faults, faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean, clientFaultPauseMsMean } =
       this.#plan
@@ -152,7 +157,7 @@ export class Nemesis {
     world.process.schedule(durationOf(fault), 'heal', active.end)
     this.#active.add(active)
     try {
-      // The chance of a strike depends on its line alone, so that the run is the same under its own schedule.
+      // The random stream is derived from the fault's time in the schedule, so that replaying the schedule reproduces the run.
       const effect = await faultNamed(kind).strike(this.#contextOf(`strike/${atMs}`), fault.arguments)
       if (effect === null) return world.note('world', `no target for fault: ${text}`)
       await over
@@ -170,13 +175,13 @@ export class Nemesis {
     if (isProved) this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
   }
 
-  /** Returns what a fault has, with a stream of chance of its own. */
+  /** Returns the context for a fault, with its own random stream. */
   #contextOf(stream: string): VirtualContext {
     const { world, cluster } = this.#context
     const random = new SeededRandom(world.seed, stream)
     const claim = (count: number, preferred?: string | null): SimulatedMachine[] | null => {
       const running = cluster.machines.filter((machine) => machine.running)
-      // "All" are all that run.
+      // A request for all machines returns all that are running.
       if (count === cluster.machines.length) return running.length > 0 ? running : null
       return running.length < count
         ? null
@@ -186,6 +191,6 @@ export class Nemesis {
   }
 }
 
-/** Operators and the faults of near clients come beside all other faults: they do not stop the cluster. */
+/** Operator actions and near cache client faults do not stall the cluster, so they are exempt from the limit on concurrent faults. */
 const isBackgroundFault = (kind: string): boolean =>
   kind === 'plan' || kind === 'slots' || CLIENT_FAULT_KINDS.includes(kind)

@@ -1,35 +1,37 @@
-// What the network does to frames: delay, loss, duplication, overtaking; and which links faults have hurt.
+// Simulates network conditions: the delay, loss, duplication and reordering of frames, and the link faults that are active.
 import type { Impairment, Link } from '../lab/network.ts'
 import { homeOf } from './client-home.ts'
 import type { SeededRandom } from './seeded-random.ts'
 
 /**
- * What may happen to frames. Loss, duplication and overtaking happen between nodes only: links of clients are streams, which are
- * delayed and cut, nothing else.
+ * The background behaviour of the network. Loss, duplication and reordering only affect links between nodes. Client links are reliable
+ * streams, which can only be delayed or cut.
  */
 export interface NetworkProfile {
   readonly delayMsMean: number
-  /** 0..0.3 */
+  /** The probability that a frame is lost, from 0 to 0.3. */
   readonly loss: number
-  /** 0..0.5 */
+  /** The probability that a frame is duplicated, from 0 to 0.5. */
   readonly duplication: number
-  /** The mean of an extra delay that lets later frames overtake. A tenth of the frames gets it; 0 = none. */
+  /** The mean of an extra delay that a tenth of the frames get, so that later frames overtake them. 0 disables reordering. */
   readonly overtakingMs: number
 }
 
 export const healthyProfile: NetworkProfile = { delayMsMean: 0.5, loss: 0, duplication: 0, overtakingMs: 0 }
 
-/** The share of frames that get the extra delay of an overtaking climate. */
+/** The fraction of frames that get the extra `overtakingMs` delay. */
 const REORDER_PROBABILITY = 0.1
 
-/** Links that one fault has impaired. Several may hurt one link at a time. */
+/** The links that one fault impairs. Several faults may impair the same link at a time. */
 export class LinkFault {
   readonly links: readonly Link[]
   readonly impairment: Impairment
-  /** How often it has held, delayed or lost a frame, or stopped a connection. */
+  /** How often this fault has blocked, delayed or dropped a frame, or stopped a connection. */
   hits = 0
   readonly #keys: ReadonlySet<string>
-  /** Links that it severed while frames could be lost for good. Nothing can be relied on afterwards on such a connection. */
+  /**
+   * Links that this fault cut while they were lossy. Their frames may be lost permanently, so their connections cannot be used afterwards.
+   */
   readonly #broken = new Set<string>()
 
   constructor(links: readonly Link[], impairment: Impairment) {
@@ -42,7 +44,9 @@ export class LinkFault {
     return this.#keys.has(link(from, to))
   }
 
-  /** Is asked for each frame or dial that is about to pass, and counts those that do not. A cut takes along the clients beside a node. */
+  /**
+   * Returns whether this fault blocks a frame or dial, and records a hit if so. Cutting off a node also cuts off its co-located clients.
+   */
   severs(from: string, to: string): boolean {
     const isSevered = this.impairment.cut !== undefined && this.has(homeOf(from), homeOf(to))
     if (isSevered) this.hits += 1
@@ -54,22 +58,24 @@ export class LinkFault {
     for (const { from, to } of this.links) if (conditions.isLossy(from, to)) this.#broken.add(link(from, to))
   }
 
-  /** Returns whether a connection in this direction lost frames to the cut, which never happens to a stream that stays open. */
+  /**
+   * Returns whether the cut lost frames in this direction. The connection must then be closed, because an open stream never has such a gap.
+   */
   hasBroken(from: string, to: string): boolean {
     return this.#broken.has(link(from, to))
   }
 }
 
 export class NetworkConditions {
-  /** How many frames the climate has lost or repeated. */
+  /** The number of frames that the network profile has dropped or duplicated. */
   lostOrDuplicated = 0
-  /** Whether a fault silences single connections. */
+  /** Whether a `black-hole` fault is silencing individual connections. */
   hasBlackHole = false
   readonly #random: SeededRandom
   readonly #isNode: (host: string) => boolean
   #profile: NetworkProfile = healthyProfile
   #faults: readonly LinkFault[] = []
-  /** The first frames of connections, which are never lost: without them there is no stream. */
+  /** The first frame of each connection. These frames are never dropped, because the connection could not be established without them. */
   readonly #handshakes = new WeakSet<Uint8Array>()
 
   constructor(random: SeededRandom, isNode: (host: string) => boolean) {
@@ -95,7 +101,7 @@ export class NetworkConditions {
     this.#faults = this.#faults.filter((one) => one !== fault)
   }
 
-  /** Returns whether frames between the two may be lost, doubled or overtaken, as none of a stream are. */
+  /** Returns whether frames between the two hosts may be lost, duplicated or reordered, unlike on a reliable stream. */
   isLossy(from: string, to: string): boolean {
     const { loss, duplication, overtakingMs } = this.profile
     const isDegraded =
@@ -108,9 +114,9 @@ export class NetworkConditions {
     this.#handshakes.add(frame)
   }
 
-  /** Returns after how many ms each delivery of the frame happens. */
+  /** Returns the delay in ms of each delivery of the frame: none if it is lost, and two if it is duplicated. */
   delays(from: string, to: string, frame: Uint8Array): number[] {
-    // Nothing may overtake the frame that opens a stream.
+    // Deliver a handshake without delay, so that no later frame overtakes it.
     if (this.#handshakes.has(frame)) return [0]
     if (!this.isLossy(from, to)) return [this.#delay(from, to)]
     if (this.#isLostToFault(from, to)) return []
@@ -124,13 +130,13 @@ export class NetworkConditions {
     return [first, this.#delay(from, to) + this.#reorderDelay()]
   }
 
-  /** Whether everybody can reach everybody, perhaps with losses. */
+  /** Whether all hosts can reach each other, though possibly over lossy links. */
   get isFullyConnected(): boolean {
     return this.#faults.every(({ impairment }) => impairment.cut === undefined) && !this.hasBlackHole
   }
 
   isSevered(from: string, to: string): boolean {
-    // The first test is the quick one, as this is called several times for each frame.
+    // Check the length first as a fast path, because this is called several times per frame.
     return this.#faults.length > 0 && this.#faults.filter((fault) => fault.severs(from, to)).length > 0
   }
 

@@ -1,4 +1,4 @@
-// Messages between nodes as they are seen on the wire: those that decide who leads and what is kept.
+// Describes the messages between nodes that matter for elections and replication, as observed on the wire.
 import { decodePeerFrame, type GroupMessage, type PeerFrame, peerFrameTypes } from '@quorate/protocol'
 
 export interface ObservedMessage {
@@ -10,8 +10,8 @@ export interface ObservedMessage {
 }
 
 /**
- * Returns null for bytes that are no frame between nodes, which their receiver judges, and for a frame that is not wanted: most
- * are heartbeats and their answers.
+ * Decodes a frame between nodes. Returns null for an invalid frame, which is left to its receiver to reject, and for a frame that `wanted`
+ * excludes, which is usually a heartbeat or its response.
  */
 export function readPeerFrame(bytes: Uint8Array, wanted: 'messages' | 'all'): PeerFrame | null {
   if (wanted === 'messages' && bytes[0] !== peerFrameTypes.messages) return null
@@ -22,7 +22,7 @@ export function readPeerFrame(bytes: Uint8Array, wanted: 'messages' | 'all'): Pe
   }
 }
 
-/** Returns the messages in a frame that decide something, perhaps none. */
+/** Returns the frame's election, replication and snapshot messages, if it has any. */
 export function observeFrame(timeMs: number, from: string, to: string, frame: PeerFrame): ObservedMessage[] {
   const observed: ObservedMessage[] = []
   const emit = (group: number, text: string | null): void => {

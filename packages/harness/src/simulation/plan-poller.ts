@@ -1,10 +1,10 @@
-// An operator who looks at a healed cluster until it is as its plan says.
+// A simulated operator that polls a healed cluster until it matches its plan.
 import type { ClusterView } from '@quorate/protocol'
 import { placementProblems } from '../check/planned-placement.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const POLL_MS = 500
-/** Looks in a row that must find nothing to do: a plan that undoes itself would rest for one of them. */
+/** The number of consecutive polls that must find no pending work, because an oscillating plan could appear settled in a single poll. */
 const SETTLED_POLLS_MIN = 6
 
 export class PlanPoller {
@@ -25,13 +25,16 @@ export class PlanPoller {
     return this.#problems
   }
 
-  /** Looks until the cluster is at rest. Lets replicas move again if somebody has paused that, however late his word has come. */
+  /**
+   * Polls until the cluster has settled. Every poll resumes the plan if it is paused, because an earlier pause request may take effect
+   * late.
+   */
   poll(): void {
     if (this.isSettled) return
     const running = this.#cluster.machines.filter((one) => one.running)
     const machine = running[this.#refusals % running.length]
     machine?.operate({ do: 'view' }, (answer) => {
-      // One that was removed belongs to no cluster, and cannot tell.
+      // A removed node belongs to no cluster and has no view, so the next poll tries another node.
       if (!answer.ok || answer.view === null) return void (this.#refusals += 1)
       if (answer.view.paused) machine.operate({ do: 'change', change: { paused: false } }, () => {})
       this.#judge(answer.view)

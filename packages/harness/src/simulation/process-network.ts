@@ -1,15 +1,15 @@
-// The network port of one simulated process. It is the hub's, except that an arriving frame waits while the process is paused,
-// enters the trace, and is overwritten once the receiver has returned.
+// The network of one simulated process. It wraps the in-memory hub, so that an arriving frame waits while the process is paused, is
+// recorded in the trace, and is overwritten once the receiver has returned.
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import { crc32 } from 'node:zlib'
 import type { SimulatedProcess } from './simulated-process.ts'
 import type { NetworkConditions } from './network-conditions.ts'
 import type { World } from './world.ts'
 
-/** Fills a frame after its receiver has returned. A receiver that kept the bytes, which it may not, sees this. */
+/** Frames are overwritten with this byte after their handler returns, to expose a receiver that wrongly keeps a reference to the buffer. */
 const POISON = 0xdb
 
-/** What the network of one process needs of the world around it. */
+/** The members of `World` on which a process's network depends. */
 export type ProcessNetworkDeps = Pick<World, 'conditions' | 'frameArrived' | 'machineAt'>
 
 export function createProcessNetwork(
@@ -62,7 +62,7 @@ function wrapHandlers(
   return {
     opened: () => process.receiveLater('opened', 0, () => handlers.opened?.(), handlers),
     frame: (bytes) => {
-      // The hub takes its bytes back when this function returns, so a frame that has to wait needs a copy.
+      // Copy a frame that has to wait, because the hub may reuse its buffer after this function returns.
       const kept = process.busy ? bytes.slice() : bytes
       const handle = (): void => {
         world.frameArrived?.(host, process.name, kept)

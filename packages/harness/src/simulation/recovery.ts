@@ -1,4 +1,4 @@
-// What has to become of a simulated cluster once the faults are over, and within which time. Each function fails the run otherwise.
+// Liveness checks for a simulated cluster after the faults have ended. Each function fails the run if its condition is not met in time.
 import { limits } from '@quorate/protocol'
 import { PlanPoller } from './plan-poller.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
@@ -7,22 +7,22 @@ import type { RunPlan } from './swarm.ts'
 
 /** After everything is healed, every shard must be served within this time. */
 const RECOVERY_BUDGET_MS = 20_000
-/** Within this time, and as much more for each shard, replicas are where the plan of the operators wants them. */
+/** The time allowed for replica placement to match the plan: a base budget plus an amount per shard. */
 const PLAN_BUDGET_MS = 40_000
 const PLAN_BUDGET_MS_PER_SHARD = 2_000
-/** Within this time all slots have moved where the last operator wants them. */
+/** The time allowed for all requested slot moves to complete. */
 const SLOTS_BUDGET_MS = 120_000
 const CONVERGENCE_BUDGET_MS = 20_000
-/** How often open changes of members are looked for and withdrawn. */
+/** The interval at which open membership changes are polled and cancelled. */
 const WITHDRAW_AGAIN_MS = 500
 
-/** Mends the network, starts all nodes, and waits until every shard is served. */
+/** Repairs the network, starts all nodes, and waits until every shard is served. */
 export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<void> {
   const { world, machines } = cluster
   world.conditions.profile = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
   for (const { name, refused } of machines) if (!refused) cluster.restartNode(name)
   world.note('world', 'healed all faults')
-  // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.
+  // In runs with operators, stuck membership changes are not cancelled, because the planner must resolve them by itself.
   if (plan.operatorPauseMsMean === undefined) withdrawChanges(cluster)
   const isServed = (): boolean =>
     cluster.machines.every(({ running, refused }) => running || refused) && cluster.served()
@@ -32,7 +32,7 @@ export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<vo
     )
 }
 
-/** Withdraws every open change, again and again until there is none: some wait for a node that never comes back. */
+/** Keeps cancelling open membership changes until none remain, because some wait for a node that will never return. */
 function withdrawChanges(cluster: SimulatedCluster): void {
   const open = new Map(cluster.statuses().flatMap(({ changes }) => changes.map((one) => [one.group, one])))
   for (const { group, id, cancelled } of open.values())
@@ -41,7 +41,7 @@ function withdrawChanges(cluster: SimulatedCluster): void {
     cluster.world.process.schedule(WITHDRAW_AGAIN_MS, 'withdraw', () => withdrawChanges(cluster))
 }
 
-/** Waits until replicas are where operators want them. */
+/** Waits until the placement of replicas matches the plan. */
 export async function waitForPlan(cluster: SimulatedCluster, { shards }: RunPlan): Promise<void> {
   const { world } = cluster
   const poller = new PlanPoller(cluster)
@@ -51,7 +51,7 @@ export async function waitForPlan(cluster: SimulatedCluster, { shards }: RunPlan
     world.fail(`the plan has not completed after ${budgetMs} ms: ${poller.problems.join('; ')}`)
 }
 
-/** Waits until all slots are where operators want them. */
+/** Waits until all requested slot moves have completed. */
 export async function waitForSlotMoves(cluster: SimulatedCluster): Promise<void> {
   const { world } = cluster
   const poller = new SlotMovePoller(cluster)

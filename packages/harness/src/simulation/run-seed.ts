@@ -1,4 +1,5 @@
-// One seed is one run: plan, boot, load and faults, healing, final reads, verdict. The same seed gives the same trace.
+// Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
+// trace.
 import { Evictions } from '../check/evictions.ts'
 import { checkFloor, checkNearFloor, floorFor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
@@ -29,9 +30,9 @@ import { Trace, type TraceLine } from './trace.ts'
 import { World } from './world.ts'
 
 const BOOT_BUDGET_MS = 30_000
-/** The load goes on for this long on the healed cluster. */
+/** How long the load continues after the cluster has been healed. */
 const HEALED_LOAD_MS = 3_000
-/** A client's last operation ends by its deadline, so a client that takes longer than this hangs. */
+/** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
 const STOP_BUDGET_MS = 15_000
 const FINAL_READS_BUDGET_MS = 60_000
 
@@ -47,40 +48,44 @@ export interface SeedResult {
   readonly counts: HistoryCounts
   /** How many entries the cluster evicted. */
   readonly evictions: number
-  /** How many keys scans showed, or showed to be absent. */
+  /** The number of key observations from scans, including keys that a scan showed to be absent. */
   readonly scanned: number
   /** How many operations of each workload were answered. */
   readonly workloads: Readonly<Record<string, number>>
-  /** What workloads have counted besides. */
+  /** Additional counters that the workloads report. */
   readonly tally: Tally
   readonly relaxed: RelaxedCounts
-  /** How many answers waited at a gate for near caches, at least. */
+  /** A lower bound on the number of answers that waited at the invalidation barrier for near caches. */
   readonly barrierWaits: number
   readonly faults: Readonly<Record<string, number>>
   readonly hashesCompared: number
-  /** How many acknowledged writes were looked for on the disks. */
+  /** The number of acknowledged writes that were checked against the disks. */
   readonly durableJudged: number
-  /** How many times a slot with keys of the workload has come to another shard. */
+  /** The number of times that a slot with workload keys moved to another shard. */
   readonly slotsMoved: number
-  /** How many leaders died at which step of a move of slots. */
+  /** The number of leaders that died at each step of a slot move. */
   readonly crashPoints: CrashPointCounts
-  /** When the load began, ms; the times of the schedule count from here. */
+  /** When the load started, in ms. Times in the schedule are relative to this. */
   readonly loadFromMs: number
   readonly schedule: readonly ScheduledFault[]
-  /** What clients saw of single keys, and the cluster evicted of them; empty if nothing is wrong. */
+  /** The single-key client operations and the evictions of those keys. Empty if the run has no violations. */
   readonly history: readonly Operation[]
 }
 
 export interface RunOptions extends RunOverrides {
-  /** Gets every readable line of the run. */
+  /** Receives every human-readable trace line of the run. */
   readonly sink?: ((line: TraceLine) => void) | undefined
-  /** Gets every message between nodes that decides something. It makes a run slower, but does not change it. */
+  /**
+   * Receives every election, replication and snapshot message between nodes. Setting it slows a run down, but does not change its result.
+   */
   readonly message?: ((message: ObservedMessage) => void) | undefined
-  /** Exactly these faults, in place of what the seed draws; such a run may be empty. */
+  /**
+   * The exact faults to inject instead of faults drawn from the seed. Such a run is exempt from the checks for a minimum amount of work.
+   */
   readonly schedule?: readonly ScheduledFault[] | undefined
 }
 
-/** Runs a seed. Never rejects: what goes wrong is a violation. Installs the guards for its duration. */
+/** Runs a seed with the determinism guards installed. It never rejects, because every failure is reported as a violation. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedResult> {
   const world = new World(seed, new Trace(options.sink), (host) => host.startsWith('n'))
   const cpuBefore = process.cpuUsage()
@@ -109,7 +114,7 @@ class SeedRun {
   readonly #invariants: InvariantMonitor
   readonly #clients: ClientFleet
   readonly #nemesis: Nemesis
-  /** What the run had to show, and did not. */
+  /** Violations for behaviour that the run was required to exercise but did not. */
   readonly #coverageViolations: Violation[] = []
   #loadFromMs = 0
 
@@ -206,7 +211,9 @@ class SeedRun {
     }
   }
 
-  /** Lets time pass until the work of the clients ends. If it fails or hangs, so does the run, which goes on so that more is seen. */
+  /**
+   * Advances virtual time until `work` completes. If it fails or times out, a violation is recorded and the run continues, to find more.
+   */
   #within(budgetMs: number, what: string, work: Promise<void>): Promise<void> {
     return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
   }
@@ -217,7 +224,8 @@ class SeedRun {
     const near = this.#options.near === true ? checkNearFloor(reads, this.#invariants.barrierWaits.total) : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
-      // Other workloads, which a seed may or may not have, must not make up for this one, and neither must reads from memory.
+      // Only count operations of the `combined` workload that reached a node, so that optional workloads and near cache hits cannot mask a
+      // low count.
       completedOperations: countAnswered(
         (histories.get(combined.name) ?? []).filter(({ isFromMemory }) => isFromMemory !== true),
       ),
@@ -229,7 +237,7 @@ class SeedRun {
   }
 }
 
-/** The reads that the page of a scan stands for do not count as load. */
+/** Excludes the synthetic reads that are derived from a scan page, because they are not separate client calls. */
 const isCalled = ({ inPage }: Operation): boolean => inPage !== true
 
 const countAnswered = (history: readonly Operation[]): number => countHistory(history.filter(isCalled)).ok

@@ -1,13 +1,13 @@
-// Random numbers from a seed, one independent stream per name, so that one more draw in one place changes no other stream.
+// Seeded random numbers, with an independent stream per name, so that an extra draw from one stream does not change any other stream.
 import { createSeededRandom, type Random } from '@quorate/runtime'
 
-/** Seeds that are themselves drawn are below this. */
+/** The exclusive upper bound for seeds that are themselves drawn at random. */
 export const SEED_MAX: number = 2 ** 31
 
 export class SeededRandom implements Random {
   readonly #source: Random
 
-  /** `stream` names what the chance is for: the same seed gives unrelated sequences for different names. */
+  /** `stream` names the purpose of the numbers. The same seed gives independent sequences for different names. */
   constructor(seed: number, stream: string) {
     const text = `${seed}/${stream}`
     this.#source = createSeededRandom(hashText(text) * 2 ** 21 + (hashText(`${text}/`) % 2 ** 21))
@@ -31,12 +31,14 @@ export class SeededRandom implements Random {
     return from + this.next() * (to - from)
   }
 
-  /** Uniform whole number from `from` to `to`, both rounded. */
+  /** Returns a uniform value between `from` and `to`, rounded to the nearest integer. */
   wholeBetween(from: number, to: number): number {
     return Math.round(this.between(from, to))
   }
 
-  /** Whole number from `from` to `to`, both above 0, of which each order of magnitude is as likely as any other. */
+  /**
+   * Returns a log-uniform integer from `from` to `to`, so that every order of magnitude is equally likely. Both bounds must be positive.
+   */
   wholeOfAnyScale(from: number, to: number): number {
     return Math.round(from * (to / from) ** this.next())
   }
@@ -45,7 +47,7 @@ export class SeededRandom implements Random {
     return this.next() < probability
   }
 
-  /** Exponential with the given mean, cut at ten times the mean. */
+  /** Returns an exponentially distributed value with the given mean, capped at ten times the mean. */
   exponential(mean: number): number {
     return Math.min(-Math.log(1 - this.next()) * mean, mean * 10)
   }

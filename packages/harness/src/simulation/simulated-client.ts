@@ -13,15 +13,19 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'
 
-/** Clients pause so much longer than on real processes: each operation gets more simulated time, and so more faults. */
+/**
+ * Simulated clients pause this many times longer than real clients, so that there is more simulated time, and more faults, per operation.
+ */
 export const SLOWDOWN = 40
 
-/** The timeout of a loyal client. An election is over by then, so that the winner first hears the operations that waited for it. */
+/**
+ * The timeout of a pinned client. It outlasts an election, so a new leader's first requests are the operations that were waiting for it.
+ */
 const PINNED_TIMEOUT_MS = 300
 const PINNED_PAUSE_MS_MEAN = 200
 /**
- * The share of its turns that a loyal client uses while nobody is cut off. There is little to find then, and every answer that
- * another node leads costs a dozen events.
+ * The fraction of its operations that a pinned client runs while there is no partition. They are unlikely to find a bug then, and each
+ * redirect to the leader costs a dozen events.
  */
 const PINNED_ACTIVITY_WHEN_CONNECTED = 0.08
 
@@ -30,9 +34,9 @@ export interface SimulatedClient extends Required<ClientProcess> {
 }
 
 /**
- * With `pinnedNode` the client is loyal: it reaches that node alone, and has only what that node says of itself. So it asks a deposed
- * leader that does not know it yet, and writes to the next leader as soon as it leads. Other clients find that one only when the
- * old leader has given up.
+ * Creates a client. With `pinnedNode`, it can only reach that node and relies on that node's view. It therefore keeps querying a leader
+ * that does not yet know that it was deposed, and writes to a new leader as soon as it is elected. Other clients only find the new leader
+ * after the old leader has stepped down.
  */
 export function createSimulatedClient(
   name: string,
@@ -57,7 +61,7 @@ export function createSimulatedClient(
   const common = host === null ? { runtime } : optionsOn(host, isNear)
   const options = pinnedNode === undefined ? common : { ...common, timeout: PINNED_TIMEOUT_MS }
   const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
-  // The workload has random numbers apart from those of the client code.
+  // The workload uses a separate random stream from the client code.
   const random = new SeededRandom(world.seed, `${name}/workload`)
   return {
     name,
@@ -84,7 +88,7 @@ export function createSimulatedClient(
   }
 }
 
-/** Returns virtual time, and a sleep that ends only if the process lives. */
+/** Returns a clock that reads virtual time. Its `sleep` never resolves if the process dies. */
 export function clockOf(process: SimulatedProcess, { time }: World): WorkerClock {
   return {
     nowMs: () => time.nowMs,
@@ -95,12 +99,12 @@ export function clockOf(process: SimulatedProcess, { time }: World): WorkerClock
 function endpointsOf({ machines, relocations }: SimulatedCluster, pinnedNode: string | undefined): string[] {
   if (pinnedNode !== undefined) return [relocations ? dnsAddressOf(pinnedNode) : clientAddressOf(pinnedNode)]
   const addresses = machines.map(({ name }) => clientAddressOf(name))
-  // If nodes move, every address may be an old one, and names that follow nodes have to be enough. A majority of the nodes has
-  // them, as a minority may have halted for good.
+  // If nodes relocate, every address may be outdated, so the client must manage with DNS names that follow the nodes. It gets names for a
+  // majority of the nodes, because a minority may have halted permanently.
   return relocations ? [...addresses, ...majorityOf(machines).map(dnsAddressOf)] : addresses
 }
 
-/** Lets a client reach one node only: at any other address nobody listens. */
+/** Restricts a client to one node, by redirecting all other dials to an address without a listener. */
 function pinnedTo(network: Network, known: SimulatedMachine): Network {
   const isKnown = (address: string): boolean =>
     address === clientAddressOf(known.host) || address === dnsAddressOf(known.name)
@@ -113,7 +117,7 @@ function pinnedTo(network: Network, known: SimulatedMachine): Network {
 const majorityOf = (machines: readonly SimulatedMachine[]): string[] =>
   machines.slice(0, Math.floor(machines.length / 2) + 1).map(({ name }) => name)
 
-/** Returns an address that leads to a node wherever it is. */
+/** Returns a simulated DNS address that always resolves to the node's current host. */
 const dnsAddressOf = (node: string): string => clientAddressOf(`name-of-${node}`)
 
 function withNameResolution(cluster: SimulatedCluster, network: Network): Network {

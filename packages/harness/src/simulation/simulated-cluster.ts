@@ -1,4 +1,4 @@
-// A cluster of real nodes in a simulated world, and what an observer outside can ask of it.
+// A cluster of real nodes in a simulated world, with queries for an outside observer.
 import type { NodeOptions, NodeSettings, NodeStatus } from '@quorate/node'
 import { areServed, isServingLeader, type SlotMove } from '@quorate/protocol'
 import { groupsThatDiffer } from './convergence.ts'
@@ -12,9 +12,9 @@ export interface ClusterOptions {
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
   readonly removed: NonNullable<NodeOptions['removed']>
-  /** Whether nodes may come back at other addresses. */
+  /** Whether nodes may restart at different addresses. */
   readonly relocations?: boolean
-  /** Whether operators may open and retire shards. */
+  /** Whether operators may add and remove shards. */
   readonly shardsChange?: boolean
 }
 
@@ -22,7 +22,7 @@ export class SimulatedCluster {
   readonly machines: readonly SimulatedMachine[]
   readonly relocations: boolean
   readonly #world: World
-  /** How many shards it was founded with. */
+  /** The number of shards with which the cluster was bootstrapped. */
   readonly initialShards: number
   readonly #shardsChange: boolean
   #hasFormed = false
@@ -45,7 +45,7 @@ export class SimulatedCluster {
     return found
   }
 
-  /** All groups: those that the cluster was founded with, or where that changes, those that live on some node. */
+  /** Returns all groups: the initial groups or, if shards can be added and removed, the groups that have a live replica on some node. */
   #groups(statuses: readonly NodeStatus[]): number[] {
     if (!this.#shardsChange || !this.#hasFormed)
       return Array.from({ length: this.initialShards + 1 }, (_, group) => group)
@@ -87,15 +87,16 @@ export class SimulatedCluster {
   }
 
   /**
-   * Whether every group with a copy on this machine keeps a majority without it. Where nodes are few, a plan leaves a group with one copy, and
-   * a machine that was wiped may have got another copy before the one that it lost was replaced.
+   * Returns whether every group with a replica on this machine keeps a majority without it. That is not a given: with few nodes the plan
+   * may shrink a group to one replica, and a wiped machine may get a new replica before its lost replica is replaced.
    */
   bearsLossOf(name: string): boolean {
     const led = new Map(this.leaders().map(({ group, voters }) => [group, voters]))
     const hosted = this.machine(name).status()?.shards ?? []
     return hosted.every(({ group, voters: known }) => {
       const voters = led.get(group) ?? known
-      // A directory that was wiped has left its name to the next one of the machine.
+      // Ignore voters whose name matches no machine. They belong to a wiped directory, whose name has passed to the machine's new
+      // directory.
       const left = voters.filter((voter) => voter !== name && this.machines.some((one) => one.name === voter))
       return left.length * 2 > voters.length || !voters.includes(name)
     })
@@ -106,7 +107,7 @@ export class SimulatedCluster {
     return found === undefined ? null : this.machine(found.leader)
   }
 
-  /** Returns the open moves of slots, as the leader of the meta group has them; without one, as some node does. */
+  /** Returns the open slot moves according to the meta group's leader or, if there is no leader, according to any node. */
   slotMoves(): readonly SlotMove[] {
     if (this.machines.every((machine) => machine.slotMoves().length === 0)) return []
     const leader = this.metaLeader()
@@ -115,26 +116,26 @@ export class SimulatedCluster {
       : leader.slotMoves()
   }
 
-  /** Returns how many slots the leaders of all shards own together. */
+  /** Returns the total number of slots that the shard leaders own. */
   slotsOwned(): number {
     const led = this.statuses().flatMap(({ shards }) => shards.filter(({ role }) => role === 'leader'))
     return led.reduce((sum, { slots }) => sum + slots, 0)
   }
 
-  /** Returns whether every node runs, no change of members is open, and the replicas of each group are where they should be, and equal. */
+  /** Returns whether every node is running, no membership change is open, and each group's replicas are in place and in sync. */
   converged(): boolean {
     const statuses = this.statuses()
     const refused = this.machines.filter((machine) => machine.refused).length
     if (statuses.length + refused < this.machines.length) return false
     const damaged = new Set(this.machines.filter((machine) => machine.damaged).map(({ name }) => name))
-    // No replica stays on a damaged directory, though the meta group asks its node again and again to be a member.
+    // Ignore changes that target a damaged directory: it cannot keep a replica, although the meta group keeps trying to add its node.
     const broken = new Set(this.machines.filter((machine) => !machine.hasUsableDisk).map(({ name }) => name))
     const open = statuses.flatMap(({ changes }) => changes)
     if (open.some(({ target }) => !target.some((name) => broken.has(name)))) return false
     return groupsThatDiffer(statuses, this.#groups(statuses), { damaged, broken }).length === 0
   }
 
-  /** Describes in one line, for a reader of the run, what every node says of every group. */
+  /** Describes every node's state of every group in one line, for failure messages. */
   describe(): string {
     return this.statuses()
       .map(({ id, shards }) => {

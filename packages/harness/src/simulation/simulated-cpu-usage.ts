@@ -1,4 +1,4 @@
-// How busy a simulated machine is: for some seconds this much, then another amount. So leaders go together, and are spread again.
+// Simulates a machine's CPU load, which changes randomly every few seconds, so that leaders are alternately consolidated and spread out.
 import type { CpuLoad } from '@quorate/runtime'
 import { SeededRandom } from './seeded-random.ts'
 

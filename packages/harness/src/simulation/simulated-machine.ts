@@ -1,4 +1,4 @@
-// One machine of a simulated cluster: disks that outlive crashes, and at most one living node process.
+// One machine of a simulated cluster, with a disk that survives crashes and at most one running node process.
 import {
   createNode,
   type NodeMeasures,
@@ -25,25 +25,27 @@ const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
 /**
- * The least that a shard of a bounded cluster may keep, however few slots it has. As the product's 12 MiB do for the largest section, it
- * leaves room for one write of a workload.
+ * The minimum size limit of a shard, however few slots it owns. It fits one workload write, just as the production minimum of 12 MiB fits
+ * the largest section of a request.
  */
 const SHARD_BYTES_MIN = 350
-/** A supervisor starts a halted node again within this time. */
+/** The simulated supervisor restarts a halted node within this time. */
 const SUPERVISOR_MS_MAX = 2_000
 
-/** What a node says when it halts or refuses to start because its disk failed or is full. Only faults of a run cause that. */
+/**
+ * Matches a node's error when it halts or refuses to start because its disk has failed or is full. Only injected faults cause these errors.
+ */
 const diskHalt = /injected EIO|EIO: the write was made to fail|no space for/
-/** What a node says of a damaged directory, or of an old copy, perhaps of a node that was removed since. */
+/** Matches a node's error for a damaged directory or an old copy of it, including the copy of a node that has since been removed. */
 const damageHalt = /REMOVED|DAMAGED|NEWER_FORMAT|WRONG_IDS|damaged|checksum|old copy|corrupt/i
 
-/** What a node says that operators have removed from the cluster. */
+/** Matches the error of a node that an operator has removed from the cluster. */
 const removalHalt = /\[REMOVED\]/
 
-/** A node that was heard of within this time is alive, and the link to it is open. */
+/** Contact with a node within this time shows that it is alive and that the link to it is open. */
 const RECENT_CONTACT_MS = 200
 
-/** A data directory as it was when its node was down. */
+/** A copy of a data directory, taken while its node was down. */
 export interface DirectoryCopy {
   readonly disk: MemoryDisk
   readonly rows: ReturnType<MemoryStateWorld['rows']>
@@ -52,7 +54,7 @@ export interface DirectoryCopy {
 export interface MachineOptions {
   /** Names of the nodes that form the cluster. */
   readonly bootstrap: readonly string[]
-  /** Returns the place where the machine of that name is now. */
+  /** Returns the current host of the named machine. */
   readonly hostOf: (name: string) => string
   readonly shards: number
   readonly settings: Partial<NodeSettings>
@@ -66,17 +68,17 @@ export function clientAddressOf(host: string): string {
 
 export class SimulatedMachine {
   readonly name: string
-  /** The place at which the machine's next start listens. Its first place has the machine's own name. */
+  /** The host on which the node listens at its next start. Initially it is the machine's own name. */
   host: string
-  /** Called before every operation of the disk takes effect. */
+  /** Hooks that are called just before each disk operation takes effect. */
   readonly hooks: Set<BoundaryHook> = new Set()
-  /** Lives that ended because of the disk. */
+  /** The processes that halted because of a disk fault. */
   readonly haltsByDisk: Set<SimulatedProcess> = new Set()
-  /** Its directory has flipped bits, was emptied, or was replaced by an old copy. */
+  /** True if the data directory was corrupted, wiped, or replaced by an old copy. */
   damaged = false
-  /** The node will not start again, as it does not trust its directory. */
+  /** True if the node has rejected its damaged directory, and so will not be restarted. */
   refused = false
-  /** The longest that a sync could take so far by a fault, ms. */
+  /** The highest sync latency that any fault has set so far, in ms. */
   slowestSyncMs = 0
   #syncs = 0
   #wiped = false
@@ -86,7 +88,7 @@ export class SimulatedMachine {
   readonly #timers: Timers
   #disk: MemoryDisk
   #states: MemoryStateWorld
-  /** How many directories this machine began empty. */
+  /** The number of empty data directories that this machine has created. */
   #directories = 0
   #process: SimulatedProcess
   #started: QuorateNode | null = null
@@ -99,7 +101,7 @@ export class SimulatedMachine {
     this.#options = options
     this.#process = new SimulatedProcess(name, world.time)
     this.#process.kill()
-    // The disk completes an operation for the process that lives now: a pause holds the completion, a crash swallows it.
+    // Disk completions use the current process's timers, so a pause delays them and a crash discards them.
     this.#timers = {
       after: (delayMs, callback) => this.#process.timers.after(delayMs, callback),
       endOfTurn: (callback) => this.#process.timers.endOfTurn(callback),
@@ -117,7 +119,7 @@ export class SimulatedMachine {
     return this.#process
   }
 
-  /** Whether a replica that comes to its disk now stays there. After a wipe it does, as the machine's next directory is as good as any. */
+  /** Whether the disk can keep a new replica. This is true after a wipe too, because the new directory is undamaged. */
   get hasUsableDisk(): boolean {
     return !this.damaged || this.#wiped
   }
@@ -126,12 +128,12 @@ export class SimulatedMachine {
     return this.#process.alive
   }
 
-  /** Syncs of all lives. */
+  /** The total number of syncs, across restarts. */
   get syncs(): number {
     return this.#syncs
   }
 
-  /** Without arguments the disk is as fast as usual. */
+  /** Sets the disk's latency range. Without arguments, it restores the normal latency. */
   setDiskLatency(minMs?: number, maxMs?: number): void {
     const slow = minMs !== undefined && maxMs !== undefined
     this.slowestSyncMs = Math.max(this.slowestSyncMs, maxMs ?? 0)
@@ -139,12 +141,12 @@ export class SimulatedMachine {
     this.#states.setLatency(slow ? { minMs: 0, maxMs } : STORE_LATENCY_MS)
   }
 
-  /** Lets the nth write of the state store from now fail; 0: none. */
+  /** Makes the nth write to the state store from now fail. Passing 0 cancels the failure. */
   failStoreWrite(nth: number): void {
     this.#states.failWrite(STATE_DIRECTORY, nth)
   }
 
-  /** Flips a bit anywhere in the log of a node that is down; returns what was done, for people. */
+  /** Flips a random bit in the log of a stopped node, and returns a description for the trace. */
   corruptLog(random: SeededRandom): string {
     this.#wiped = false
     const files = this.#disk.paths().filter((path) => path.startsWith(LOG_DIRECTORY))
@@ -160,14 +162,14 @@ export class SimulatedMachine {
     return this.#states.flipBit(STATE_DIRECTORY) ? 'bit rot in the state store' : 'no row to damage'
   }
 
-  /** Asks the node to hand over those of these groups that it leads. */
+  /** Makes the node transfer leadership of each of these groups that it leads. */
   transferLeadership(groups: readonly number[]): void {
     this.#process.receive('transfer', groups.length, () => {
       for (const group of groups) this.#started?.transferLeadership(group)
     })
   }
 
-  /** Asks the node to move the group to these nodes. `accepted` gets the change's id; refusals are silent. */
+  /** Requests a move of the group to the given nodes. `accepted` is called with the change's id, and refusals are ignored. */
   changeMembership(group: number, nodes: readonly string[], accepted: (id: number) => void): void {
     this.#callNode((node) => node.changeMembership(group, nodes), accepted)
   }
@@ -179,12 +181,12 @@ export class SimulatedMachine {
     )
   }
 
-  /** Asks the node as an operator would. Nothing is answered if it dies, or does not run. */
+  /** Sends an operator request to the node. `answered` is never called if the node is down or dies. */
   operate(operation: Operation, answered: (answer: OperationAnswer) => void): void {
     this.#callNode((node) => node.operate(operation), answered)
   }
 
-  /** Returns whether this node runs and has lately heard of the other. */
+  /** Returns whether this node is running and has recently received a message from the node `other`. */
   hasRecentContactWith(other: string): boolean {
     const known = this.status()?.nodes.find(({ name }) => name === other)
     return typeof known?.heardMsAgo === 'number' && known.heardMsAgo < RECENT_CONTACT_MS
@@ -265,7 +267,7 @@ export class SimulatedMachine {
     this.#states.crash({ powerLoss })
   }
 
-  /** Returns null while the node does not run, is paused, or has not recovered. */
+  /** Returns null while the node is down, paused or still recovering. */
   status(): NodeStatus | null {
     return this.#responsiveNode?.status() ?? null
   }
@@ -274,22 +276,22 @@ export class SimulatedMachine {
     return this.#responsiveNode?.measures() ?? null
   }
 
-  /** Returns who owns the slot as the group's replica here has it; null if that cannot be asked. */
+  /** Returns the slot's ownership according to this machine's replica of the group, or null if that replica is unavailable. */
   slotOwner(group: number, slot: number): SlotOwner | null {
     return this.#responsiveNode?.slotOwner(group, slot) ?? null
   }
 
-  /** Returns the open moves of slots, as far as this node has heard of them. */
+  /** Returns the open slot moves that this node knows about. */
   slotMoves(): readonly SlotMove[] {
     return this.#responsiveNode?.slotMoves() ?? []
   }
 
-  /** Opens pub/sub as a port for Redis clients does; null if the node cannot be asked. */
+  /** Opens a pub/sub client, as the Redis port does. Returns null if the node is unresponsive. */
   openMessages(listener: PubSubListener): PubSubClient | null {
     return this.#responsiveNode?.openMessages(undefined, listener) ?? null
   }
 
-  /** The node, if it can be asked. */
+  /** The node if it has started and is neither dead nor paused, and otherwise null. */
   get #responsiveNode(): QuorateNode | null {
     return this.#process.alive && !this.#process.paused ? this.#started : null
   }
@@ -325,7 +327,7 @@ export class SimulatedMachine {
     return createMemoryStateWorld({ timers: this.#timers, random })
   }
 
-  /** Starts another node in place of one that was removed. */
+  /** Replaces a node that was removed from the cluster with a new node on an empty directory. */
   #replaceDirectory(): void {
     this.#world.note(this.name, 'halted as expected: it was removed')
     this.crash(false)
@@ -341,18 +343,18 @@ export class SimulatedMachine {
   }
 
   #fail(process: SimulatedProcess, what: string, error: unknown): void {
-    // What a process that is dead by now reports does not count.
+    // Ignore errors from a process that has already been killed.
     if (!process.alive) return
     const text = describeCauses(error)
     if (this.hasUsableDisk && removalHalt.test(text)) return this.#replaceDirectory()
     const byDisk = diskHalt.test(text) || /NO_SPACE/.test(text)
     const byDamage = !byDisk && this.damaged && damageHalt.test(text)
     if (!byDisk && !byDamage) return this.#world.fail(`${this.name} ${what}: ${text}`)
-    // Leaves out the stack, which names files of the machine that runs this: a trace is the same wherever it is made.
+    // Omit the stack, whose file paths would make the trace differ from one computer to another.
     this.#world.note(this.name, `${what} as expected: ${summarizeCauses(error)}`)
     if (byDisk) this.haltsByDisk.add(process)
     this.crash(false)
-    // A directory that the node does not trust is left to people. A disk may be better the next time.
+    // A damaged directory needs an operator, so the node stays down. A disk error may be transient, so the node is restarted.
     if (byDamage) this.refused = true
     else this.#superviseStart()
   }

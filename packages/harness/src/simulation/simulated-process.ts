@@ -1,4 +1,4 @@
-// One life of a simulated process: its clock, its timers, its death. A restart makes a new object.
+// One run of a simulated process, with its own clock and timers, from start to death. A restart creates a new object.
 import {
   type Clock,
   type EventOwner,
@@ -10,7 +10,7 @@ import {
 import type { ClockSkew } from '../lab/lab.ts'
 import type { SeededRandom } from './seeded-random.ts'
 
-/** Returns what a correct wall clock shows at a moment of virtual time. */
+/** Returns the correct wall clock time for a given virtual time. */
 export function wallMsAt(nowMs: number): number {
   return VIRTUAL_EPOCH_MS + nowMs
 }
@@ -24,11 +24,11 @@ export class SimulatedProcess implements EventOwner {
   #paused = false
   #deferred: ScheduledEvent[] = []
   #deferredCount = 0
-  /** Arrivals that wait for an event of their own. Nothing may overtake them. */
+  /** The number of queued arrivals that have not been handled yet. Later arrivals must not overtake them. */
   #waiting = 0
   #rate = 1
   #wallOffsetMs = 0
-  // Local time is linear between two changes of the rate, so that it never goes back, whatever the rate does.
+  // Local time is extrapolated from the last rate change, so that it never jumps backwards when the rate changes.
   #anchorMs: number
   #localAnchorMs = 0
 
@@ -55,24 +55,24 @@ export class SimulatedProcess implements EventOwner {
     return this.#paused
   }
 
-  /** Whether something that arrives now has to wait. */
+  /** Whether a new arrival has to be queued instead of being handled immediately. */
   get busy(): boolean {
     return this.#paused || this.#waiting > 0
   }
 
-  /** How many events pauses have held back since the start of this life. */
+  /** The number of events that pauses have deferred since this process started. */
   get deferredSinceStart(): number {
     return this.#deferredCount
   }
 
-  /** Runs `run` in this process after `delayMs` of virtual time, unless it is dead by then. */
+  /** Calls `run` in this process after `delayMs` of virtual time, unless the process has died by then. */
   schedule(delayMs: number, kind: string, run: () => void, digest?: number): ScheduledEvent {
     return this.#time.schedule(delayMs, this, kind, run, digest)
   }
 
   /**
-   * Handles something that arrived from outside. It runs at once, as part of the event that brought it, unless the process is
-   * paused or an earlier arrival still waits.
+   * Handles an arrival from outside the process, such as a frame. `run` is called synchronously, unless the process is paused or an earlier
+   * arrival is still queued.
    */
   receive(kind: string, digest: number, run: () => void, source: object | null = null): void {
     if (!this.#alive) return
@@ -81,7 +81,7 @@ export class SimulatedProcess implements EventOwner {
     run()
   }
 
-  /** Handles an arrival in an event of its own, and so never from inside a call of its receiver. */
+  /** Queues an arrival as a separate event, so that it never runs re-entrantly inside a call that its receiver made. */
   receiveLater(kind: string, digest: number, run: () => void, source: object | null = null): void {
     this.#waiting += 1
     const event = this.schedule(
@@ -103,7 +103,7 @@ export class SimulatedProcess implements EventOwner {
     return true
   }
 
-  /** Kills the process (SIGKILL): no timer, no arrival, no completion reaches it any more. */
+  /** Kills the process (SIGKILL). It receives no further timers, arrivals or I/O completions. */
   kill(): void {
     this.#alive = false
     this.#deferred = []
@@ -115,9 +115,8 @@ export class SimulatedProcess implements EventOwner {
   }
 
   /**
-   * Lets the process go on (SIGCONT). Everything that became due meanwhile comes at once, in order. With `random` it comes one
-   * connection after another, as a process that polls finds it: the last frame of one connection may come before the first frame
-   * of another.
+   * Resumes the process (SIGCONT), and immediately delivers all deferred events in order. With `random`, they are delivered one connection
+   * at a time instead, as polling would find them, so one connection's last frame may come before another's first.
    */
   resume(random?: SeededRandom): void {
     this.#paused = false

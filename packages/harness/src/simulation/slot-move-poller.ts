@@ -1,14 +1,17 @@
-// An operator who looks at a healed cluster until no slot is to move any more.
+// A simulated operator that polls a healed cluster until all slot moves have completed.
 import type { SlotsView } from '@quorate/protocol'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const POLL_MS = 500
-/** A shard needs a node for each copy. Where there are too few, as others are damaged, removed or drained, an operator gives such a plan up. */
+/**
+ * Matches a plan that is stuck on a new shard, which needs one node per replica. If too many nodes are damaged, removed or drained, the
+ * operator cancels that plan.
+ */
 const cannotOpenShard = /cannot be opened/
 
 export class SlotMovePoller {
   isSettled = false
-  /** What was told last. */
+  /** The most recently polled state of the slot moves, for failure messages. */
   lastReport = 'nothing'
   readonly #cluster: SimulatedCluster
 
@@ -32,7 +35,7 @@ export class SlotMovePoller {
     this.#cluster.world.process.schedule(POLL_MS, 'look', () => this.poll())
   }
 
-  /** Nothing is told of slots where nobody has ever moved one. */
+  /** `slots` is undefined if no slot has ever been moved in this cluster. */
   #judge(slots: SlotsView | undefined): void {
     this.lastReport = JSON.stringify(slots)
     this.isSettled = slots === undefined || (slots.left === 0 && slots.underWay.length === 0)

@@ -11,43 +11,45 @@ import { type NetworkProfile, healthyProfile } from './network-conditions.ts'
 
 export interface RunPlan {
   readonly nodes: number
-  /** Nodes that join the first ones and host no shard until a change of members gives them one. */
+  /** The number of spare nodes, which join the cluster but host no shard until a membership change assigns one. */
   readonly spares: number
   readonly shards: number
-  /** Clients of the workload `combined`. */
+  /** The number of clients of the `combined` workload. */
   readonly clients: number
   readonly settings: Partial<NodeSettings>
   readonly faults: readonly string[]
   readonly faultPauseMsMean: number
   readonly climate: NetworkProfile
   readonly durationMs: number
-  /** How much the cluster keeps, in bytes; 0 = no limit. */
+  /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
-  /** Mean time between two things that operators ask for, ms; absent if there are no operators. */
+  /** The mean time between operator requests, in ms. Absent if the run has no operators. */
   readonly operatorPauseMsMean?: number
-  /** Mean time between two changes of shards and of who owns slots, ms; absent if slots stay where they are. */
+  /** The mean time between changes to shards or slot ownership, in ms. Absent if the run has no slot moves. */
   readonly slotPauseMsMean?: number
-  /** Mean time between two faults of clients with a near cache, ms; absent if no client has a near cache. */
+  /** The mean time between faults on near cache clients, in ms. Absent if no client has a near cache. */
   readonly clientFaultPauseMsMean?: number
 }
 
-/** What a run shall have, whatever its seed draws. */
+/** Settings that override the seed's random choices. */
 export interface RunOverrides {
   /** How long load and faults last, in simulated seconds. */
   readonly seconds?: number | undefined
-  /** The number of shards, in place of the one that the seed draws. */
+  /** Overrides the randomly chosen number of shards. */
   readonly shards?: number | undefined
-  /** The cluster evicts, and clients load through `getOrSet`. */
+  /** If true, the cluster evicts entries, and clients load values through `getOrSet`. */
   readonly cache?: boolean | undefined
-  /** Nodes come back elsewhere now and then. */
+  /** If true, nodes occasionally restart at different addresses. */
   readonly relocations?: boolean | undefined
-  /** Operators change the plan of the cluster, which heals itself and has nodes to move replicas to. */
+  /** If true, operators change the cluster's plan. The cluster then also heals itself, and has spare nodes to move replicas to. */
   readonly plans?: boolean | undefined
-  /** Slots move between shards, there and back. */
+  /** If true, slots move back and forth between shards. */
   readonly slotMoves?: boolean | undefined
-  /** Half of the clients read through a near cache, and the run fails unless that matters. */
+  /** If true, half of the clients read through a near cache, and the run fails if the caches are barely exercised. */
   readonly near?: boolean | undefined
-  /** These workloads run beside those that the seed draws. The cluster evicts only if all of them can judge that. */
+  /**
+   * Workloads to run in addition to the randomly chosen ones. Eviction is only enabled if all of them can check histories with evictions.
+   */
   readonly workloads?: readonly Workload[] | undefined
 }
 
@@ -57,41 +59,44 @@ export interface DrawnWorkload {
 }
 
 const DURATION_MS = 60_000
-/** In a run of another length, each source of faults makes at least this many attempts on average. */
+/** When the duration is overridden, each source of faults still makes at least this many attempts on average. */
 const ATTEMPTS_MEAN_MIN = 10
 
-/** Half of the runs have this many; the others draw 1 to the maximum, small numbers more often. */
+/** Half of the runs have this many shards. The others have from 1 to `SHARDS_MAX`, biased towards small numbers. */
 const SHARDS_USUAL = 4
 const SHARDS_MAX = 64
 
 const SPARES_MAX = 2
 
-/** A third of the runs is bounded to a few entries a shard, so that nearly every write evicts. */
+/** A third of the runs are limited to a few entries per shard, so that nearly every write causes an eviction. */
 const BOUNDED_PROBABILITY = 1 / 3
 const SHARD_BYTES = [350, 650] as const
-/** On more shards than this, all keys of the workload would find room. */
+/** With more shards than this, all the workload's keys would fit and nothing would be evicted. */
 const BOUNDED_SHARDS_MAX = 2
 
-/** For a workload that does not say otherwise. */
+/** Defaults for workloads that do not specify their own probability and number of clients. */
 const WORKLOAD_PROBABILITY = 0.1
 const WORKLOAD_CLIENTS = 2
 
-/** In half of the runs nodes are replaced within seconds, so that members change by plans, by faults and by both at once. */
+/**
+ * In half of the runs, failed nodes are replaced within seconds, so that membership changes come from the planner, from faults, or from
+ * both.
+ */
 const HEALING_PROBABILITY = 0.5
 const REPLACE_AFTER_MS = [1_000, 8_000] as const
 
 const OPERATOR_PAUSE_MS_MEAN = [1_000, 6_000] as const
 const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
-/** Longer than any write of a simulated client may take. */
+/** The delay before a shard is retired, which is longer than any write of a simulated client may take. */
 const RETIRE_MS = 12_000
 
 const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 
-/** One run in ten has tiny limits, and so meets boundaries on every step. */
+/** One run in ten has tiny limits, so that it hits boundary cases constantly. */
 const TINY_PROBABILITY = 0.1
 
-/** Draws the plan of a run. Whatever the wishes do not name is drawn as without them. */
+/** Generates a run's plan from its seed. Settings that `overrides` does not mention get the same values as without overrides. */
 export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
   const drawn = drawPlan(new SeededRandom(seed, 'plan'), overrides)
   const sized = overrides.shards === undefined ? drawn : withShards(drawn, overrides.shards)
@@ -105,7 +110,7 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
   return overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
 }
 
-/** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */
+/** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
 export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrides = {}): DrawnWorkload[] {
   const requested = [...(overrides.cache === true ? [fills] : []), ...(overrides.workloads ?? [])]
   const drawn = workloads
@@ -113,7 +118,7 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
     .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
-  // A run knows its workloads by name, so a module takes the place of a drawn workload of the same name.
+  // Workloads are identified by name, so a requested module replaces a randomly picked workload of the same name.
   const byName = new Map([combined, ...drawn, ...requested].map((workload) => [workload.name, workload]))
   return [...byName.values()].map((workload) => ({
     workload,
@@ -131,7 +136,8 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
   const spares = 1 + random.below(SPARES_MAX)
   const plan: Omit<RunPlan, 'maxBytes'> = {
     nodes,
-    // With as many nodes as copies there is nothing to change. Each further node costs time, as all pairs of nodes talk.
+    // Membership changes need more nodes than replicas. Spares are only added when needed, because all pairs of nodes talk, which slows the
+    // run.
     spares: (enabled.includes('members') && nodes === 3) || plans ? spares : 0,
     shards: random.chance(0.5) ? SHARDS_USUAL : Math.floor(SHARDS_MAX ** random.next()),
     clients: 4 + random.below(8),
@@ -141,7 +147,7 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
       checkpointLogBytes: tiny ? 16_384 : 65_536,
       checkpointMsMin: tiny ? 50 : 500,
       checkpointMsMax: tiny ? 500 : 3_000,
-      // Chunks are sent one by one, and every slot has a row: with smaller ones a snapshot would take longer than a run.
+      // Smaller chunks would make a snapshot take longer than a run, because chunks are sent one at a time and every slot has a row.
       snapshotChunkBytes: tiny ? 4_096 : 16_384,
       stateHashEvery: tiny ? 8 : 64,
     },
@@ -161,14 +167,14 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
   return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
 }
 
-/** Returns the same plan with slots that move between shards. */
+/** Returns the plan with slot moves enabled. */
 function withSlotMoves(plan: RunPlan, random: SeededRandom): RunPlan {
   const settings = { ...plan.settings, retireMs: RETIRE_MS }
   const slotPauseMsMean = random.between(...SLOT_PAUSE_MS_MEAN)
   return { ...withShards(plan, Math.max(2, plan.shards)), settings, slotPauseMsMean }
 }
 
-/** Returns the same plan with another length. A short run has its faults closer together, or it would often have none. */
+/** Returns the plan with a different duration. A short run injects faults more frequently, because it would otherwise often have none. */
 function withDuration(plan: RunPlan, durationMs: number): RunPlan {
   const closer = (pauseMsMean: number): number => Math.min(pauseMsMean, durationMs / ATTEMPTS_MEAN_MIN)
   const { faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean } = plan
@@ -181,7 +187,7 @@ function withDuration(plan: RunPlan, durationMs: number): RunPlan {
   }
 }
 
-/** Returns the same plan with another number of shards, each of which has as many bytes as before. */
+/** Returns the plan with a different number of shards, and the same size limit per shard. */
 function withShards(plan: RunPlan, shards: number): RunPlan {
   return { ...plan, shards, maxBytes: (plan.maxBytes / plan.shards) * shards }
 }

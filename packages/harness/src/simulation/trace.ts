@@ -1,11 +1,11 @@
-// The event trace of a run: everything delivered goes into one hash, and what a reader wants to see also goes to a sink.
+// The event trace of a run. Every delivered event is added to one hash, and human-readable notes are also sent to a sink.
 import { createHash, type Hash } from 'node:crypto'
 
-/** Events are hashed in blocks: one native call for each would be the most expensive part of the simulator. */
+/** Events are hashed in blocks, because one native call per event would be the most expensive part of the simulator. */
 const BLOCK_BYTES = 65_536
-/** An event is time f64, process u16, kind u16, digest u32. */
+/** The layout of an event: time f64, process u16, kind u16, digest u32. */
 const EVENT_BYTES = 16
-/** Stands in place of a process if text follows: time f64, this, 0 u16, length u32, the text. */
+/** A value of the process field that marks a text record. Its layout: time f64, `TEXT` u16, 0 u16, length u32, and then the text. */
 const TEXT = 0xffff
 const NAMES_MAX = TEXT
 
@@ -22,7 +22,7 @@ export class Trace {
   readonly #block: Buffer = Buffer.alloc(BLOCK_BYTES)
   readonly #view: DataView = new DataView(this.#block.buffer, this.#block.byteOffset, BLOCK_BYTES)
   #filled = 0
-  /** Numbers of processes and kinds of events. Each name enters the hash as text when it is first seen. */
+  /** Numeric ids for process names and event kinds. Each name is added to the hash as text when it is first seen. */
   readonly #names = new Map<string, number>()
   #events = 0
 
@@ -34,14 +34,14 @@ export class Trace {
     return this.#events
   }
 
-  /** Records that an event was delivered. The digest tells two events of one kind apart, for instance by the bytes of a frame. */
+  /** Records that an event was delivered. `digest` distinguishes events of the same kind, for example by a checksum of the frame. */
   event(timeMs: number, process: string, kind: string, digest: number): void {
     this.#events += 1
     const processName = this.#nameOf(process)
     this.#put(timeMs, processName, this.#nameOf(kind), digest)
   }
 
-  /** Records something that is no event of the queue, in the hash only. */
+  /** Adds free-form text to the hash, without sending it to the sink. */
   text(timeMs: number, process: string, text: string): void {
     const bytes = Buffer.from(`${process} ${text}`)
     this.#put(timeMs, TEXT, 0, bytes.length)
@@ -49,7 +49,7 @@ export class Trace {
     this.#hash.update(bytes)
   }
 
-  /** Records something that a reader of the run wants to know, in the hash and for the sink. */
+  /** Adds a human-readable note to the hash, and sends it to the sink. */
   note(timeMs: number, process: string, text: string): void {
     this.text(timeMs, process, text)
     this.#sink?.({ timeMs, process, text })

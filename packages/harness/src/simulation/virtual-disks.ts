@@ -1,10 +1,10 @@
-// What goes wrong with the disks of simulated machines, and how the lab sees that it did.
+// Injects disk faults on simulated machines, and collects evidence that they took effect.
 import { type BoundaryHook, DiskError } from '@quorate/runtime'
 import type { BitRot, DiskFailure, Disks } from '../lab/lab.ts'
 import type { FaultHandle } from '../lab/network.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-/** A process whose disk failed must have ended within this time, once syncs that are under way have ended. */
+/** After a disk failure, the process must halt within this time once its in-flight syncs have completed. */
 const HALT_BUDGET_MS = 1_000
 const SPACE_POLL_MS = 100
 
@@ -15,7 +15,7 @@ export class VirtualDisks implements Disks {
     this.#cluster = cluster
   }
 
-  /** Slows every batch of the state store down, too. */
+  /** Slows down the disk's syncs, and also every batch of the state store. */
   async slow(node: string, msMax: number): Promise<FaultHandle> {
     const machine = this.#cluster.machine(node)
     machine.setDiskLatency(msMax / 4, msMax)
@@ -26,7 +26,7 @@ export class VirtualDisks implements Disks {
     }
   }
 
-  /** The machine's supervisor starts the node again. */
+  /** `end` does not restart the node, because the machine's simulated supervisor does. */
   async fail(node: string, { operation, store, nth }: DiskFailure): Promise<FaultHandle | null> {
     const { world } = this.#cluster
     const machine = this.#cluster.machine(node)
@@ -81,7 +81,7 @@ export class VirtualDisks implements Disks {
     return this.#cluster.machines.find(({ damaged }) => damaged)?.name ?? null
   }
 
-  /** At most one machine of a run is damaged, so that a majority of every group stays whole. */
+  /** At most one machine per run may be damaged, so that every group keeps an intact majority. */
   bearsLossOf(node: string): boolean {
     const isOnly = (this.damaged ?? node) === node
     return isOnly && this.#cluster.machine(node).running && this.#cluster.bearsLossOf(node)

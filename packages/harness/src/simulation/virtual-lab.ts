@@ -1,4 +1,4 @@
-// The lab of the simulator: what a fault asks for is done to simulated processes, and to the memory network between them.
+// The simulator's implementation of `Lab`, which injects faults into simulated processes and the in-memory network between them.
 import { virtualLabLacks, type Ability } from '../lab/abilities.ts'
 import type { ClockSkew, Lab } from '../lab/lab.ts'
 import type { FaultHandle } from '../lab/network.ts'
@@ -60,7 +60,7 @@ export class VirtualLab implements Lab {
 
   skewClock(node: string, skew: ClockSkew): FaultHandle | null {
     const { process } = this.#cluster.machine(node)
-    // At rate 0 no timer would ever end.
+    // A rate of 0 is rejected, because no timer would ever fire.
     if (!process.alive || skew.rate === 0) return null
     process.skew(skew)
     return { evidence: () => 'the clock was skewed', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }

@@ -1,4 +1,4 @@
-// The operator of a simulated cluster, who asks nodes directly.
+// The operator of a simulated cluster, which calls the nodes directly instead of using a client.
 import {
   type ClusterView,
   limits,
@@ -9,7 +9,7 @@ import {
 import type { Operator } from '../lab/lab.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-/** A node that dies or stands still does not answer. */
+/** Requests need a timeout, because a node that dies or is paused does not respond. */
 const ANSWER_MS_MAX = 2_000
 
 export class VirtualOperator implements Operator {

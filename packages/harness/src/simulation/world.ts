@@ -1,4 +1,4 @@
-// What everything in one simulated run shares: time, trace, weather, network, and the list of violations.
+// The shared state of one simulated run: virtual time, the trace, the network and its conditions, and the list of violations.
 import { VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
@@ -8,7 +8,7 @@ import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
 import { LinkFault, NetworkConditions } from './network-conditions.ts'
 
-/** A dial into a partition hangs this long. */
+/** A connection attempt across a partition times out after this long. */
 const DIAL_TIMEOUT_MS = 2_000
 
 /** How often a condition on the whole cluster is checked. */
@@ -23,15 +23,15 @@ export class World {
   /** The process in which faults and the network itself run. It never dies. */
   readonly process: SimulatedProcess
   readonly violations: Violation[] = []
-  /** Called for every frame that arrives, with both hosts. The bytes are the receiver's again when this returns. */
+  /** Called for every frame that arrives, with both hosts. `bytes` is only valid during the call. */
   frameArrived: ((from: string, to: string, bytes: Uint8Array) => void) | null = null
-  /** Returns the machine at a place, which an address names. The place of a machine that has never moved has the machine's name. */
+  /** Returns the machine that is currently at the given host. Until a machine relocates, its host is the same as its name. */
   machineAt: (host: string) => string = (host) => host
-  /** Called when a node has recovered: what it says now is what its directory held. */
+  /** Called as soon as a node has recovered, when its status reflects exactly the contents of its data directory. */
   nodeStarted: ((machine: string) => void) | null = null
-  /** Called right before the process of a machine ends, however it does. */
+  /** Called just before a machine's process exits, regardless of the cause. */
   nodeDying: ((machine: string) => void) | null = null
-  /** Called with bytes of a machine's log that are durable now. */
+  /** Called with the bytes of a machine's log that have just become durable. */
   logSynced: ((machine: string, bytes: Uint8Array) => void) | null = null
 
   constructor(seed: number, trace: Trace, isNode: (host: string) => boolean) {
@@ -45,7 +45,7 @@ export class World {
       random: new SeededRandom(seed, 'network'),
       dialTimeoutMs: DIAL_TIMEOUT_MS,
       latencyMs: 0.1,
-      // The networks of the processes overwrite frames themselves.
+      // The hub need not overwrite delivered frames, because each process's network wrapper already does.
       scribble: false,
     })
     this.hub.setFault(
@@ -54,11 +54,11 @@ export class World {
     )
   }
 
-  /** Hurts the links between nodes until `end`: cuts them, or makes them slow or lossy. */
+  /** Cuts the links between nodes, or makes them slow or lossy, until the handle's `end` is called. */
   impair(links: readonly Link[], impairment: Impairment): FaultHandle {
     const { conditions, hub } = this
     const fault = new LinkFault(links, impairment)
-    // Makes the hub ask again who can reach whom, so that frames that waited go on.
+    // Makes the hub re-evaluate which hosts can reach each other, so that blocked frames are released.
     const updatePartitions = (): void => hub.partition((from, to) => conditions.isSevered(from, to))
     conditions.add(fault)
     updatePartitions()
@@ -66,7 +66,7 @@ export class World {
     return {
       evidence: () => (fault.hits > 0 ? `frames or connections were affected ${fault.hits} times` : null),
       end: () => {
-        // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
+        // Frames dropped on a lossy link are never retransmitted, so break the connection, as TCP would after a long silence.
         hub.cut((from, to) => fault.hasBroken(from, to))
         conditions.remove(fault)
         updatePartitions()
@@ -78,26 +78,26 @@ export class World {
     this.trace.note(this.time.nowMs, process, text)
   }
 
-  /** Records a violation. The run goes on, so that more is seen. */
+  /** Records a violation. The run continues, so that further violations can be found. */
   fail(message: string): void {
     this.note('world', `VIOLATION ${message}`)
     this.violations.push({ checker: 'run', message, operations: [] })
   }
 
-  /** Records something that was thrown as a violation. */
+  /** Records a thrown error as a violation. */
   failWith(what: string, error: unknown): void {
     this.fail(`${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`)
   }
 
   /**
-   * Runs until `done`, for at most `budgetMs` of virtual time; returns whether it was done. Asks rarely, as a look at every node
-   * is expensive.
+   * Runs until `done` returns true, for at most `budgetMs` of virtual time, and returns whether it did. `done` is only polled periodically,
+   * because inspecting every node is expensive.
    */
   until(done: () => boolean, budgetMs: number): Promise<boolean> {
     return this.time.run(budgetMs, done, POLL_MS)
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   async pass(durationMs: number): Promise<void> {
     await this.time.run(durationMs)
   }

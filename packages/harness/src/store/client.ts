@@ -1,43 +1,50 @@
-// What a store's client has to do, call by call, and how its answers become outcomes of a workload.
+// The interface that a store's client must implement, and the adapter that turns its results into workload outcomes.
 import { messageOf } from '@quorate/runtime'
 import type { Seen } from '../workload/history.ts'
 import type { PlannedOperation } from '../workload/plan.ts'
 import type { Outcome, WorkloadClient } from '../workload/worker.ts'
 
 /**
- * Calls resolve only with what the store has acknowledged. One that rejects counts as unknown: it may have happened, or may still happen.
- * `isRefused` names the errors of calls that certainly did not happen and never will. Both mistakes matter: a wrong claim makes a right
- * store look wrong, and many unknown deletions explain what a wrong one has lost. Nobody listening (ECONNREFUSED) is known to be such an
- * error. So the library below must not repeat a lost write by itself, which could also happen twice.
+ * A call must only resolve once the store has acknowledged it. A rejected call has an unknown outcome: it may have taken effect, or may
+ * still do so.
+ *
+ * `isRefused` identifies errors after which the call definitely has no effect. It must be accurate both ways: a false positive makes a
+ * correct store fail the check, and too many unknown deletions can explain away a faulty store's lost writes. ECONNREFUSED is always
+ * treated as refused. The underlying library must therefore not retry a lost write by itself, which could also apply it twice.
  */
 export interface StoreClient {
-  /** Resolves with what is there; null if nothing is. */
+  /** Resolves with the key's entry, or with null if it does not exist. */
   get(key: string): Promise<Entry | null>
   /** Resolves with the new version, if the store has versions. */
   set(key: string, text: string): Promise<unknown>
-  /** Resolves with whether there was an entry: how many, or true or false. */
+  /** Resolves with whether the key existed, either as a count of deleted entries or as a boolean. */
   del(key: string): Promise<number | boolean>
-  /** Sets if the entry has this version (0: if there is none). Resolves with the new version; null if it has another. For `versions`. */
+  /**
+   * Sets the key if its entry has this version (0 means absent). Resolves with the new version, or with null on a mismatch. Required for
+   * the `versions` feature.
+   */
   cas?(key: string, text: string, version: number): Promise<number | null>
-  /** Adds to a number, which begins at 0, and resolves with the sum. For `counters`. Default: `get` and `cas`, until that succeeds. */
+  /**
+   * Adds to a counter that starts at 0, and resolves with the sum. Used for the `counters` feature. Default: a `get` and `cas` retry loop.
+   */
   incr?(key: string, step: number): Promise<number>
   isRefused?(error: Error): boolean
   close?(): void | Promise<void>
 }
 
 export interface Entry {
-  /** As it was written. `incr` leaves a number in decimal digits. */
+  /** The value as it was written. `incr` stores a number as decimal digits. */
   readonly text: string
   readonly version?: number
 }
 
-/** Lets a workload use the client. One that knows workloads itself is returned as it is. */
+/** Adapts a `StoreClient` for use by workloads. A client that already implements `WorkloadClient` is returned unchanged. */
 export function workloadClient(client: StoreClient | WorkloadClient): WorkloadClient {
   if ('execute' in client) return client
   return {
     execute: async (operation) => {
       const answer = call(client, operation)
-      // Not an outcome: a workload whose every operation ends like this would prove nothing.
+      // Throw instead of recording a failed outcome, because a workload whose operations all fail would prove nothing.
       if (answer === null)
         throw new Error(
           `the client does not implement ${operation.f}, although its store declares the feature`,
@@ -47,7 +54,7 @@ export function workloadClient(client: StoreClient | WorkloadClient): WorkloadCl
         return { type: 'ok', ...(await answer), ...common, error: null }
       } catch (thrown) {
         const error = thrown instanceof Error ? thrown : new Error(String(thrown))
-        // A read changes nothing, whatever became of it.
+        // A failed read definitely has no effect, whatever the error.
         const isCertain = operation.f === 'get' || error instanceof ReadError || isRefused(client, error)
         return {
           type: isCertain ? 'fail' : 'info',
@@ -64,7 +71,7 @@ export function workloadClient(client: StoreClient | WorkloadClient): WorkloadCl
 
 type Answer = Pick<Outcome, 'applied' | 'seen'>
 
-/** Returns null if the client cannot do such an operation. */
+/** Returns null if the client does not support the operation. */
 function call(client: StoreClient, operation: PlannedOperation): Promise<Answer> | null {
   const { f, key, argument, expectedVersion } = operation
   const text = JSON.stringify(argument)
@@ -82,7 +89,7 @@ function call(client: StoreClient, operation: PlannedOperation): Promise<Answer>
       return (
         client.cas?.(key, text, expectedVersion ?? 0).then((version) => ({
           applied: version !== null,
-          // What is there instead of the expected version, nobody has said.
+          // A failed `cas` does not report the current entry, so nothing was observed.
           seen: version === null ? null : { value: argument, version },
         })) ?? null
       )
@@ -96,10 +103,10 @@ function call(client: StoreClient, operation: PlannedOperation): Promise<Answer>
   }
 }
 
-/** A call ended with a read, before it has written anything. */
+/** Marks a call that failed in its read phase, before it wrote anything. */
 class ReadError extends Error {}
 
-/** Adds by conditional sets, until one succeeds. Returns null if the client has none. */
+/** Implements `incr` as a compare-and-set loop. Returns null if the client has no `cas`. */
 function add(client: StoreClient, key: string, step: number): Promise<number> | null {
   if (client.cas === undefined) return null
   const attempt = async (): Promise<number> => {
@@ -122,7 +129,7 @@ const seenOf = (entry: Entry | null): Seen =>
 
 const counted = (sum: number): Answer => ({ applied: true, seen: { value: sum, version: null } })
 
-/** `fetch` has the system's error as the cause of its own. */
+/** Also checks `error.cause`, because `fetch` wraps the system error in its own. */
 const isRefused = (client: StoreClient, error: Error): boolean =>
   client.isRefused?.(error) === true ||
   [error, error.cause].some((one) => one instanceof Error && 'code' in one && one.code === 'ECONNREFUSED')

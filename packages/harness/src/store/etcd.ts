@@ -1,4 +1,5 @@
-// etcd of Debian, through its JSON gateway. It is linearizable: what is found here is a mistake of this harness until it is proved.
+// Debian's etcd, accessed through its JSON gateway. etcd is linearizable, so assume that any violation is a harness bug until proved
+// otherwise.
 import { flagsOf } from './flags.ts'
 import { jsonHttpClient } from './json-http-client.ts'
 import type { Store } from './store.ts'
@@ -43,7 +44,7 @@ export const etcd: Store = {
         const answer = await call('/v3/kv/txn', { compare, success })
         return answer.succeeded === true ? revisionOf(answer) : null
       },
-      // These come from before etcd proposes a write to its group. Behind that, any error leaves the outcome open.
+      // etcd returns these errors before it proposes the write. After that point, any error means that the outcome is unknown.
       isRefused: ({ message }) => /too many requests|request is too large|proposal dropped/.test(message),
     }
   },

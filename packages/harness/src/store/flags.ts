@@ -1,4 +1,4 @@
-/** Flags of a command by their names; `true` for a flag without a value. */
+/** Command-line flags by name. A flag that takes no value is set to `true`. */
 export type Flags = Readonly<Record<string, string | number | true>>
 
 /** Returns the arguments of a command: `--name value` for each flag, and `--name` where the value is true. */

@@ -1,17 +1,21 @@
-// Calls stores that speak JSON over HTTP. A client stays with one machine until that fails, as a program beside the store does.
+// A client for stores that speak JSON over HTTP. It sticks to one machine until a request fails, like an application that runs next to the
+// store.
 import type { Machine } from '../lab/machine.ts'
 
-/** Longer than an election, so that few writes have an open end. */
+/** Longer than an election, so that few writes end with an unknown outcome. */
 const TIMEOUT_MS = 3_000
 
 let callers = 0
 
-/** Returns a function that posts a request to this port, and resolves with the answer. An error has what the store says as its message. */
+/**
+ * Returns a function that sends a JSON request to this port and resolves with the response. On an HTTP error, the body is the error
+ * message.
+ */
 export function jsonHttpClient<Answer>(
   machines: readonly Machine[],
   port: string,
 ): (path: string, request: object) => Promise<Answer> {
-  // Clients are spread evenly, so that each machine has some, also one that is cut off.
+  // Spread clients evenly, so that every machine has some, including a machine that is partitioned off.
   let at = callers++
   return async (path, request) => {
     const machine = machines[at % machines.length]

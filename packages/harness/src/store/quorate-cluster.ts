@@ -1,4 +1,4 @@
-// The nodes of Quorate on the machines of a lab, and what an observer outside can ask of them.
+// A Quorate cluster on the machines of a lab, with queries for an outside observer.
 import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { areServed } from '@quorate/protocol'
@@ -11,18 +11,18 @@ import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 const POLL_MS = 25
 
 export interface ClusterOptions extends ServeOptions {
-  /** How many of the machines, from the first on, found the cluster. The others join when they are started. Default: all. */
+  /** The number of machines, counted from the first, that bootstrap the cluster. The others join when they are started. Default: all. */
   readonly bootstrapNodes?: number
-  /** Options of the client that reads the statuses: TLS, a token, a longer timeout. */
+  /** Options for the client that reads the statuses, such as TLS, a token or a longer timeout. */
   readonly observer?: ConnectOptions
 }
 
 export interface PlainClusterOptions extends ClusterOptions {
-  /** The number of machines, with those that join later. */
+  /** The number of machines, including machines that join later. */
   readonly nodes: number
-  /** Gets the log and the disk of each machine. */
+  /** The directory for each machine's log file and disk. */
   readonly directory: string
-  /** Names of ports that each machine has beside `client` and `peer`. */
+  /** The names of each machine's ports in addition to `client` and `peer`. */
   readonly extraPorts?: readonly string[]
 }
 
@@ -39,7 +39,7 @@ export class QuorateCluster {
     this.#reader = new StatusReader(this.endpoints, options.observer)
   }
 
-  /** Makes machines on plain loopback ports and installs a node on each. Nothing runs yet. */
+  /** Creates machines on plain loopback ports and installs a node on each, without starting them. */
   static async open(options: PlainClusterOptions): Promise<QuorateCluster> {
     const { nodes, directory, extraPorts = [] } = options
     const { machines } = await openPlainLab({ nodes, directory, ports: ['client', 'peer', ...extraPorts] })
@@ -60,12 +60,14 @@ export class QuorateCluster {
     return machineNamed(this.machines, name)
   }
 
-  /** Sets what the next start of a machine runs: a node with the options of the cluster, but for `changes`, such as another launcher. */
+  /** Configures the machine's next start, using the cluster's options overridden by `changes`, such as a different launcher. */
   install(machine: Machine, changes: Partial<ServeOptions> = {}): void {
     machine.install(serveCommand(machine, this.bootstrapNodes, { ...this.#options, ...changes }))
   }
 
-  /** Starts the founders that do not run, and waits until the cluster is served. Throws at once if one of them ends meanwhile. */
+  /**
+   * Starts any bootstrap nodes that are not running, and waits until all shards are served. Throws immediately if one of these nodes exits.
+   */
   async start(timeoutMs: number): Promise<void> {
     for (const machine of this.bootstrapNodes) if (!machine.running) machine.start()
     await this.waitFor('every node answers and every shard is served', timeoutMs, (statuses) => {
@@ -80,13 +82,13 @@ export class QuorateCluster {
     await Promise.all(this.machines.map((machine) => machine.kill()))
   }
 
-  /** Stops every node in order. */
+  /** Stops every node gracefully. */
   async stop(): Promise<void> {
     await this.close()
     await Promise.all(this.machines.map((machine) => machine.stop()))
   }
 
-  /** Closes the client that reads the statuses. The nodes go on. */
+  /** Closes the client that reads the statuses. The nodes keep running. */
   close(): Promise<void> {
     return this.#reader.close()
   }
@@ -96,14 +98,14 @@ export class QuorateCluster {
     return this.#reader.read()
   }
 
-  /** Waits until as many nodes answer as there are founders, and every shard and the meta group have a leader that serves. */
+  /** Waits until at least as many nodes respond as there are bootstrap nodes, and every shard and the meta group have a serving leader. */
   async waitUntilServed(timeoutMs: number): Promise<void> {
     await this.waitFor('every node answers and every shard is served', timeoutMs, (statuses) =>
       this.#isServed(statuses),
     )
   }
 
-  /** Reads the statuses until they are as wanted, and returns them. Throws if that takes longer, with what each node says. */
+  /** Polls the statuses until `isMet` returns true, and returns them. On timeout, throws an error that includes each node's status. */
   async waitFor(
     what: string,
     timeoutMs: number,
@@ -131,7 +133,7 @@ export class QuorateCluster {
     return statuses.length >= this.bootstrapNodes.length && areServed(statuses, groups)
   }
 
-  /** Describes each founder that does not run. */
+  /** Describes each bootstrap node that is not running. */
   #ended(): string[] {
     return this.bootstrapNodes
       .filter(({ running }) => !running)
@@ -139,7 +141,7 @@ export class QuorateCluster {
   }
 }
 
-/** Returns the node and the place of each of its replicas in one line, for the message of a wait that was in vain. */
+/** Summarizes a node and the progress of each of its replicas in one line, for timeout messages. */
 function describeStatus({ id, state, shards }: NodeStatus): string {
   const replicas = shards.map(
     ({ group, role, term, appliedIndex, commitIndex }) =>

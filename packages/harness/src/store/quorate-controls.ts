@@ -1,4 +1,5 @@
-// This build with one promise broken, which the harness has to find. The product itself has no switch for it.
+// Negative controls: variants of this build that each break one guarantee, which the harness must detect. The product itself has no switch
+// to break them.
 import path from 'node:path'
 import { checkout } from '../install/package.ts'
 import { readMutants } from '../mutation/mutant-file.ts'
@@ -15,7 +16,10 @@ export const quorateUnsynced: Store = {
   packages: { eatmydata: 'eatmydata' },
 }
 
-/** The first alone would hardly show: a leader that hears of nobody steps down before clients can write to the next one. */
+/**
+ * Both mutants are needed. With only the first, stale reads would be rare, because an isolated leader steps down before clients can write
+ * to its successor.
+ */
 const STALE_READ_MUTANTS = [
   'a leader answers reads that nobody has confirmed',
   'a leader that hears of nobody leads on',
@@ -29,7 +33,7 @@ export const quorateStale: Store = {
   }),
   prepare: async () => {
     const mutants = readMutants(path.join(checkout, 'packages/harness/mutants'))
-    // Removed when this process ends.
+    // The copy is removed when this process exits.
     const copy = new WorkspaceCopy(checkout)
     for (const name of STALE_READ_MUTANTS) {
       const mutant = mutants.find((one) => one.name === name)

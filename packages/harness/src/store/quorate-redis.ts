@@ -1,10 +1,10 @@
-// This build, as programs with a Redis client use it: each is connected to one node, and goes to the next when that is gone.
+// This build, accessed through Redis clients. Each client connects to one node, and moves to the next node when the connection ends.
 import { Redis } from 'ioredis'
 import { quorateStore } from './quorate.ts'
 import { callsOf } from './redis.ts'
 import type { Store } from './store.ts'
 
-/** Longer than a node tries to carry a command out. */
+/** Longer than the time for which a node keeps trying to execute a command. */
 const TIMEOUT_MS = 8_000
 let clients = 0
 
@@ -17,7 +17,7 @@ export const quorateRedis: Store = {
   features: ['counters'],
   ports: ['client', 'peer', 'redis'],
   connect: async (machines) => {
-    // Clients are spread evenly, so that each machine has some, also one that is cut off.
+    // Spread the clients evenly, so that every machine has some, including a partitioned machine.
     let at = clients++
     let client: Redis | null = null
     const connected = async (): Promise<Redis> => {
@@ -29,13 +29,13 @@ export const quorateRedis: Store = {
         host,
         port: Number(port),
         commandTimeout: TIMEOUT_MS,
-        // Each command is sent once at most: a write that is repeated could happen twice.
+        // Send each command at most once, because a retried write could be applied twice.
         maxRetriesPerRequest: 0,
         autoResendUnfulfilledCommands: false,
         retryStrategy: () => null,
         lazyConnect: true,
       })
-      // Operations tell of their errors themselves.
+      // Ignore error events, because each operation reports its own error.
       client.on('error', () => {})
       await client.connect().catch((error: unknown) => {
         throw new NotConnected(String(error))

@@ -1,16 +1,19 @@
-// Waits until the copies of a Quorate cluster are complete, or equal.
+// Waits until the replicas of a Quorate cluster have caught up, or have converged.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { type GroupHealth, assessGroups } from '@quorate/protocol'
 import { StateHashChecker } from '../check/state-hashes.ts'
 import type { QuorateCluster } from './quorate-cluster.ts'
 
-/** Each look costs every node an answer. */
+/** Every poll sends a status request to every node. */
 const POLL_MS = 100
 
 const isConverged = ({ replicas }: GroupHealth<ShardStatus>): boolean =>
   new Set(replicas.map(({ appliedIndex }) => appliedIndex)).size === 1
 
-/** Waits until so many nodes answer, and all replicas of each group are at the same index. Returns the comparison of their states. */
+/**
+ * Waits until `nodes` nodes respond and all replicas of each group have the same applied index. Returns the checker that compared their
+ * state hashes.
+ */
 export async function compareReplicas(
   cluster: QuorateCluster,
   nodes: number,
@@ -25,9 +28,12 @@ export async function compareReplicas(
   return hashes
 }
 
-/** Waits, while more is written, until all nodes answer and each member of a group has what was committed at the first look. */
+/**
+ * Waits until all nodes respond and every member of each group has applied the entries that were committed at the first poll. Writes may
+ * continue meanwhile.
+ */
 export async function waitForFullReplication(cluster: QuorateCluster, timeoutMs: number): Promise<void> {
-  /** By group: the commit index of the first leader that was seen. */
+  /** The commit index of each group at the first poll that found a leader. */
   const firstCommits = new Map<number, number>()
   const isReplicated = ({ group, leader, replicas }: GroupHealth<ShardStatus>): boolean => {
     if (leader === null) return false

@@ -1,4 +1,4 @@
-// The command that runs one node of Quorate on a machine. Tests and benchmarks start every node of a cluster with it.
+// Builds the command that runs one Quorate node on a machine. Tests and benchmarks start every node of a cluster with it.
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Command, Machine } from '../lab/machine.ts'
@@ -8,21 +8,21 @@ import { type Flags, flagsOf } from './flags.ts'
 /** `bin/quorate.js` of this build. */
 export const launcher: string = fileURLToPath(new URL('../../../cli/bin/quorate.js', import.meta.url))
 
-/** File system, LevelDB and DNS share libuv's pool, which must have its size before the process starts. */
+/** The size of libuv's thread pool, which serves the file system, LevelDB and DNS. It must be set before the process starts. */
 export const THREADPOOL_SIZE = '12'
 
 export interface ServeOptions {
   readonly shards: number
-  /** Further flags of `quorate serve`, for all machines or for each. They replace those that `serveCommand` gives. */
+  /** Extra flags for `quorate serve`, either for all machines or per machine. They override the flags that `serveCommand` sets. */
   readonly flags?: Flags | ((machine: Machine) => Flags)
   readonly environment?: Readonly<Record<string, string>>
   /** `bin/quorate.js` of another build. */
   readonly launcher?: string | undefined
-  /** Arguments of Node itself, before the launcher. */
+  /** Arguments for Node.js itself, placed before the launcher. */
   readonly nodeArguments?: readonly string[]
 }
 
-/** Runs a command of `quorate` against a cluster, and resolves with its output. `program`: the launcher of another build. */
+/** Runs a `quorate` subcommand against a cluster and resolves with its output. Pass `program` to use another build's launcher. */
 export function runQuorate(
   given: readonly string[],
   endpoints: readonly string[],
@@ -36,8 +36,8 @@ const peerOf = (machine: Machine): string => machine.address('peer').advertise
 export const dataDirectoryOf = (machine: Machine): string => path.resolve(machine.disk.directory, 'data')
 
 /**
- * Returns `quorate serve` with a user's defaults, for a machine with the ports `client` and `peer`. A machine that is not among
- * the founders joins through them.
+ * Returns the `quorate serve` command with default settings, for a machine that has the ports `client` and `peer`. A machine that is not in
+ * `bootstrapNodes` joins the cluster through those nodes.
  */
 export function serveCommand(
   machine: Machine,

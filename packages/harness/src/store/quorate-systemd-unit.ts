@@ -12,7 +12,10 @@ const assignments = (text: string, pattern: RegExp): Variables =>
 /** Returns the variables of quorate.env. */
 export const machineVariables = (): Variables => assignments(read('quorate.env'), /^(\w+)=(.*)$/gm)
 
-/** Returns what `systemctl start quorate@INSTANCE` runs, with these changes to quorate.env. The first word is the command. */
+/**
+ * Returns the command that `systemctl start quorate@INSTANCE` runs, with `changes` applied to quorate.env. The first of `words` is the
+ * program.
+ */
 export function unitCommand(
   instance: string,
   changes: Variables = {},

@@ -9,16 +9,16 @@ import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 import type { GroupLeader, Store } from './store.ts'
 
 const UNDER_TEST: Flags = {
-  // The machines have networks of their own, in which nobody else is.
+  // This is safe, because the test machines are alone on their private networks.
   'insecure-network': true,
   'allow-admin': true,
-  // Small, so that segments, checkpoints and snapshots turn over within a run.
+  // Small values, so that segments, checkpoints and snapshots rotate within a run.
   'segment-bytes': 65_536,
   'retain-bytes': 131_072,
   'checkpoint-log-bytes': 65_536,
   'checkpoint-ms-min': 200,
   'checkpoint-ms-max': 1_000,
-  // Otherwise damage in a file that nobody reads shows only after a day.
+  // With the default interval, damage in a file that is never read would take a day to be detected.
   'scrub-ms': 10_000,
 }
 
@@ -27,7 +27,7 @@ export interface QuorateOptions extends Partial<ServeOptions> {
   readonly about?: string
 }
 
-/** Returns this repository's own build as a store, or a changed one for a control. */
+/** Returns this repository's build as a store. Negative controls pass `options` to get a modified build. */
 export function quorateStore(options: QuorateOptions = {}): Store {
   const { name = 'quorate', about = 'this build', shards = 4, flags = {} } = options
   const serve: ServeOptions = {

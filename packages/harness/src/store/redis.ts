@@ -1,5 +1,5 @@
-// Redis of Debian as teams run it: replicas, and a Sentinel beside each server, which together make a replica the primary. Nobody
-// waits for replicas, so acknowledged writes can be lost: the harness has to find that.
+// Debian's Redis in a typical deployment: replicas, plus a Sentinel next to each server for failover. Replication is asynchronous, so
+// acknowledged writes can be lost, and the harness must detect that.
 import { Redis } from 'ioredis'
 import type { Machine } from '../lab/machine.ts'
 import type { StoreClient } from './client.ts'
@@ -14,7 +14,10 @@ const portOf = (machine: Machine, port: string): { host: string; port: number } 
   return { host: hostname, port: Number(number) }
 }
 
-/** Asks the Sentinel beside a server whether that is the primary: one that is cut off says so, too, as its clients believe it. */
+/**
+ * Queries the machine's own Sentinel to see whether its server is the primary. A partitioned former primary is still reported, because its
+ * clients still treat it as the primary.
+ */
 async function primaryOn(machine: Machine): Promise<readonly GroupLeader[]> {
   const sentinel = new Redis({
     ...portOf(machine, 'sentinel'),
@@ -37,7 +40,7 @@ async function primaryOn(machine: Machine): Promise<readonly GroupLeader[]> {
   }
 }
 
-/** Returns the calls of a workload, as a Redis client makes them. */
+/** Implements a workload's operations with a Redis client. */
 export const callsOf = (
   clientNow: () => Promise<Redis>,
 ): Required<Pick<StoreClient, 'get' | 'set' | 'del' | 'incr'>> => ({
@@ -50,7 +53,7 @@ export const callsOf = (
   incr: async (key, step) => (await clientNow()).incrby(key, step),
 })
 
-/** Returns one server without replicas, which stores nothing on its disk unless the flags say so. */
+/** Returns a single server without replicas. It persists nothing unless `flags` enables persistence. */
 export const singleRedis = (flags: Flags = {}): Server => ({
   ports: ['client'],
   command: (machine) => {
@@ -82,7 +85,7 @@ export const redis: Store = {
         'sentinel.conf': [
           own('sentinel'),
           `sentinel monitor main ${primary} ${Math.floor(machines.length / 2) + 1}`,
-          // Teams wait longer. Here a fault of a few seconds has to lead to a new primary.
+          // Shorter than in production, because a fault of a few seconds must trigger a failover.
           'sentinel down-after-milliseconds main 1000',
           'sentinel failover-timeout main 2000',
         ],
@@ -94,20 +97,21 @@ export const redis: Store = {
       sentinels: machines.map((one) => portOf(one, 'sentinel')),
       name: 'main',
       commandTimeout: 3_000,
-      // Each command is sent once at most: a write that is repeated could happen twice.
+      // Send each command at most once, because a retried write could be applied twice.
       maxRetriesPerRequest: 0,
       autoResendUnfulfilledCommands: false,
       enableOfflineQueue: false,
       lazyConnect: true,
-      // A primary that became a replica says so. The client then asks Sentinel for the new one.
+      // A demoted primary responds with READONLY. Reconnecting makes the client query Sentinel for the new primary.
       reconnectOnError: ({ message }) => message.startsWith('READONLY'),
     })
-    // Operations tell of their errors themselves.
+    // Ignore error events, because each operation reports its own error.
     client.on('error', () => {})
     await client.connect()
     return {
       ...callsOf(async () => client),
-      // Redis answered with an error, or there was no connection to send it on. Any other error may come behind it.
+      // A command was refused if Redis replied with an error or there was no connection to send it on. After any other error, it may have
+      // been executed.
       isRefused: ({ name, message }) => name === 'ReplyError' || message.includes("isn't writeable"),
       close: () => client.disconnect(),
     }

@@ -1,4 +1,4 @@
-// Runs the servers of any store on plain loopback ports, to measure them or to compare with them.
+// Runs the servers of any store on plain loopback ports, for benchmarks and comparisons.
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
@@ -8,17 +8,20 @@ import type { Store } from './store.ts'
 const START_MS_MAX = 60_000
 const POLL_MS = 20
 
-/** The part of a store that starts it. It has a port `client`. */
+/** The subset of `Store` needed to start a server. Its ports must include `client`. */
 export type Server = Pick<Store, 'ports' | 'command'>
 
 export interface Servers {
   readonly machines: readonly Machine[]
-  /** The port for clients of each machine, as host:port. */
+  /** The client address of each machine, as host:port. */
   readonly endpoints: readonly string[]
   kill(): Promise<void>
 }
 
-/** Starts one server after the other, each when the one before takes connections. Throws with its log if one ends or stays deaf. */
+/**
+ * Starts the servers in sequence, waiting for each to accept connections. If a server exits or does not listen in time, throws an error
+ * that includes its log.
+ */
 export async function startServers(server: Server, nodes: number, directory: string): Promise<Servers> {
   const lab = await openPlainLab({ nodes, ports: server.ports, directory })
   const { machines } = lab

@@ -1,4 +1,4 @@
-// What the harness has to know of a store to test it. A file of about 50 lines in this folder is enough for another one.
+// The interface through which the harness tests a store. Adding a store takes a file of about 50 lines in this folder.
 import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import type { Violation } from '../check/violation.ts'
@@ -6,16 +6,16 @@ import type { Command, Machine } from '../lab/machine.ts'
 import type { WorkloadClient } from '../workload/worker.ts'
 import type { StoreClient } from './client.ts'
 
-/** What clients can do beyond get, set and del. A workload says what it needs. */
+/** A client capability beyond get, set and del. Each workload declares the features it needs. */
 export type Feature =
-  /** `cas`: a conditional set by the version that a read has shown. */
+  /** `cas`: a set that is conditional on the version returned by an earlier read. */
   | 'versions'
-  /** `incr`: adds to a number, once, though the client repeats a lost request. */
+  /** `incr`: increments a number exactly once, even if the client retries a lost request. */
   | 'counters'
-  /** The client's own interface (`QuorateWorkload`): deadlines, scans, fill leases, operators. */
+  /** The full Quorate client API (`QuorateWorkload`): deadlines, scans, fill leases and operator commands. */
   | 'quorate'
 
-/** A machine tells by this who leads what. */
+/** A machine's claim to lead a group in a term. */
 export interface GroupLeader {
   readonly machine: string
   readonly group: string
@@ -26,25 +26,25 @@ export interface Store {
   readonly name: string
   readonly about: string
   readonly features: readonly Feature[]
-  /** Debian packages that have its programs, with a program of each by which it is found. */
+  /** The Debian packages that the store needs, each with a program whose presence shows that the package is installed. */
   readonly packages?: Readonly<Record<string, string>>
   /** Names of the ports that a node listens on. The first is for clients. */
   readonly ports: readonly string[]
-  /** Makes what the commands need, before the first of them. */
+  /** Builds any files that the commands need. Called before the first `command`. */
   prepare?(): Promise<void>
-  /** Returns the command that runs a node until it is killed. It is the same at each start. */
+  /** Returns the command that runs a node until it is killed. Every restart uses the same command. */
   command(machine: Machine, machines: readonly Machine[]): Command
   /**
-   * Resolves with a client that may use any of the machines; may reject while there is no store yet. A `WorkloadClient` is for stores
-   * that tell more of an answer than a `StoreClient` can. Only a store with the feature `quorate` gets `options`.
+   * Resolves with a client that may use any of the machines. May reject while the store is still starting. Return a `WorkloadClient` if the
+   * store's responses carry more detail than a `StoreClient` can express. Only a store with the feature `quorate` receives `options`.
    */
   connect(machines: readonly Machine[], options?: ConnectOptions): Promise<StoreClient | WorkloadClient>
-  /** Returns the status of each node of Quorate that answers. */
+  /** Returns the status of each Quorate node that responds. */
   statuses?(machines: readonly Machine[]): Promise<readonly NodeStatus[]>
-  /** Returns who leads which group, for the page; missing = the page does not show it. */
+  /** Returns the leader of each group, for the report page. Without this method, the page shows no leaders. */
   leaders?(machines: readonly Machine[]): Promise<readonly GroupLeader[]>
-  /** Waits, while clients write, until each machine has all that was written before; rejects if that takes longer. */
+  /** Waits until every machine has all data written before this call, while clients keep writing. Rejects on timeout. */
   whole?(machines: readonly Machine[], timeoutMs: number): Promise<void>
-  /** Waits, when nobody writes any more, until all copies are the same, and returns where they differ. */
+  /** Called after all writes have stopped. Waits for the replicas to converge and returns any differences between them. */
   settle?(machines: readonly Machine[], timeoutMs: number): Promise<readonly Violation[]>
 }

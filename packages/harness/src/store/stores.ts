@@ -1,4 +1,4 @@
-// The stores that have a name.
+// The stores that can be selected by name.
 import { etcd } from './etcd.ts'
 import { quorateStale, quorateUnsynced } from './quorate-controls.ts'
 import { quorateRedis } from './quorate-redis.ts'

@@ -1,4 +1,5 @@
-// Lets nemeses strike in rounds. Those of one round strike together, so that their faults meet; behind it the store is whole again.
+// Runs nemeses in rounds. The nemeses of a round run concurrently, so that their faults overlap. A round ends when the store is fully
+// replicated again.
 import { messageOf, type Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
@@ -16,19 +17,22 @@ import { NemesisRounds } from './rounds.ts'
 
 const DURATION_RANGE_MS = [2_000, 6_000] as const
 /**
- * A fault lasts so much longer than its `for`: a run has time for few, so each should outlast an election. Crashes do not, as a node that is
- * back at once is a case of its own.
+ * Added to a fault's `for` duration. A run has time for only a few faults, so each should outlast an election. Crashes are not extended,
+ * because an immediate restart is a test case in itself.
  */
 const EXTRA_DURATION_MS = 2_000
-/** Some faults meet a packet or a sync by chance only, and the last fault of a run may have been there only for a moment. */
+/**
+ * How long to wait for proof that a fault had an effect. Some faults hit a packet or a sync only by chance, and the last fault of a run may
+ * have been active only briefly.
+ */
 const PROOF_MS_MAX = 15_000
-/** From the start of a round until a nemesis strikes. */
+/** The delay from the start of a round until a nemesis injects its fault. */
 const DELAY_RANGE_MS = [0, 2_000] as const
-/** A nemesis that found no machines for so long, or was refused, leaves the round, and is one of the next. */
+/** A nemesis that gets no machines, or is refused, for this long skips the round and runs in the next one. */
 const TURN_MS_MAX = 60_000
-/** Until a nemesis looks again whether it can have machines. */
+/** The pause before a nemesis tries again to reserve machines. */
 const RETRY_MS = 100
-/** A node that lost its data gets it back group by group, each after some seconds; on a busy machine that takes minutes. */
+/** A node that lost its data recovers it one group at a time, taking a few seconds for each. On a busy machine this adds up to minutes. */
 const REPLICATION_TIMEOUT_MS = 600_000
 
 export interface FaultOptions {
@@ -37,7 +41,7 @@ export interface FaultOptions {
   readonly nemeses: readonly Nemesis[]
   readonly random: Random
   readonly now: () => number
-  /** Resolves with the ms until every key was served. */
+  /** Resolves with the time in ms that it took until every key was served. */
   readonly untilServed: () => Promise<number>
   readonly progress: (text: string) => void
 }
@@ -73,13 +77,16 @@ export class TrialFaultRunner {
     for (const nemesis of nemeses) nemesis.prepare?.(this.#context([]))
   }
 
-  /** Strikes for so long, and until each nemesis has struck. Resolves once all faults are healed; rejects if one could not be made. */
+  /**
+   * Injects faults for at least `lengthMs`, and until every nemesis has run. Resolves once all faults are healed. Rejects if an injection
+   * fails.
+   */
   async run(lengthMs: number): Promise<void> {
     const endMs = performance.now() + lengthMs
     if (this.#options.nemeses.length === 0) await sleep(lengthMs)
     try {
       while (performance.now() < endMs) await this.#round()
-      // On a slow machine each fault takes long, so that some may have had no turn yet.
+      // Faults take longer on a slow machine, so some nemeses may not have run yet.
       for (let more = 2 * this.#rounds.missing; more > 0 && this.#rounds.missing > 0; more -= 1)
         await this.#round()
     } finally {
@@ -99,18 +106,18 @@ export class TrialFaultRunner {
     if (injected === null) return
     this.#rounds.recordInjection(nemesis)
     await this.#holdAndHeal(nemesis, injected)
-    // A node that is still behind counts as hurt: with another one a majority could be missing.
+    // Keep the machines reserved until they have caught up. Otherwise a lagging node plus the next faulty node could cost the majority.
     if (taken.length > 0) await this.#waitForReplication()
     this.#reservations.free(taken)
   }
 
-  /** Resolves with the fault once there are machines for it; null if its turn ends before. */
+  /** Injects the fault as soon as machines are available. Resolves with null if that does not succeed within `TURN_MS_MAX`. */
   async #inject(nemesis: Nemesis, taken: Machine[]): Promise<InjectedFault | null> {
     const latest = performance.now() + TURN_MS_MAX
     while (performance.now() < latest) {
       const context = this.#context(taken)
       const given = nemesis.draw === undefined ? {} : await nemesis.draw(context)
-      // The store may feel the fault before `strike` resolves.
+      // Take the start time first, because the fault may affect the store before `strike` resolves.
       const fromMs = this.#options.now()
       const effect = given === null ? null : await nemesis.strike(context, given)
       if (given !== null && effect !== null) return { effect, given, fromMs }
@@ -129,7 +136,7 @@ export class TrialFaultRunner {
     progress(`${nemesis.name}: ${what}`)
     let proof: string | null = null
     let problem: string | null = null
-    // What clients have seen so far counts, whatever becomes of this fault.
+    // Record errors instead of throwing, so that the clients' history is still checked if this fault goes wrong.
     const recordProblem = (error: unknown): void => void (problem ??= messageOf(error))
     await sleep(this.#remainingMs(nemesis, injected))
     try {
@@ -147,14 +154,14 @@ export class TrialFaultRunner {
     const injections = this.#injected
     const isAlone = (): boolean => this.#open === 0 && this.#injected === injections
     const servedMs = isAlone() ? await untilServed() : null
-    // Another fault that began meanwhile may have made it long.
+    // Discard the recovery time if another fault began meanwhile, because that fault may have prolonged it.
     const recoveryMs = isAlone() ? servedMs : null
     this.records.push({ nemesis: nemesis.name, what, machines, fromMs, toMs, proof, problem, recoveryMs })
     const recovered = recoveryMs === null ? '' : `; recovered after ${recoveryMs.toFixed(0)} ms`
     progress(`${nemesis.name}: healed, ${problem ?? proof ?? 'HAD NO EFFECT'}${recovered}`)
   }
 
-  /** Waits until all copies are complete. Other faults of the round may prevent that as long as they go on. */
+  /** Waits until the store is fully replicated. Other faults of the round may block this until they are healed. */
   async #waitForReplication(): Promise<void> {
     const { store, lab } = this.#options
     await store.whole?.(lab.machines, REPLICATION_TIMEOUT_MS)
@@ -176,7 +183,7 @@ export class TrialFaultRunner {
     }
   }
 
-  /** Returns for how long a fault that has just struck goes on. */
+  /** Returns how much longer a newly injected fault should last. */
   #remainingMs({ family, lastsMs = DURATION_RANGE_MS }: Nemesis, { given, fromMs }: InjectedFault): number {
     const forMs = given['for']
     if (typeof forMs !== 'number') return this.#random.between(...lastsMs)

@@ -1,4 +1,4 @@
-// Asks again and again who leads what, for the page.
+// Polls the leader of each group, for the report page.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import type { GroupLeader, Store } from '../store/store.ts'
@@ -21,13 +21,13 @@ export class LeaderPoller {
     return this.#records
   }
 
-  /** Notes each change, not each answer. */
+  /** Polls until aborted, and records a sample only when the leaders have changed. */
   async #watch(store: Store, machines: readonly Machine[], now: () => number): Promise<void> {
     const { signal } = this.#ending
     let last = ''
     while (store.leaders !== undefined && !signal.aborted) {
       const leading = await store.leaders(machines).catch((): readonly GroupLeader[] => [])
-      // An answer may tell of something that happened after the question: a node that stands still makes it late.
+      // Take the timestamp after the response. A paused node delays the response, which may then reflect events later than the request.
       const atMs = now()
       const text = JSON.stringify(leading)
       if (text !== last && atMs >= 0) this.#records.push({ atMs, leading })

@@ -1,4 +1,4 @@
-// Which machines' processes a fault has at the moment: no two faults kill, stop or trace one process.
+// Tracks which machines are reserved by a fault, so that no two faults kill, stop or trace the same process.
 import type { Machine } from '../lab/machine.ts'
 import { preferredFirst } from '../nemesis/victims.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
@@ -13,7 +13,10 @@ export class MachineReservations {
     this.#random = random
   }
 
-  /** Returns so many free machines, and takes them; null if that would leave less than a majority alone, unless all are wanted. */
+  /**
+   * Reserves and returns `count` free machines. Returns null if less than a majority would remain free, except when `count` is the whole
+   * cluster.
+   */
   take(count: number, preferred?: string | null): readonly Machine[] | null {
     const all = this.#machines.length
     const free = this.#machines.filter((machine) => !this.#taken.has(machine))

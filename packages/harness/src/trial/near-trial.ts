@@ -1,4 +1,5 @@
-// What `--near` adds to a trial: faults of clients all the time, beside the rounds of the nemeses, and a count of what waited at gates.
+// Implements `--near` for a trial. It injects client faults continuously, alongside the nemesis rounds, and counts the answers that waited
+// at an invalidation barrier.
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkNearFloor } from '../check/floor.ts'
@@ -11,9 +12,9 @@ import { countRelaxed, type Operation } from '../workload/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
 import type { Finding, NearResult } from './result.ts'
 
-/** A key of a real workload is written up to 25 times a second. */
+/** Mean pause between the reads of a burst. It is short because a real workload writes a key up to 25 times a second. */
 const BURST_GAP_MS = 3
-/** Mean time between two faults of one kind, ms. */
+/** Mean time between two faults of the same kind, in ms. */
 const FAULT_PAUSE_MS_MEAN = 4_000
 const POLL_MS = 1_000
 
@@ -32,7 +33,7 @@ export class NearTrial {
     this.#random = new SeededRandom(Math.floor(random.next() * SEED_MAX), 'clients')
   }
 
-  /** Hurts clients until `work` ends, heals them, and settles as `work` did. */
+  /** Injects client faults until `work` settles, then heals them. Resolves or rejects like `work`. */
   async during(work: Promise<void>): Promise<void> {
     const ending = new AbortController()
     const { signal } = ending
@@ -40,7 +41,7 @@ export class NearTrial {
     await Promise.all([work.finally(() => ending.abort()), ...loops])
   }
 
-  /** Returns the sums of the run, and what it had to show and did not. */
+  /** Returns the run's totals, and a finding for each required minimum that the run missed. */
   async end(history: readonly Operation[]): Promise<{ near: NearResult; lacks: Finding[] }> {
     await this.#poll()
     const { lease, fromMemory } = countRelaxed(history)
@@ -66,7 +67,7 @@ export class NearTrial {
   }
 
   async #poll(): Promise<void> {
-    // No node may answer while faults last.
+    // During a fault it is possible that no node responds.
     const statuses = await this.#store.statuses?.(this.#machines).catch(() => [])
     for (const status of statuses ?? []) this.#waits.observe(status)
   }

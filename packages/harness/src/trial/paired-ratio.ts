@@ -1,14 +1,17 @@
-// Compares two rates that were measured in turns on a noisy machine, and says how far the result can be trusted.
+// Compares two rates that were measured alternately on a noisy machine, and gives a confidence interval for their ratio.
 
 export interface PairedRatio {
   /** The geometric mean of the pairs' ratios. */
   readonly mean: number
-  /** Two standard errors to each side. From about thirty pairs on, that is the 95 % confidence interval. */
+  /** `min` and `max` lie two standard errors from the mean. With about thirty pairs or more, that is the 95 % confidence interval. */
   readonly min: number
   readonly max: number
 }
 
-/** Returns the ratio of the first rate of each pair to the second. @throws RangeError for fewer than two pairs, which show no spread. */
+/**
+ * Returns the ratio of the first rate of each pair to the second.
+ * @throws RangeError for fewer than two pairs, because their variance is undefined.
+ */
 export function pairedRatio(pairs: readonly (readonly [number, number])[]): PairedRatio {
   const { length } = pairs
   if (length < 2) throw new RangeError(`a ratio needs at least two pairs, got ${length}`)

@@ -6,7 +6,7 @@ import type { TrialOutput } from './trial.ts'
 const FINDINGS_SHOWN = 10
 const OPERATIONS_SHOWN = 12
 
-/** Prints the result for people, the verdict in the last line. */
+/** Prints a human-readable result, with the verdict on the last line. */
 export function printResult({ result, history }: TrialOutput): void {
   const { verdict, counts, rates, faults, near, tally = {}, findings } = result
   printLine(`operations ok ${counts.ok}, failed ${counts.fail}, unknown ${counts.info}`)

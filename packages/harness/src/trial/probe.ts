@@ -1,11 +1,11 @@
-// Measures how long a store needs until it serves every key again. The probe's keys are spread over all shards.
+// Measures how long a store takes to serve every key again. The probe's keys are spread over all shards.
 import { realClock } from '../workload/real-clock.ts'
 import type { WorkerClock, WorkloadClient } from '../workload/worker.ts'
 
 const KEYS = 32
 const ATTEMPT_PAUSE_MS = 20
 
-/** Resolves with the ms until a write to each key was acknowledged; `timeoutMs` if that took longer. */
+/** Resolves with the time in ms until a write to every key was acknowledged, or with `timeoutMs` on timeout. */
 export async function timeUntilServed(
   connect: () => Promise<WorkloadClient>,
   timeoutMs: number,
@@ -39,7 +39,7 @@ async function connectWithin(
     try {
       return await connect()
     } catch {
-      // There is no store yet, or it cannot answer.
+      // The store has not started yet or is unavailable, so retry.
       await clock.sleep(ATTEMPT_PAUSE_MS)
     }
   }

@@ -1,69 +1,69 @@
-// What a run leaves in its directory: `verdict.json`, which the page, the matrix and other programs read, and `history.jsonl`.
+// The output files of a run: `history.jsonl` and `verdict.json`. The report page, the matrix and other programs read the latter.
 import type { GroupLeader } from '../store/store.ts'
 import type { Operation } from '../workload/history.ts'
 
 export type Verdict = 'ok' | 'illegal' | 'unknown' | 'failed'
 
-/** All times are ms since the workloads began. */
+/** All times are in ms since the workloads started. */
 export interface FaultRecord {
   readonly nemesis: string
   readonly what: string
   readonly machines: readonly string[]
-  /** When it began to strike. */
+  /** When the injection started. */
   readonly fromMs: number
-  /** When it was healed. */
+  /** When the fault was healed. */
   readonly toMs: number
-  /** The effect that only this fault can have had; null: it did not bite. */
+  /** An observed effect that only this fault can have caused, or null if it had no effect. */
   readonly proof: string | null
-  /** Why it could not be proved, or healed. The run has failed then. */
+  /** Why the fault could not be proved or healed. If set, the run fails. */
   readonly problem?: string | null
-  /** From then until every key was served, or the time after which nobody waited any more; null if another fault went on. */
+  /** The time from healing until every key was served, or the probe's timeout. Null if another fault was active. */
   readonly recoveryMs: number | null
 }
 
 export const isProved = ({ proof, problem = null }: FaultRecord): boolean =>
   proof !== null && problem === null
 
-/** Returns the times until every key was served again, of the faults that have one. */
+/** Returns the recovery times of the faults for which one was measured. */
 export const recoveriesOf = (faults: readonly FaultRecord[]): number[] =>
   faults.flatMap(({ recoveryMs }) => recoveryMs ?? [])
 
 export interface LeadersSample {
-  /** When it was known; it may have been so for a moment already. */
+  /** When the leaders were observed. They may have changed slightly earlier. */
   readonly atMs: number
   readonly leading: readonly GroupLeader[]
 }
 
 export interface Finding {
-  /** The checker or gate that found it. */
+  /** The checker or threshold that produced the finding. */
   readonly by: string
   readonly message: string
-  /** The operations that show it, as lines for people. */
+  /** The operations that demonstrate it, as human-readable lines. */
   readonly operations: readonly string[]
-  /** The same operations for programs, with the times of the history; missing = none. */
+  /** The same operations as data, with timestamps as in the history. Absent if there are none. */
   readonly evidence?: readonly Evidence[]
 }
 
 export type Evidence = Operation & {
-  /** Without the answer of this operation the others could be explained. */
+  /** The other operations would be legal without this operation's response. */
   readonly isSuspect?: true
 }
 
-/** What near caches did in a run with `--near`. */
+/** Near cache statistics of a run with `--near`. */
 export interface NearResult {
-  /** Reads by lease that were answered, and how many of them from memory. */
+  /** Successful lease reads. `fromMemory` of them were served by a near cache. */
   readonly lease: number
   readonly fromMemory: number
-  /** Answers that waited at a gate, at least. */
+  /** A lower bound on the answers that waited at an invalidation barrier. */
   readonly gateWaits: number
-  /** Faults of clients that took effect, by kind. */
+  /** The number of client faults that took effect, by kind. */
   readonly faults: Readonly<Record<string, number>>
 }
 
 export interface TrialResult {
   /**
-   * `illegal`: clients saw what cannot be. `unknown`: a checker could not decide. `failed`: the run itself proves nothing, as a fault did
-   * not bite, or the store did not serve.
+   * `illegal`: clients observed an impossible result. `unknown`: a checker could not decide. `failed`: the run proves nothing, because a
+   * fault had no effect or the store was unavailable.
    */
   readonly verdict: Verdict
   readonly store: string
@@ -72,19 +72,19 @@ export interface TrialResult {
   readonly nodes: number
   readonly clients: number
   readonly seed: number
-  /** The command that makes such a run again; missing = it was not started by one. */
+  /** The command that repeats this run. Absent if no command started it. */
   readonly repeat?: string
   readonly startedAt: string
-  /** From the first operation until the workloads ended, ms. */
+  /** The time from the first operation until the workloads ended, in ms. */
   readonly lengthMs: number
   readonly isolation: { readonly network: string; readonly disks: string }
   readonly counts: { readonly ok: number; readonly fail: number; readonly info: number }
-  /** Operations per second before the first fault, during all, and after the last. */
+  /** Operations per second before, during and after the faults. */
   readonly rates: { readonly before: number; readonly during: number; readonly after: number }
   readonly faults: readonly FaultRecord[]
   readonly leaders: readonly LeadersSample[]
   readonly near?: NearResult
-  /** What workloads have counted besides operations. */
+  /** Additional counters reported by the workloads. */
   readonly tally?: Readonly<Record<string, number>>
   readonly findings: readonly Finding[]
 }

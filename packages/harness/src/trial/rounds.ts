@@ -1,8 +1,11 @@
-// Draws the nemeses of each round: those that struck least often, so that each has its turn however many there are.
+// Chooses the nemeses of each round. It prefers those with the fewest injections, so that every nemesis runs, however many there are.
 import type { Random } from '@quorate/runtime'
 import type { Nemesis } from '../nemesis/fault.ts'
 
-/** With more at once no machine is ever free and no copy ever complete, so that faults which need one or the other never strike. */
+/**
+ * With more concurrent faults, no machine would ever be free and no replica would catch up, so faults that need either would never be
+ * injected.
+ */
 export const CONCURRENT_FAULTS_MAX = 4
 
 export class NemesisRounds {
@@ -14,7 +17,7 @@ export class NemesisRounds {
     this.#random = random
   }
 
-  /** Rounds that are needed until each nemesis has struck. */
+  /** The number of rounds still needed for every nemesis to have injected a fault. */
   get missing(): number {
     const idle = [...this.#injections]
       .filter(([, injections]) => injections === 0)
@@ -29,7 +32,8 @@ export class NemesisRounds {
       .map(([nemesis, injections]) => ({ nemesis, injections, draw: this.#random.next() }))
       .toSorted((left, right) => left.injections - right.injections || left.draw - right.draw)
     for (const { nemesis } of inTurn) {
-      // A group has three copies: what one fault has destroyed has to be there again before the next one destroys another.
+      // Allow only one data-destroying fault per round. A group has three replicas, so a destroyed replica must be rebuilt before another
+      // is destroyed.
       const isSecond = destroys(nemesis) && drawn.some(destroys)
       if (drawn.length < CONCURRENT_FAULTS_MAX && !isSecond) drawn.push(nemesis)
     }

@@ -1,4 +1,4 @@
-// A script takes the place of nemeses in a trial: it changes the store step by step, in a fixed order, while its clients work.
+// A script replaces the nemeses of a trial. It changes the store in a fixed sequence of steps while its clients keep working.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import type { WorkloadContext, Load } from '../workload/workload.ts'
@@ -9,47 +9,49 @@ import type { FaultRecord } from './result.ts'
 
 export interface Script {
   readonly name: string
-  /** The number of machines, from the first on, that run at the beginning. The script starts the others. */
+  /** The trial starts the first `bootstrapNodes` machines. The script starts the others. */
   readonly bootstrapNodes: number
-  /** Starts the clients once the store serves. */
+  /** Starts the clients. Called once the store is available. */
   start(context: ScriptContext): Promise<ScriptedLoad>
 }
 
 export interface ScriptContext extends WorkloadContext {
   readonly machines: readonly Machine[]
-  /** Adds an operation of a client in another process to the history. */
+  /** Adds an operation to the history, for clients that run in another process. */
   readonly record: (operation: Operation) => void
 }
 
 export interface ScriptedLoad extends Load {
   /** Resolves after the last step. */
   play(steps: ScriptSteps): Promise<void>
-  /** Under a script no operation may fail or have an unknown outcome, but those for which this returns true. */
+  /**
+   * Returns true if this operation is allowed to fail or have an unknown outcome. All other operations of a scripted trial must succeed.
+   */
   allowsFailure?(operation: Operation): boolean
 }
 
-/** What clients noticed of a step. */
+/** The impact of a step on client latency. */
 export interface StepImpact {
   readonly p99Ms: number
-  /** The time of the step and the latencies of the operations that ended in it, in words. */
+  /** A human-readable summary of the step's duration and the latencies of the operations that completed during it. */
   readonly summary: string
 }
 
-/** Runs the steps of a script, prints what clients notice of each, and records them for the verdict and the page. */
+/** Runs the steps of a script, prints each step's impact on clients, and records the steps for the verdict and the report page. */
 export class ScriptSteps {
   readonly records: FaultRecord[] = []
   readonly #script: string
   readonly #history: readonly Operation[]
   readonly #now: () => number
 
-  /** `history` is that of the trial, which grows meanwhile. */
+  /** `history` is the trial's live history, which grows while the steps run. */
   constructor(script: string, history: readonly Operation[], now: () => number) {
     this.#script = script
     this.#history = history
     this.#now = now
   }
 
-  /** Does nothing for a while, to compare steps with. */
+  /** Measures a period without any step, as a baseline for comparison. */
   baseline(seconds: number): Promise<StepImpact> {
     return this.#measure('baseline', () => sleep(seconds * 1_000))
   }
@@ -62,7 +64,7 @@ export class ScriptSteps {
     return impact
   }
 
-  /** Hurts a machine beside the steps. `act` makes the fault, heals it, and resolves with its proof. */
+  /** Injects a fault on a machine, alongside the steps. `act` causes the fault, heals it, and resolves with proof of its effect. */
   async injectFault(
     nemesis: string,
     what: string,

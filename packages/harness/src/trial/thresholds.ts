@@ -1,9 +1,9 @@
-// What a run has to show besides a legal history. Without these a store that never answers would pass.
+// The thresholds that a run must reach in addition to having a legal history. Without them, a store that never responds would pass.
 import type { FaultRecord, Finding, TrialResult } from './result.ts'
 
-/** Operations per second for each client, before the faults and after them. Stores do more than that even on a machine that is very busy. */
+/** Minimum operations per second and client, before and after the faults. Stores exceed this even on a very busy machine. */
 const RATE_PER_CLIENT_MIN = 0.25
-/** After healing, a store does at least this share of what it did before. */
+/** After healing, a store must reach at least this fraction of its rate before the faults. */
 const RATE_KEPT_MIN = 0.25
 
 export interface ThresholdInputs {
@@ -12,11 +12,11 @@ export interface ThresholdInputs {
   readonly rates: TrialResult['rates']
   readonly faults: readonly FaultRecord[]
   readonly recoveryMsMax: number
-  /** What it took without any fault until all keys were served, because of the load alone. */
+  /** How long it took to serve all keys under load without any fault. This is added to the recovery limit. */
   readonly waitMs: number
-  /** Operations whose outcome nobody knows. */
+  /** The number of operations with an unknown outcome. */
   readonly unknown: number
-  /** No fault of the run hurt a majority, and the clients repeat what was lost. */
+  /** True if no fault affected a majority and the clients retry lost requests. */
   readonly isAlwaysServed: boolean
 }
 

@@ -1,4 +1,4 @@
-// One run: a store on the machines of a lab, clients that use it, faults that hurt it, and a verdict.
+// Runs one trial: starts a store on a lab's machines, runs clients against it, injects faults, and produces a verdict.
 import type { ConnectOptions } from '@quorate/client'
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -21,7 +21,10 @@ import { type Script, type ScriptedLoad, ScriptSteps } from './script.ts'
 
 const SERVED_TIMEOUT_MS = 60_000
 const SETTLE_TIMEOUT_MS = 60_000
-/** The share of a run before the first fault, and after the last one, in which rates are measured; and its bounds in ms. */
+/**
+ * Baseline rates are measured for this fraction of the run, both before the first fault and after the last. The next two constants bound
+ * that period.
+ */
 const BASELINE_FRACTION = 0.12
 const BASELINE_MS_MIN = 2_000
 const BASELINE_MS_MAX = 5_000
@@ -32,26 +35,28 @@ export interface TrialPlan {
   readonly lab: RealLab
   readonly workloads: readonly Workload[]
   readonly nemeses: readonly Nemesis[]
-  /** Its steps come in the place of the rounds of nemeses, and its clients beside those of the workloads. */
+  /** The script's steps replace the nemesis rounds. Its clients run alongside those of the workloads. */
   readonly script?: Script
-  /** Half of the clients read through a near cache and have faults. The run fails unless that matters. */
+  /**
+   * If true, half of the clients read through a near cache and get client faults. The run fails unless it exercises the near caches enough.
+   */
   readonly hasNearCaches?: boolean | undefined
-  /** Clients of each workload. */
+  /** The number of clients per workload. */
   readonly clients: number
-  /** From the first operation to the last. */
+  /** The time from the first operation to the last. */
   readonly lengthMs: number
   readonly seed: number
-  /** The command that makes such a run again. */
+  /** The command that repeats this run. */
   readonly repeat: string
   readonly random: Random
-  /** The longest time from the healing of a fault until all keys are served. */
+  /** The maximum time allowed between healing a fault and serving all keys again. */
   readonly recoveryMsMax: number
   readonly progress: (text: string) => void
 }
 
 export interface TrialOutput {
   readonly result: TrialResult
-  /** Times are ms since the workloads began. */
+  /** Times are in ms since the workloads started. */
   readonly history: readonly Operation[]
 }
 
@@ -63,7 +68,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   let startedAtMs = performance.now()
   const now = (): number => performance.now() - startedAtMs
   const untilServed = (): Promise<number> => timeUntilServed(connect, SERVED_TIMEOUT_MS)
-  // A probe that gave up within the limit would report a store that never recovers as one that recovered in time.
+  // The probe's timeout must exceed the recovery limit. Otherwise a store that never recovers would appear to have recovered in time.
   const untilRecovered = (): Promise<number> =>
     timeUntilServed(connect, plan.recoveryMsMax + SERVED_TIMEOUT_MS)
   const faults = new TrialFaultRunner({ ...plan, now, untilServed: untilRecovered })
@@ -86,7 +91,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const rate = new RateMeter(() => history.length, now)
   const baselineMs = baselineMsOf(lengthMs)
   await sleep(baselineMs)
-  // A mistake in a workload shows in its first steps.
+  // Fail early, because a bug in a workload usually surfaces in its first steps.
   check()
   const before = rate.take()
   const steps = new ScriptSteps(script?.name ?? '', history, now)
@@ -142,7 +147,10 @@ function describePlan({ store, lab, workloads, nemeses, script, clients, seed, r
   }
 }
 
-/** The one gate of a script, whose steps prove themselves: no operation fails, or may have, while nodes change one at a time. */
+/**
+ * Checks that no operation failed or had an unknown outcome while the nodes were changed one at a time. A script needs no other threshold,
+ * because its steps verify their own effects.
+ */
 function unexpectedFailures(history: readonly Operation[], load: ScriptedLoad): Violation[] {
   const failed = history.filter(
     (operation) => operation.type !== 'ok' && load.allowsFailure?.(operation) !== true,
@@ -163,19 +171,19 @@ const thresholdFindingsOf = (
 ): Finding[] =>
   checkThresholds({ ...plan, ...seen, nemeses: names(plan.nemeses), isAlwaysServed: isAlwaysServed(plan) })
 
-/** Returns whether the load may be why a recovery was slow: a store that is asked for too much also keeps the probe waiting. */
+/** Returns whether the load may explain a slow recovery, since an overloaded store also delays the probe. */
 const isSlowByLoad = ({ workloads, recoveryMsMax }: TrialPlan, faults: readonly FaultRecord[]): boolean =>
   workloads.some(({ overloads }) => overloads === true) &&
   faults.some(({ recoveryMs }) => (recoveryMs ?? 0) > recoveryMsMax)
 
-/** Returns whether a majority is there at any time, and clients reach it and repeat what was lost. */
+/** Returns whether the plan guarantees that a majority is always available, and that clients reach it and retry lost requests. */
 const isAlwaysServed = ({ store, workloads, nemeses, hasNearCaches }: TrialPlan): boolean =>
   hasNearCaches !== true &&
   store.features.includes('quorate') &&
   workloads.every(({ overloads, hasShortTimeouts }) => overloads !== true && hasShortTimeouts !== true) &&
   nemeses.every((nemesis) => nemesis.sparesMajority === true)
 
-/** Counts operations per second from call to call. */
+/** Measures operations per second between successive calls of `take`. */
 class RateMeter {
   readonly #count: () => number
   readonly #now: () => number
@@ -208,7 +216,7 @@ function toFinding({ checker, message, operations, suspects = [] }: Violation, s
   return { by: checker, message, operations: evidence.map((one) => describeOperation(one)), evidence }
 }
 
-/** Returns the operation with its times counted from the start of the workloads. */
+/** Returns the operation with its times relative to the start of the workloads. */
 function shifted(operation: Operation, startedAtMs: number): Operation {
   const { callMs, returnMs } = operation
   return {

@@ -18,11 +18,11 @@ export function writeResult(directory: string, { result, history }: TrialOutput)
     const lines = history.slice(from, from + LINES_AT_ONCE).map((operation) => JSON.stringify(operation))
     appendFileSync(file, `${lines.join('\n')}\n`)
   }
-  // The verdict comes last, so that a run with one is complete.
+  // Write the verdict last, so that its presence marks the run's output as complete.
   writeFileSync(path.join(directory, VERDICT), `${JSON.stringify(result, null, 2)}\n`)
 }
 
-/** Returns what a run has left, or null if it did not end. */
+/** Returns the result of a run, or null if the run did not finish. */
 export function readResult(directory: string): TrialResult | null {
   try {
     return JSON.parse(readFileSync(path.join(directory, VERDICT), 'utf8')) as TrialResult
@@ -34,7 +34,7 @@ export function readResult(directory: string): TrialResult | null {
 
 export function readHistory(directory: string): Operation[] {
   const history: Operation[] = []
-  // Line by line: no string holds the text of two million operations.
+  // Read line by line, because two million operations exceed the maximum string length.
   readLines(path.join(directory, HISTORY), (line) => void history.push(JSON.parse(line) as Operation))
   return history
 }

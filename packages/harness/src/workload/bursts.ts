@@ -1,29 +1,29 @@
-// The reads that a client with a near cache makes beside the steps of its workload. Steps alone would seldom read a key twice before
-// somebody writes it.
+// Bursts of extra reads that a client with a near cache makes alongside its workload's steps. The steps alone would rarely read a key twice
+// between two writes.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Operation } from './history.ts'
 import type { Worker } from './worker.ts'
 
 const KEYS_PER_BURST = 3
 const READS_PER_KEY = [5, 20] as const
-/** The mean pause between two bursts, in mean pauses between two reads. */
+/** The mean pause between bursts, as a multiple of the mean pause between reads (`gapMs`). */
 const PAUSE_IN_GAPS = 25
-/** How many of the keys that it last read from memory a client reads again when they are most likely to be wrong. */
+/** A client watches this many of the keys that it last read from its near cache, and rereads them when they are most likely to be stale. */
 const WATCHED_MAX = 8
-/** Long enough that the history shows a read as called after the operation that caused it. */
+/** A delay just long enough that, in the history, a read starts after the operation that triggered it. */
 const EPSILON_MS = 0.001
 
 export interface BurstOptions {
-  /** Returns the keys from which the next burst takes some. */
+  /** Returns the candidate keys for the next burst. */
   readonly keys: (random: SeededRandom) => readonly string[]
-  /** Reads a key by lease, and records that. Default: a `get` through `worker.run`. */
+  /** Makes a lease read of the key and records it. Default: a `get` through `worker.run`. */
   readonly read?: (worker: Worker, key: string) => Promise<unknown>
 }
 
-/** The client that reads. */
+/** The client that makes the burst reads. */
 export interface BurstClient {
   readonly worker: Worker
-  /** Mean pause between two reads of a key, ms. */
+  /** Mean pause between two reads of a key, in ms. */
   readonly gapMs: number
   /** False once the client has crashed or is being stopped. */
   isRunning(): boolean
@@ -34,11 +34,11 @@ export interface BurstClient {
 export class Bursts {
   readonly #client: BurstClient
   readonly #options: BurstOptions
-  /** The version of each key whose last read came from memory, the newest last. Null for a miss. */
+  /** The version of each key whose last read was served by the near cache, most recent last. Null for a miss. */
   readonly #watched = new Map<string, number | null>()
-  /** Keys that will be read in a moment. */
+  /** Keys for which a read is already scheduled. */
   readonly #due = new Set<string>()
-  /** The last read got no answer. That ends a burst: during an outage reads fail at once, and prove nothing. */
+  /** True if the last read failed. This ends the burst, because during an outage reads fail immediately and prove nothing. */
   #hasFailed = false
 
   constructor(client: BurstClient, options: BurstOptions) {
@@ -56,14 +56,15 @@ export class Bursts {
     }
   }
 
-  /** Reads the keys that the client probably has in memory, before this call returns. */
+  /** Synchronously starts reads of the keys that are probably in the client's near cache. */
   readWatched(): void {
     for (const key of Array.from(this.#watched.keys())) void this.#read(key)
   }
 
   /**
-   * Hears of an operation of any client that has just ended. If it shows a change of a watched key, the client reads that key at once, as if
-   * the other program had told it. An answer that left the gate too early is then followed by an old value.
+   * Called whenever any client completes an operation. If the operation reveals a change to a watched key, this client reads the key
+   * immediately, as if the other client had notified it. If the invalidation barrier released the answer too early, that read returns a
+   * stale value.
    */
   ended({ process, type, key, how, applied, seen, isFromMemory }: Operation): void {
     const version = seen?.version ?? null

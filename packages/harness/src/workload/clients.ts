@@ -1,5 +1,5 @@
-// The one driver of load: a group of clients, each of which repeats a step until the workload ends. A world, real or simulated,
-// supplies the processes in which they run.
+// Drives all load with a group of clients, each repeating a step until the workload ends. The real or simulated environment supplies their
+// processes.
 import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { type BurstOptions, Bursts } from './bursts.ts'
@@ -16,11 +16,11 @@ import {
 } from './worker.ts'
 
 const THINK_MS = 10
-/** The share of its linearizable reads that a client with a near cache makes by lease instead. */
+/** The fraction of its linearizable reads that a client with a near cache makes by lease instead. */
 const LEASE_FRACTION = 0.75
 
 export interface ClientsOptions {
-  /** Default: as many as the run asks for. */
+  /** Default: as many as the run requests. */
   readonly count?: number
   /** How many workers repeat the step side by side in each client. Default 1. */
   readonly workers?: number
@@ -30,7 +30,7 @@ export interface ClientsOptions {
   readonly isLoyal?: boolean
   /** Each client runs on a host that the workload can hurt, also without a near cache. Default false. */
   readonly hasHosts?: boolean
-  /** Stands between the steps and each client that is connected. Default: nothing does. */
+  /** Wraps each connected client before the steps use it. Default: no wrapper. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
   /** What clients with a near cache read beside their steps. These reads are part of `history`. Default: nothing. */
   readonly bursts?: BurstOptions | null
@@ -52,7 +52,7 @@ export interface ClientWorld {
   /** Missing in a run without near caches. */
   readonly near?: NearCacheHosts | undefined
   record(operation: Operation): void
-  /** Is told at once what a step rejected with. Its worker has ended then. */
+  /** Called at once when a step rejects, which also ends its worker. */
   failed(error: unknown): void
 }
 
@@ -87,7 +87,7 @@ interface Call extends PlannedOperation {
   readonly callMs: number
 }
 
-/** A client that is connected, and what it has under way. */
+/** A client that is connected, and what it has in flight. */
 export interface RunningClient {
   readonly process: ClientProcess
   readonly connection: WorkloadClient
@@ -105,7 +105,7 @@ export class ClientGroup implements Clients {
   readonly #step: Step
   readonly #errors: unknown[] = []
   #spawned = 0
-  /** Living clients with a near cache, less those without. */
+  /** The number of live clients with a near cache, minus the number without one. */
   #nearSurplus = 0
   #isStopped = false
 
@@ -135,7 +135,7 @@ export class ClientGroup implements Clients {
     if (!this.#isStopped) this.#reportFailureOf(this.#join(this.#spawn()))
   }
 
-  /** Kills a client. Its operations under way may still happen, so they are recorded as unknown. */
+  /** Kills a client. Its operations in flight may still happen, so they are recorded as unknown. */
   crash(client: RunningClient): void {
     const { host, isNear } = client.process
     if (this.running.delete(client)) this.#nearSurplus -= isNear ? 1 : -1
@@ -165,7 +165,7 @@ export class ClientGroup implements Clients {
     return result
   }
 
-  /** In a run with near caches, half of the clients have one. The others tell what the nodes say at the same time. */
+  /** In a run with near caches, half of the clients have one. The others read from the nodes at the same time, for comparison. */
   #spawn(): ClientProcess {
     this.#spawned += 1
     const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0

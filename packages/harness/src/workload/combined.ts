@@ -11,7 +11,7 @@ import type { Workload } from './workload.ts'
 
 /** Four in five runs have reads by lease, and four in five stale ones. */
 const RELAXED_PROBABILITY = 0.8
-/** Only a leader can give an answer of the smallest age. The greatest age is one that a follower keeps through an election. */
+/** Only a leader can satisfy the smallest `maxAge`. A follower can satisfy the largest throughout an election. */
 const MAX_AGE_MS_MIN = 20
 const MAX_AGE_MS_MAX = 5_000
 
@@ -23,7 +23,7 @@ const SCANS_PROBABILITY = 0.5
 
 /** One for each of the first three nodes. */
 const PINNED_CLIENTS = 3
-/** Several, so that a leader that was cut off is still read from while writes to it hang. */
+/** There are several workers, so that a partitioned leader is still read while writes to it hang. */
 const PINNED_WORKERS = 3
 /** Few, so that somebody reads what somebody else has just written. */
 const PINNED_CLIENT_KEYS = 3

@@ -1,4 +1,4 @@
-// Load alone may cost no leader its place: elections that no fault explains.
+// Finds elections that no fault explains, because load alone must not depose a leader.
 import type { Cache, NodeReport } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import type { GroupLeader } from '../store/store.ts'
@@ -11,10 +11,7 @@ const TRANSFER_ATTEMPTS = 20
 /** A new leader tells that it leads within this time, ms. */
 const TRANSFER_MS = 200
 
-/**
- * Returns each election since `before` was the state of things, up to the first fault. Behind a fault nobody can tell what an election comes
- * from.
- */
+/** Returns the elections between the state `before` and the first fault. After a fault, the cause of an election is unknown. */
 export function findElections({ faults, leaders }: RunEvents, before: readonly GroupLeader[]): Finding[] {
   const untilMs = Math.min(...faults.map(({ fromMs }) => fromMs))
   const terms = new Map(before.map(({ group, term }) => [group, term]))

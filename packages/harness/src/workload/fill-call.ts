@@ -1,7 +1,7 @@
 /**
- * One call at a key that is filled, recorded as the single operations that the client reports, as no result shows what `getOrSet`
- * is made of. What each operation had to find follows from the contract, and not from what the client sent: a lease takes the
- * place of what was read, or lies beside a value in its stale part, and what was loaded replaces exactly that.
+ * Records one `getOrSet` call as the individual operations that the client's observer reports. Their expected versions follow from the
+ * contract, not from what the client sent: a lease replaces the entry that was read, or is stored beside a stale value, and the loaded
+ * value replaces exactly that entry.
  */
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
@@ -32,7 +32,7 @@ export interface FillCallOptions {
   readonly loaded: Map<unknown, number>
 }
 
-/** A write that may be under way, and what it needs to find. */
+/** A write that may be in flight, and what it needs to find. */
 type Intent = Pick<FillOperation, 'key' | 'argument' | 'expectedVersion' | 'ttl' | 'leaseUntil'> & {
   readonly f: 'set' | 'cas' | 'del'
 }
@@ -51,7 +51,7 @@ export class FillCall {
   /** All values that were answered or loaded. What a caller gets has to be among them. */
   readonly #shown = new Set<unknown>([undefined])
   #intents: readonly Intent[]
-  /** When the operation under way began at the earliest: by the right time, and by the client's clock. */
+  /** When the operation in flight began at the earliest: by the right time, and by the client's clock. */
   #sinceMs: number
   #sinceOwnMs: number
   #loads = 0
@@ -93,17 +93,14 @@ export class FillCall {
     this.#violate(`stopped loading ${key} but did not release its lease`)
   }
 
-  /**
-   * Returns whether the lease was over when the call got it, and the call then looked again in vain instead of loading. Such a
-   * lease ends by itself.
-   */
+  /** Returns whether the lease had expired when the call received it, and the call's next read failed. Such a lease simply expires. */
   #wasLate(): boolean {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#lease?.key !== plan.key || this.#loads > 0) return false
     return ownMs(this.#options.clock) - this.#readStartedMs >= plan.lease
   }
 
-  /** Records what is under way as unknown: it may still happen, and nobody will hear of it. */
+  /** Records what is in flight as unknown: it may still happen, and nobody will hear of it. */
   recordInFlightAsUnknown(): void {
     for (const intent of this.#intents) this.#record(intent, { type: 'info', error: 'CLIENT_CRASHED' })
   }
@@ -208,7 +205,7 @@ export class FillCall {
       const fence = key === plan.key ? result.version : this.#stale
       const keep = { f: 'cas', key: plan.key, argument: value, expectedVersion: fence } as const
       const release = { f: 'del', argument: null, ...this.#lease } as const
-      // Behind a stale value, a loader that finds nothing has the value deleted.
+      // During a background revalidation, a loader that returns nothing deletes the stale value.
       const drop = { f: 'del', key: plan.key, argument: null, expectedVersion: fence } as const
       this.#intents = [
         ttl === undefined ? keep : { ...keep, ttl: ttl + staleWhileRevalidate },

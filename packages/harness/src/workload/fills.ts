@@ -9,11 +9,11 @@ import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
 /** Fewer keys than clients, so that callers meet. */
 const KEYS_PER_CLIENT = 2 / 3
-/** In one client, where they share what one of them loads. */
+/** The concurrent callers in one client, which share a load. */
 const CALLERS = 2
-/** The share of loads during whose lease the client crashes. */
+/** The fraction of loads during whose lease the client crashes. */
 const CRASH_PROBABILITY = 0.03
-/** Loading behind a stale value, which no caller waits for, is over within this time: two timeouts. */
+/** A background revalidation ends within this time, which is two timeouts. */
 const REVALIDATION_MS_MAX = 10_000
 /** The longest lease that a loader may have left is over by then. */
 const LAST_TIMEOUT_MS = 10_000
@@ -49,7 +49,8 @@ export const fills: Workload = {
             const from = history.length
             await calls.run(worker, lastFill(key, calls.nextValue()))
             const last = history.slice(from)
-            // A cluster that evicts may evict the lease, and then keeps no value. That the caller got a lease shows that none has stayed.
+            // An evicting cluster may evict the lease, so that no value is stored. Getting a lease still proves that no old lease was left
+            // behind.
             const isLoaded = last.some(isValue) || (context.evictions !== undefined && last.some(isLease))
             if (!isLoaded) calls.violate(`${key} could not be loaded at the end`, last)
           }
@@ -92,7 +93,7 @@ class FillCalls {
     open.set(call, ownMs(clock) + REVALIDATION_MS_MAX)
   }
 
-  /** Records as unknown what was under way when its client crashed or was closed: nobody has heard how it ended. */
+  /** Records as unknown what was in flight when its client crashed or was closed: nobody has heard how it ended. */
   abandonOpenCalls(): void {
     for (const { open } of this.#clients.values())
       for (const call of open.keys()) call.recordInFlightAsUnknown()

@@ -1,5 +1,5 @@
-// Faults of clients that a workload brings itself, because only the workload knows whom a fault hurts most. They are the same in both worlds,
-// and in the simulator they follow from the seed, not from the schedule.
+// Client faults that a workload injects itself, because only it knows which client a fault hurts most. They work on real processes and in
+// the simulator, where they derive from the seed instead of the schedule.
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Effect } from '../nemesis/fault.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'

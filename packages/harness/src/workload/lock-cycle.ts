@@ -1,4 +1,4 @@
-// One turn of a client of the workload `locks`: it asks for a lock, writes while it holds the lock, and gives the lock back.
+// One turn of a client of the workload `locks`: it requests a lock, writes while it holds the lock, and gives the lock back.
 import { QuorateError } from '@quorate/protocol'
 import type { ClientHost } from '../lab/client-host.ts'
 import { cacheOf } from './cache-of.ts'
@@ -7,7 +7,7 @@ import type { LockPlan } from './lock-plan.ts'
 import type { Worker } from './worker.ts'
 
 const WRITE_EVERY_MS = 150
-/** A holder whose write hangs should get to its next look. */
+/** A write times out after this long, so that a holder whose write hangs checks its lock again. */
 const WRITE_TIMEOUT_MS = 1_000
 /** A leader is elected once more, unless the workload ends. */
 const TERMS = 2

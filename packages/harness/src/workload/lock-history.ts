@@ -52,7 +52,7 @@ export class LockHistory {
     return [...this.#open].map(({ host }) => host)
   }
 
-  /** To be called in the turn in which the program gets the lock. Looks at the signal of every other holder, as its program could now. */
+  /** To be called in the turn in which the program gets the lock. Examines the signal of every other holder, as its program could now. */
   begin({ lock, client, host, hasRun }: LockRequest, { token, signal }: Grant): Hold {
     this.#counts.holds += 1
     if ((this.#lastClient.get(lock) ?? client) !== client) this.#counts['hand-overs'] += 1
@@ -62,7 +62,7 @@ export class LockHistory {
     const others = [...this.#open].filter((other) => other.lock === lock)
     if (others.length > 0) this.#counts['take-overs'] += 1
     for (const other of others) {
-      // A look may fire the event, so this comes first.
+      // Check this first, because inspecting the signal may itself fire the event.
       if (this.#hasExactTimers && other.isAbortEventOverdue())
         this.#note(lock, { type: 'abort-missed', hold: other.name })
       if (this.isAborted(other) && other.host.isKilled) this.leave(other)
@@ -93,7 +93,7 @@ export class LockHistory {
     this.#note(lock, { type: 'offered', hold: name, isAccepted })
   }
 
-  /** Notes the answer to a transaction that checked the token, and was called when the history had `since` events. */
+  /** Records the answer to a transaction that checked the token, and was called when the history had `since` events. */
   transacted(
     { lock, token }: Hold,
     { applied, version }: { applied: boolean; version: number },

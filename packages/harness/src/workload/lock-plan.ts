@@ -11,16 +11,16 @@ export interface LockPlan {
   /** The client aborts the call after this time, whether it waits or holds. */
   readonly abortAfterMs?: number
   readonly holdMs: number
-  /** A careful holder looks at its signal before each write, and stops. Any other holder writes on, and looks only at the end. */
+  /** A careful holder examines its signal before each write, and stops. Any other holder writes on, and looks only at the end. */
   readonly isCareful: boolean
   /** The client crashes this long after it got the lock. */
   readonly crashAfterMs?: number
 }
 
-/** A holder of the shortest loses its lock in every election, and a holder of the longest in few. */
+/** The shortest ttl loses its lock in every election, and the longest in only a few. */
 const TTLS_MS = [1_000, 1_000, 1_000, 2_000, 4_000]
 const FORMS = ['handle', 'handle', 'callback', 'callback', 'lead'] as const
-/** Times of this range end before a grant, while it is under way, and after it. */
+/** Times of this range end before a grant, while it is in flight, and after it. */
 const TIMEOUT_MS = [1, 1_000] as const
 const TIMEOUT_PROBABILITY = 0.25
 const ABORT_PROBABILITY = 0.15

@@ -11,7 +11,7 @@ import { requireCoverage, type Load, type Tally, type Workload, type WorkloadCon
 
 /** The tags put the locks into slots that the simulator's operators move. */
 const LOCKS = ['{key-0}lock', '{key-1}lock', '{key-2}lock']
-/** In one client, where they share a connection and may wait for the same lock. */
+/** The concurrent callers in one client, which share a connection and may wait for the same lock. */
 const CALLERS = 2
 const THINK_MS = 3
 const READERS = 2

@@ -33,7 +33,7 @@ export class LongValues {
     }
   }
 
-  /** Puts the name in the place of the value. A value that comes back otherwise than it was written gets a name that nobody gave. */
+  /** Replaces a long value with its short name. A corrupted value gets a name that no write used. */
   shortened<Answer extends Pick<Outcome, 'seen'>>(answer: Answer): Answer {
     const { seen } = answer
     if (typeof seen?.value !== 'string') return answer
@@ -46,7 +46,7 @@ export class LongValues {
   #valueOf(name: string): string {
     const length = this.#lengthOf(name)
     if (length === 0) return name
-    // The name stands at both ends, so that halves of two values are found.
+    // The name is at both ends, so that a mix of two values is detected.
     return `${name}${SEPARATOR}${PADDING.slice(0, length - 2 * (name.length + SEPARATOR.length))}${SEPARATOR}${name}`
   }
 }

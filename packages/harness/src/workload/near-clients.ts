@@ -45,7 +45,7 @@ export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOpti
   return { runtime, nearCacheBytes, consistency: 'lease' }
 }
 
-/** Returns the clock of the workload on a host. The history has the right time; pauses go by the host's timers, and wait for its program. */
+/** Returns the workload's clock on a host. The history uses true time, while sleeps use the host's timers and stall with its process. */
 export function clockOn(host: ClientHost, trueClock: WorkerClock): WorkerClock {
   const { clock, timers } = host.runtime
   return {

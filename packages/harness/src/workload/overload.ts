@@ -15,7 +15,7 @@ const CLIENT_MULTIPLIER = 32
  * own, which takes the clients more time than the store needs for a write: the probe, in their process, would measure that.
  */
 const LENGTH = 114_688
-/** An operation may take so long. Until then the client tries again what is refused. */
+/** An operation may take this long. Until then the client tries again what is refused. */
 const TIMEOUT_MS = 2_000
 /** After the load. */
 const SERVED_MS_MAX = 5_000
@@ -67,7 +67,7 @@ export const overload: Workload = {
   },
 }
 
-/** Returns true if a node has held a client to its share for long. Clients that wait in turns may all be served in time. */
+/** Returns true if a node has throttled a client for a long time. With fair queuing, overload need not cause any refusal. */
 async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   if (context.leaders === undefined) return false
   const client = await context.connect()
@@ -76,7 +76,7 @@ async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   return reports.some(({ status }) => ((status as NodeStatus | null)?.heldClients?.length ?? 0) > 0)
 }
 
-/** What a store says that is asked for more than it can do. A write that comes to its log behind its deadline is LATE. */
+/** The error codes of an overloaded store. A write that reaches the log after its deadline is LATE. */
 const refusals: ReadonlySet<string | null> = new Set(['OVERLOADED', 'LATE', 'TIMEOUT'])
 
 const isRefusal = ({ type, error }: Operation): boolean => type === 'fail' && refusals.has(error)

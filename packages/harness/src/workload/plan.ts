@@ -16,18 +16,18 @@ export interface PlannedOperation extends Pick<
 export interface ReadMix {
   readonly lease: number
   readonly stale: number
-  /** The share of stale reads that have a limit of age. */
+  /** The fraction of stale reads that have a limit of age. */
   readonly limited: number
   readonly maxAgeMs: number
 }
 
 export interface WorkloadShape {
-  /** Registers: get, set, cas, del. There are few, so that clients meet. */
+  /** The number of register keys, for get, set, cas and del. There are few, so that clients contend. */
   readonly registerKeys: number
   readonly counterKeys: number
   /** Keys that expire: get, set with and without a ttl, touch, persist. Default none. */
   readonly briefKeys?: number
-  /** The share of all operations that go to brief keys, if there are any. Default 0.2. */
+  /** The fraction of all operations that go to brief keys, if there are any. Default 0.2. */
   readonly briefShare?: number
   /** Ends the name of each key, so that two workloads on one store do not meet. Default: nothing. */
   readonly suffix?: string
@@ -39,7 +39,7 @@ export interface WorkloadShape {
   readonly weights: Readonly<Partial<Record<Exclude<ClientOperationKind, 'touch' | 'persist'>, number>>>
 }
 
-/** The shape has few keys, so that clients meet all the time. Faults of the simulator move the slots of these keys. */
+/** This shape has few keys, so that clients contend constantly. The simulator's faults move the slots of these keys. */
 export const registerShape: WorkloadShape = {
   registerKeys: 12,
   counterKeys: 4,
@@ -57,7 +57,7 @@ export const steadyShape: WorkloadShape = {
   weights: { get: 5, set: 4, cas: 2, incr: 4, del: 1 },
 }
 
-/** For real processes: so many keys that clients seldom meet. */
+/** The shape for real processes has so many keys that clients seldom contend. */
 export const mixedShape: WorkloadShape = {
   registerKeys: 64,
   counterKeys: 16,

@@ -1,4 +1,4 @@
-// Clients that only read stay with the leader that answers them. A leader that was replaced, and does not know it, shows them the past.
+// Read-only clients stay with the leader that answers them, so they expose a deposed leader that serves stale data.
 import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from './plan.ts'
 import type { Step } from './worker.ts'

@@ -87,7 +87,7 @@ async function scanKeys(
   return pages.flatMap((page) => page.keys.map(({ name }) => readOf(process, name, shown.get(name), page)))
 }
 
-/** Takes the keys out of `left` that a page has covered: those of the slots that it was asked for, up to where the next one begins. */
+/** Takes the keys out of `left` that a page has covered: those of the slots that it was requested, up to where the next one begins. */
 function takeCovered(left: Set<Key>, slots: Uint8Array, next: ScanCursor | null): Key[] {
   const isCovered = ({ slot, bytes }: Key): boolean =>
     ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&

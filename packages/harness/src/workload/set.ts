@@ -8,7 +8,7 @@ import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
-/** A set with so many elements is full, and the next one begins: reads would take ever longer. */
+/** A set with this many elements is full, and the next one begins: reads would take ever longer. */
 const ELEMENTS_MAX = 10_000
 const READERS = 2
 const READ_EVERY_MS = 500

@@ -55,7 +55,7 @@ export const watch: Workload = {
     const gaps = (): number => watchers.streams.reduce((sum, stream) => sum + countGaps(stream), 0)
     let leaderChanges = 0
     return {
-      // The watchers go on until `judge` has seen them arrive at the final reads.
+      // The watchers keep running until `judge` has seen them catch up with the final reads.
       stop: async () => {
         await writing.stop()
         watchers.drain()

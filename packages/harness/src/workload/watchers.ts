@@ -41,9 +41,9 @@ export class Watchers {
   /** The errors with which watches have ended. No fault may end a watch. */
   readonly failures: string[] = []
   readonly #context: WorkloadContext
-  /** The share of events after which a watcher reads the key. */
+  /** The fraction of events after which a watcher reads the key. */
   readonly #readFraction: number
-  /** All watchers are told the same, and a long run could not keep a copy for each. */
+  /** Events are interned, because all watchers receive the same ones and a long run could not keep a copy for each. */
   readonly #interned = new Map<string, StreamEvent>()
   readonly #ending = new AbortController()
   #isDraining = false

@@ -6,7 +6,7 @@ import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 /** As long as an election takes, so that many windows end while there is no leader. */
 const WINDOW_MS = 1_500
 const KEYS = ['window-0', 'window-1']
-/** The share of reads; all other operations count. */
+/** The fraction of reads; all other operations count. */
 const GET_FRACTION = 0.3
 
 const step: Step = ({ run, random }) => {

@@ -42,7 +42,7 @@ export interface Worker {
   readonly client: WorkloadClient
   /** The client has a near cache, and reads by lease unless a call says otherwise. */
   readonly isNear: boolean
-  /** Null unless the client has a near cache, or the workload has asked for hosts. */
+  /** Null unless the client has a near cache, or the workload has requested hosts. */
   readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock

@@ -13,7 +13,7 @@ export interface Workload {
   readonly about: string
   /** Default: get, set and del are enough. */
   readonly needs?: readonly Feature[]
-  /** It asks for so much that operations run into their deadline, also without a fault. Only real processes can be overloaded. */
+  /** It requests so much that operations run into their deadline, also without a fault. Only real processes can be overloaded. */
   readonly overloads?: true
   /** Its operations give up sooner than an election ends, so their outcome may be unknown though a majority is always there. */
   readonly hasShortTimeouts?: true
@@ -23,7 +23,7 @@ export interface Workload {
 
 /** How the simulator uses a workload. */
 export interface SimulatedLoad {
-  /** The share of the seeds that draw it. Default 0.1. */
+  /** The fraction of the seeds that draw it. Default 0.1. */
   readonly share?: number
   /** Default 2. */
   readonly clients?: number
@@ -33,7 +33,7 @@ export interface SimulatedLoad {
 
 /** What a workload works with. */
 export interface WorkloadContext {
-  /** How many clients the run asks for. */
+  /** How many clients the run requests. */
   readonly clients: number
   readonly clock: WorkerClock
   readonly random: SeededRandom
@@ -53,11 +53,11 @@ export interface WorkloadContext {
 
 /** A workload that has been started. */
 export interface Load {
-  /** Ends the operations under way, and closes the clients. */
+  /** Ends the operations in flight, and closes the clients. */
   stop(): Promise<void>
   /** Reads what is left in the store, after all faults are healed, and judges everything that was seen. */
   judge(): Promise<readonly Violation[]>
-  /** Returns what the run had to show besides, and did not: then it proves nothing. Called after `judge`. Default: nothing. */
+  /** Returns the coverage requirements that the run missed, which make it inconclusive. Called after `judge`. Default: none. */
   lacks?(during: RunEvents): readonly Finding[]
   /** Returns counts that say how much the run has shown, for its summary. Called after `judge`. */
   tally?(): Tally

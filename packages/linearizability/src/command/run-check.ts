@@ -37,7 +37,7 @@ function check(parsed: CheckArguments, output: Output): number {
   const faults = parsed.faults === null ? [] : read(parsed.faults, readFaults)
   const history = read(parsed.history, (path) => readHistory(path, parsed.model))
   if (history.counts.ok === 0) {
-    // Perhaps the client never got through, or nobody wrote to the file: any system would pass.
+    // An empty history would pass for any system. The client may never have connected, or the file was never written.
     output.error(`${parsed.history}: the history has no ok operations, so there is nothing to check`)
     return EXIT_USAGE
   }

@@ -1,4 +1,4 @@
-// Bounds a search. Steps are the same on every machine; seconds are what people wait.
+// Limits a search by steps, which are reproducible, and by seconds, which bound the wait.
 import { SEARCH_SECONDS, SEARCH_STEPS, STEPS_PER_CLOCK_CHECK } from '../limits.ts'
 
 export interface BudgetOptions {

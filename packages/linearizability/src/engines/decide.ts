@@ -1,5 +1,5 @@
-// The engines behind the witness, in order: operations that nobody saw are dropped, unique values are judged by their zones, and
-// the rest is searched.
+// Runs the engines that follow the witness check: it drops unobserved operations, decides unique values by their zones, and searches the
+// rest.
 import type { KeyHistory } from '../history/key-history.ts'
 import type { Budget } from './budget.ts'
 import { placeRejecting } from './place-rejecting.ts'
@@ -47,7 +47,7 @@ export function decideValues(problem: ValueProblem, budget: Budget): Decision {
 
 function searchValues(problem: ValueProblem, budget: Budget): Decision {
   const reduced = reduce(problem)
-  // Such an operation was seen before its call, so there is no order. An event list could not hold it.
+  // An operation that was observed before it was called has no valid order, and the event list could not represent it.
   if (reduced.operations.some((operation) => operation.return < operation.call))
     return { kind: 'illegal', engine: 'search' }
   const merged = mergeUnobserved(reduced)
@@ -61,7 +61,7 @@ function indexes(order: readonly ValueOperation[]): Int32Array {
   return Int32Array.from(order, ({ index }) => index)
 }
 
-/** Returns the conflict, together with the operations that show that one in it had to happen so early. */
+/** Returns the conflict, plus the observers that prove how early its operations must have taken effect. */
 function explain(problem: ValueProblem, rest: ValueProblem, conflict: Conflict): ConflictOperation[] {
   const endedBy = new Map<number, number>()
   for (const operation of rest.operations)

@@ -1,5 +1,5 @@
-// Sets of small numbers that share what they have in common. A set is a tree of halves, in which equal parts are one node. Two
-// equal sets are the same number, however they came about, and one more member costs a few nodes instead of a copy.
+// Persistent sets of small numbers, stored as hash-consed binary trees. Equal sets have the same id, and adding a member costs a few nodes
+// instead of a copy.
 import { IDS_MAX } from '../limits.ts'
 
 export const EMPTY_SET = 0

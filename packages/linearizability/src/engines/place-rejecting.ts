@@ -1,6 +1,5 @@
-// Puts lost compare-and-sets into an order of everything else, each at the earliest place that its interval allows and where its
-// expected value is not there. Within the given order the earliest place is best. Another order may have room where this one has
-// none.
+// Inserts failed compare-and-sets into an order of all other operations, each at the earliest position in its interval where the value
+// differs from the expected one. This is optimal for the given order, but another order may succeed where this one fails.
 import { stepValue, type ValueOperation } from './value-problem.ts'
 
 /** Returns null if an operation finds no place. `rejecting` is sorted by call. */

@@ -11,7 +11,7 @@ import {
 import { OPEN } from '../history/key-history.ts'
 import { UNKNOWN } from '../models/model.ts'
 
-/** Gives an end to operations that were seen, and drops those that nobody saw. */
+/** Gives a return time to open operations whose effect was observed, and drops those that were never observed. */
 export function reduce(problem: ValueProblem): ValueProblem {
   return dropUnobserved(endObserved(problem))
 }
@@ -49,9 +49,8 @@ export function endObserved(problem: ValueProblem): ValueProblem {
 }
 
 /**
- * Drops operations that may have happened and whose value nobody needs, as nobody saw anything between such an operation and the
- * next change of the value. An operation that *rejects* a value may have seen that it was replaced. So an operation stays if a
- * rejecting one ends after its call.
+ * Drops uncertain operations whose value no other operation reads. An operation that rejects a value may have observed such a write, so the
+ * write stays if a rejecting operation returns after its call.
  */
 function dropUnobserved(problem: ValueProblem): ValueProblem {
   const rejected = lastRejection(problem)

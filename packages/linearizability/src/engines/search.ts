@@ -29,7 +29,7 @@ class Search {
   readonly #problem: Problem
   readonly #certain: Int32Array
   readonly #open: Int32Array
-  /** For each open operation the one before it that does the same. Of two such operations the earlier one has to be taken first. */
+  /** For each open operation, the previous equivalent one. The search must take the earlier of the two first. */
   readonly #twin: Int32Array
   readonly #openTaken: Uint8Array
   readonly #events: EventList

@@ -1,5 +1,5 @@
-// Counts that make a search over values turn back early: a value that no operation can write again must not be left while an
-// operation that certainly saw it is not explained yet.
+// Counts that prune the search: a value that cannot be written again must not be overwritten while one of its certain readers is still
+// unplaced.
 import type { ValueEffect } from '../models/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 

@@ -8,7 +8,7 @@ export interface ValueOperation extends ValueEffect {
   readonly index: number
   readonly call: number
   readonly return: number
-  /** Present if `return` is that of an operation which saw this one's effect: the index of that operation. */
+  /** If `return` was copied from an operation that observed this one's effect, the index of that observer. */
   readonly endedBy?: number
 }
 

@@ -91,7 +91,7 @@ function string(fields: Fields, field: string, line: number): string {
 
 export function time(fields: Fields, field: string, line: number): number {
   const value = fields[field]
-  // Beyond this, neighbouring moments become one number, and their order would be lost or invented.
+  // Above the safe integers, distinct timestamps would round to the same number and their order would be lost.
   if (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
   throw new HistoryError(line, field, `expected a number of at most 2^53, got ${show(value)}`)
 }

@@ -1,4 +1,4 @@
-// A lock whose holders get ever greater tokens. A token that was told to nobody is known only within a bound.
+// A lock with increasing fencing tokens. For a token that no client received, only a lower bound is known.
 import type { JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
@@ -16,7 +16,7 @@ const NOBODY = -2
 
 interface State {
   readonly held: boolean
-  /** The last token given; if it was not told, the least that it can be. */
+  /** The last token given; if it was not reported, the least that it can be. */
   readonly token: number
   readonly isTokenKnown: boolean
 }

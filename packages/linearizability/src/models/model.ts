@@ -22,11 +22,9 @@ export interface Coded {
 }
 
 /**
- * A model at work on one history. A state is a number, and equal states are the same number: a state that is more than a number
- * is kept once, in a table of the machine. `step` is a function of its arguments alone.
+ * An instance of a model for one history. States are interned as numbers, so equal states have the same number. `step` is a pure function.
  *
- * For an operation of unknown outcome `step` gives what it would do *if it had an effect*. Without an effect it needs no step at
- * all.
+ * For an operation with an unknown outcome, `step` assumes that it took effect. Otherwise it needs no step at all.
  */
 export interface Machine {
   readonly initial: number
@@ -36,7 +34,7 @@ export interface Machine {
   step(state: number, operation: Coded): number
   showOperation(operation: Coded): string
   showState(state: number): string
-  /** Present if a state is one value, which operations compare and replace: how each does that. */
+  /** Describes how an operation compares and replaces the value. Present only if a state is a single value. */
   readonly effectOf?: (operation: Coded) => ValueEffect
 }
 

@@ -23,7 +23,10 @@ interface Entry {
   /** The deadline is one of earliest..latest, ms; Infinity = none. */
   readonly earliest: number
   readonly latest: number
-  /** The deadline was set before the next known clock, so it is at most this much after that clock. 0 = the bounds say it all. */
+  /**
+   * The deadline was set before the next known clock reading, so it is at most this far after that reading. 0 if the bounds are already
+   * complete.
+   */
   readonly openTtl: number
 }
 interface State extends Entry {

@@ -9,9 +9,9 @@ export interface HistoryShape extends OperationMix {
   readonly operations: number
   readonly clients: number
   readonly keys: number
-  /** The share of operations whose outcome is unknown. */
+  /** The fraction of operations whose outcome is unknown. */
   readonly unknown: number
-  /** The share of operations that certainly do not happen. */
+  /** The fraction of operations that certainly do not happen. */
   readonly failed: number
   /** Whether answers carry their place in the object's own order. */
   readonly positions: boolean

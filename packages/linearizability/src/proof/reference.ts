@@ -2,7 +2,7 @@
 import type { JsonValue } from '../history/json-value.ts'
 import type { Random } from './random.ts'
 
-/** What a client asks for. */
+/** What a client requests. */
 export interface Request {
   readonly f: string
   readonly value?: JsonValue
@@ -24,7 +24,7 @@ export interface Reference {
 export interface OperationMix {
   /** Values are 1..values, drawn again and again; 0: each value is written once. */
   readonly values: number
-  /** The share of operations that only read. */
+  /** The fraction of operations that only read. */
   readonly reads: number
   /** Whether operations that remove a value (del, evict) occur too. */
   readonly removals: boolean

@@ -2,7 +2,7 @@
 
 const NS_PER_MS = 1_000_000
 const TICKS_MAX = 10
-/** The least room of a tick's label, as a share of the width. */
+/** The least room of a tick's label, as a fraction of the width. */
 const LABEL_WIDTH_FRACTION = 0.065
 
 export interface Tick {

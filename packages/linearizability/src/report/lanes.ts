@@ -14,7 +14,7 @@ export interface Bar {
   /** Nanoseconds, as the times of faults. */
   readonly from: number
   readonly to: number
-  /** Stands in the bar as far as there is room. */
+  /** The text inside the bar, truncated to fit. */
   readonly label: string
   /** Shown when the pointer rests on the bar. */
   readonly title: string
@@ -30,7 +30,7 @@ const NS_PER_SECOND = 1_000_000_000
 const PX_PER_CHARACTER = 6.8
 
 export interface LaneOptions {
-  /** True: the same room between any two moments, so that the order of few operations is easy to read. */
+  /** If true, all timestamps are spaced evenly, which makes the order of a few operations easy to read. */
   readonly isEven?: boolean
 }
 
@@ -41,7 +41,8 @@ export function drawLanes(
   { isEven = false }: LaneOptions = {},
 ): string {
   if (operations.length === 0) return ''
-  // A return at the end of time says that any moment will do. It is drawn up to the edge, or it would squeeze all others into a line.
+  // An operation that returns at the maximum time is drawn to the edge. Including that time in the scale would squeeze all others into a
+  // line.
   const moments = operations.flatMap(({ call, return: end }) =>
     end === null || end >= Number.MAX_SAFE_INTEGER ? [call] : [call, end],
   )
@@ -80,7 +81,7 @@ export function drawBars(bars: readonly Bar[], faults: readonly Fault[], scale: 
   ].join('\n')
 }
 
-/** Returns the x of a share of the chart's width, 0 to 1. */
+/** Returns the x of a fraction of the chart's width, 0 to 1. */
 const xOf = (fraction: number): number => Math.round((LABEL_WIDTH + fraction * CHART_WIDTH) * 10) / 10
 
 function drawTimes({ from, ticks }: LaneScale, height: number): string {
@@ -91,7 +92,7 @@ function drawTimes({ from, ticks }: LaneScale, height: number): string {
   return `<text x="4" y="12" class="time">from ${(from / NS_PER_SECOND).toFixed(3)} s</text>${drawn.join('')}`
 }
 
-/** The names of the bands stand in two rows. A name for which neither has room shows only under the pointer. */
+/** Band labels use two rows. A label that fits in neither is shown only on hover. */
 function drawBands(faults: readonly Fault[], scale: LaneScale, height: number): string[] {
   const rowEnds = [0, 0]
   return faults

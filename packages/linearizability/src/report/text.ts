@@ -39,7 +39,7 @@ export function formatText(history: History, { verdict, keys }: HistoryVerdict):
   return lines.join('\n')
 }
 
-/** Makes foreign text safe on a terminal: a question mark replaces what could move the cursor or break the line. */
+/** Makes foreign text safe on a terminal: a request mark replaces what could move the cursor or break the line. */
 function oneLine(text: string): string {
   return text.replaceAll(/\p{C}/gu, '?')
 }

@@ -5,7 +5,7 @@ import { OPEN } from '../history/key-history.ts'
 
 export type BruteForceVerdict = 'ok' | 'illegal' | 'unknown'
 
-/** Returns `unknown` after `stepsMax` looks at an operation. */
+/** Returns `unknown` after examining `stepsMax` operations. */
 export function bruteForce(problem: Problem, stepsMax: number = Infinity): BruteForceVerdict {
   const { operations, initial } = problem
   const tried = new Set<string>()
@@ -31,7 +31,7 @@ export function bruteForce(problem: Problem, stepsMax: number = Infinity): Brute
   try {
     return explains(0n, initial) ? 'ok' : 'illegal'
   } catch (error) {
-    // A RangeError comes from thousands of nested calls, which are as good a bound as any.
+    // A RangeError is a stack overflow, which is treated like an exhausted step budget.
     if (error instanceof OutOfSteps || error instanceof RangeError) return 'unknown'
     throw error
   }

@@ -6,7 +6,7 @@ import { Budget } from '../engines/budget.ts'
 import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
 import type { OperationRef, SubHistories } from './sub-histories.ts'
 
-/** What is left of the effort to make one history smaller. */
+/** The remaining budget for minimising one history. */
 export class ShrinkBudget {
   readonly #now: () => number
   readonly #until: number
@@ -26,7 +26,7 @@ export class ShrinkBudget {
     return new Budget({ seconds: this.seconds, now: this.#now })
   }
 
-  /** Returns false also if that is not known. */
+  /** Also returns false if the verdict is unknown. */
   isIllegal(histories: SubHistories, some: readonly OperationRef[]): boolean {
     if (this.seconds <= 0) return false
     const budget = this.budget()
@@ -82,7 +82,7 @@ export function shrink(
   return looser === null ? kept : shrink(histories, looser, effort)
 }
 
-/** Returns the parts without the chunk, except for those of it that cannot be left out. */
+/** Removes the chunk's operations, except those that the remaining operations depend on. */
 export function leaveOut(
   histories: SubHistories,
   kept: readonly OperationRef[],
@@ -102,7 +102,7 @@ export function leaveOut(
     if (stays.has(ref)) continue
     stays.add(ref)
     const { needs = -1, rejects = -1 } = effects.get(ref) ?? {}
-    // A part that needs a value keeps those that may have written it. A part that rejects one may have seen any write.
+    // An operation that reads a value keeps its possible writers. One that rejects a value may have seen any write.
     if (rejects >= 0) pending.push(...[...writersInChunk.values()].flat())
     else pending.push(...(writersInChunk.get(needs) ?? []))
   }

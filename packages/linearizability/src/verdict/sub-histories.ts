@@ -1,4 +1,4 @@
-// Turns parts of a subject into subjects of their own, to make an illegal history smaller.
+// Builds subsets of one key's history, for minimising an illegal history.
 import type { Budget } from '../engines/budget.ts'
 import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'

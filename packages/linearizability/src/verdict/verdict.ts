@@ -6,7 +6,7 @@ export type Verdict = 'ok' | 'illegal' | 'unknown'
 /** An operation of a minimised history. */
 export interface EvidencePart {
   readonly row: number
-  /** Only what the operation wrote counts, not what it had to find. */
+  /** True if only the operation's write is considered, and its precondition is ignored. */
   readonly loose: boolean
   /** The operation had not ended yet where the minimised history ends, so it may or may not have happened. */
   readonly cut: boolean
@@ -22,8 +22,8 @@ export interface Evidence {
   /** True: brute force has found no order either. False: it gave up. */
   readonly confirmed: boolean
   /**
-   * Rows of operations each of which, taken back alone, makes the whole history legal. An operation that changes nothing is left
-   * out; of any other the answer is disregarded. Empty if no single operation does.
+   * The rows of operations that each make the history legal when retracted alone: a read-only operation is removed, and any other has its
+   * result ignored. Empty if there are none.
    */
   readonly suspects: readonly number[]
   /** The row of the operation at whose end the history first was illegal, if it was looked for. */

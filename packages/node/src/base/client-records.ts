@@ -1,6 +1,6 @@
 // Bounded records of what clients have done, for the status and the metrics.
 
-/** The status names the last so many clients, for ten minutes. */
+/** The status names the last this many clients, for ten minutes. */
 const CLIENTS_MAX = 16
 const RETENTION_MS = 600_000
 /** Each token is a series of the metrics, and tokens can be created without end. Further tokens share one name, which no token can have. */
@@ -47,7 +47,7 @@ export class TokenCounts<Counts extends object> {
     this.#zero = zero
   }
 
-  /** Returns the counts that the caller adds to. Clients without a token have the empty name. */
+  /** Returns the token's mutable counters. Clients without a token have the empty name. */
   of(name: string | null): Counts {
     const own = name ?? ''
     const token = this.#counts.has(own) || this.#counts.size < TOKENS_MAX ? own : OTHER_TOKENS

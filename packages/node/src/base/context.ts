@@ -1,4 +1,4 @@
-// What the process gives to every part of a node. A part picks the fields that it uses (docs/internals/node.md, "Parts").
+// The process-wide dependencies of a node. Each component picks the fields that it uses (docs/internals/node.md, "Dependencies").
 import type { DirId } from '@quorate/protocol'
 import type { Clock, Disk, CpuLoad, Network, Random, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'

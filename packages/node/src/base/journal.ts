@@ -45,7 +45,7 @@ export class Journal {
     for (const { resolve } of done) resolve()
   }
 
-  /** Rejects all waits, as the node ends and hears of no more syncs. If they went on for ever, the node could not close. */
+  /** Rejects all pending waits when the node stops. No more syncs will be reported, so they would otherwise block the shutdown. */
   end(reason: Error): void {
     this.#ended = reason
     const waiters = this.#waiters

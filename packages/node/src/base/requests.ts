@@ -1,4 +1,4 @@
-// The requests of clients as a door hands them to a shard. Each is answered exactly once (rule 19).
+// The requests of clients as a server hands them to a shard. Each is answered exactly once (rule 19).
 import type { Answer, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
 

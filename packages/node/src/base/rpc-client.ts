@@ -1,4 +1,4 @@
-// Sends questions to other nodes and matches their answers. The network may lose, delay or repeat both.
+// Sends requests to other nodes and matches their answers. The network may lose, delay or repeat both.
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import type { CancellableTimeouts } from './timeouts.ts'
 
@@ -25,14 +25,14 @@ export class RpcClient<Answer> {
   readonly #inFlight = new Map<number, PendingRpc<Answer>>()
   #lastId: number
 
-  /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no question of this one. */
+  /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no request of this one. */
   constructor(sender: FrameSender, waits: CancellableTimeouts, boot: number) {
     this.#sender = sender
     this.#waits = waits
     this.#lastId = boot * IDS_PER_BOOT
   }
 
-  /** Sends one question to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
+  /** Sends one request to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
   async request(
     nodes: readonly DirId[],
     timeoutMs: number,
@@ -49,7 +49,7 @@ export class RpcClient<Answer> {
     return first
   }
 
-  /** Handles an answer. It changes nothing if its question has ended, or if its sender was not asked. */
+  /** Handles an answer. It changes nothing if its request has ended, or if its sender was not asked. */
   handleResponse(from: DirId, requestId: number, answer: Answer): void {
     const pending = this.#inFlight.get(requestId)
     if (pending?.nodes.includes(from) === true) pending.resolve({ from, answer })

@@ -25,11 +25,11 @@ export interface NodeSettings {
   readonly scrubMs: number
   /** Ms between two checks whether another node should lead some of this node's shards; 0 = leaders stay where they are. */
   readonly balanceLeadersMs: number
-  /** A node that is silent for so long is replaced, and new nodes take their share; 0 = replicas stay where they are. */
+  /** A node that is silent for this long is replaced, and new nodes take their share; 0 = replicas stay where they are. */
   readonly replaceAfterMs: number
-  /** Least part of `maxBytes` for each shard. With less than the default, large writes would find no room. */
+  /** The minimum size limit of each shard. Below the default, large writes would not fit. */
   readonly shardBytesMin: number
-  /** A shard that is to go is retired so long after its last slot. Clients with open writes can still ask it until then. */
+  /** A retiring shard is kept this long after losing its last slot, so that clients can still resolve their open writes. */
   readonly retireMs: number
 }
 
@@ -53,7 +53,7 @@ export const defaultSettings: NodeSettings = {
 
 /** Numbers that several files use, the same in tests. */
 export const fixed = {
-  /** A snapshot has failed if its receiver answers nothing for so long. */
+  /** A snapshot has failed if its receiver answers nothing for this long. */
   snapshotSilentMs: 10_000,
   /** Every connection to a peer is checked at each second tick, and probed while an answer is due. */
   probeTicks: 2,
@@ -62,11 +62,11 @@ export const fixed = {
   callerSilentTicks: 5,
   /** Committed log entries that are applied before other work can run. */
   applyEntriesPerTurn: 64,
-  /** A write or sync in flight for so long makes leaders hand over to healthy peers. */
+  /** A write or sync in flight for this long makes leaders hand over to healthy peers. */
   diskHandOverMs: 1_000,
-  /** A write or sync in flight for so long makes leaders step down. */
+  /** A write or sync in flight for this long makes leaders step down. */
   diskStepDownMs: 3_000,
-  /** If the oldest uncommitted entry stays the same for so long, three election timeouts, another voter is asked to lead. */
+  /** If the oldest uncommitted entry stays the same for this long, three election timeouts, another voter is asked to lead. */
   progressTransferMs: 1_800,
   /** Entries that one eviction removes: about a millisecond of apply. */
   evictEntries: 256,

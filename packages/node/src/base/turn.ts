@@ -26,7 +26,7 @@ export class Turn {
     this.#failed = failed
   }
 
-  /** Runs `work` once at the end of this turn, however often it is asked for. */
+  /** Runs `work` once at the end of this turn, however often it is requested. */
   at(phase: Phase, work: () => void): void {
     this.#work.get(phase)?.add(work)
     if (this.#scheduled || this.#stopped) return

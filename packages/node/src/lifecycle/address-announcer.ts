@@ -1,11 +1,11 @@
-// Announces new addresses: a node that was started at others than the map has asks to be entered again, as a joining one does.
+// Updates the map after a node has restarted at new addresses, by sending a join request.
 import type { MapNode } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
 import type { PeerTransport } from '../replication/links/peer-transport.ts'
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { MetaGroup } from '../control/members/meta-group.ts'
 
-/** How often a node at another address than the map says asks to be entered anew. */
+/** How often the join request is repeated until the map has the new addresses. */
 const ANNOUNCE_MS = 250
 
 export interface AddressAnnouncerDeps extends Pick<NodeContext, 'self' | 'now'> {

@@ -1,4 +1,4 @@
-// Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
+// Bootstraps a node with an empty directory: it forms a cluster with the other listed nodes, or joins an existing one
 // (docs/internals/node.md, "How a cluster forms").
 import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelFromFeatures, levels, type MapNode, type PeerHello } from '@quorate/protocol'
@@ -19,7 +19,7 @@ export interface BootstrapDeps extends Pick<
   ownNode(): MapNode
 }
 
-/** Called if all named nodes are blank and this one is the first of them. Forms the cluster of the founders, in the order of the flag. */
+/** Forms the cluster from the initial members, in the order of `--bootstrap`. Called on the first listed node if all are blank. */
 type FormCluster = (nodes: readonly MapNode[]) => void
 
 interface Seed {
@@ -29,7 +29,7 @@ interface Seed {
   welcome: Welcome | null
 }
 
-/** Replicas of each group, if there are so many nodes. */
+/** Replicas of each group, if there are this many nodes. */
 export const REPLICAS = 3
 /** How often an existing cluster is asked again. */
 const JOIN_RETRY_MS = 250
@@ -61,7 +61,7 @@ export class Bootstrap {
     else this.#scheduleWaitLog()
   }
 
-  /** Notes that a peer called, blank or not. */
+  /** Records that a peer called, blank or not. */
   arrived(hello: PeerHello): void {
     this.#inboundHellos.set(hello.dirId, hello)
     this.#formOrJoin()
@@ -124,7 +124,7 @@ export class Bootstrap {
         },
         refused: (code, message) => {
           event({ code: 'bootstrap_refused', address, reason: code, message })
-          // A directory that was copied while it was blank, and has belonged to the cluster since, is blank again in the copy.
+          // A copy that was made while the directory was blank looks new, so only a peer's refusal can reveal it.
           haltIfPermanent(halt, code, message)
         },
         lost: () => {
@@ -145,7 +145,8 @@ export class Bootstrap {
       const seed = this.#seeds.find((one) => one.address === address)
       const dirId = seed?.welcome?.dirId
       const caller = dirId === undefined ? undefined : this.#inboundHellos.get(dirId)
-      // The node must have answered that it is blank, and must have called itself, as only its own hello has its address for clients.
+      // The peer must have reported that it is blank, and must also have connected to this node, because only its hello carries its client
+      // address.
       if (dirId === undefined || caller === undefined) return
       nodes.push({ dirId, name, peerAddress: address, clientAddress: caller.clientAddress })
     }
@@ -154,7 +155,7 @@ export class Bootstrap {
     this.#form(nodes.filter((node) => this.#isInitialMember(node)))
   }
 
-  /** An older node takes itself for a founder, and would never ask to join. */
+  /** A node of an older release assumes that it is an initial member, and would never send a join request. */
   #isInitialMember({ name, dirId }: MapNode): boolean {
     return (
       this.#initialMembers.has(name) ||
@@ -163,14 +164,14 @@ export class Bootstrap {
   }
 
   /**
-   * A node says whether it is blank only when a link opens. If this one is none of the founders, they may have formed their cluster since,
-   * and ignore the request if they have not.
+   * A peer reports whether it is blank only when a link opens. If this node is not an initial member, the others may have formed the
+   * cluster since; if not, they ignore the join request.
    */
   #mayBeMember({ welcome }: Seed): boolean {
     return welcome !== null && (welcome.clusterId !== null || !this.#initialMembers.has(this.#self.name))
   }
 
-  /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */
+  /** Sends a join request to every reachable member. The meta leader adds this node, which then receives the map. */
   #join(): void {
     const { dirId, name, peerAddress, clientAddress } = this.#self
     for (const seed of this.#seeds)

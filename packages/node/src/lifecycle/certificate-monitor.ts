@@ -1,4 +1,4 @@
-// Warns of a certificate that others do not believe, and before one ends: connections that are open go on after that, and none is opened again.
+// Warns about a certificate that others will reject or that expires soon. After expiry, open connections continue but new ones fail.
 import type { Timer, Timers } from '@quorate/runtime'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS, type Credentials } from '@quorate/transport'
 import type { NodeEvent } from '../event.ts'

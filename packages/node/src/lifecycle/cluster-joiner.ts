@@ -19,7 +19,7 @@ export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'sto
 }
 
 export interface JoinerOptions {
-  /** The note that an earlier process wrote when it formed the cluster; null if none did. */
+  /** The record that an earlier process wrote when it formed the cluster; null if none did. */
   readonly bootstrapRecord: BootstrapRecord | null
   /** Size of the cluster that this node may form. */
   readonly size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
@@ -42,7 +42,7 @@ export class ClusterJoiner {
     this.#bootstrapRecord = start.bootstrapRecord
   }
 
-  /** The note that this node wrote when it formed its cluster; null if it formed none. */
+  /** The record that this node wrote when it formed its cluster; null if it formed none. */
   get bootstrapRecord(): BootstrapRecord | null {
     return this.#bootstrapRecord
   }
@@ -52,7 +52,7 @@ export class ClusterJoiner {
     return this.#deps.storage.identity.clusterId ?? this.#bootstrapRecord?.clusterId ?? null
   }
 
-  /** Called when the node has recovered, and may speak from now on. Returns null if that is done at once. */
+  /** Called once the node has recovered and may contact peers. Returns null if it completes synchronously. */
   begin(): Promise<void> | null {
     if (this.#deps.storage.identity.clusterId !== null) this.#resume()
     else if (this.#bootstrapRecord !== null) return this.#finishForming(this.#bootstrapRecord)
@@ -70,12 +70,12 @@ export class ClusterJoiner {
     const { storage, event, halt } = deps
     const { clusterId, dirId } = storage.identity
     if (clusterId !== null) {
-      // A member that called while it was blank named no cluster; the map shows that it is one. What other callers send is ignored.
+      // A member that connected while blank sent no cluster id, so the map must identify it as a member. Maps from other peers are ignored.
       const isKnown = caller.hello.clusterId === clusterId || deps.map.node(caller.hello.dirId) !== null
       return isKnown && map.clusterId === clusterId ? deps.map.offer(map) : undefined
     }
     if (!deps.handshake.hasStarted) this.#earlyMap = { caller, map }
-    // A founder goes on with its own cluster, as peers may have heard of it.
+    // A node that has begun to form a cluster stays with it, because peers may know that cluster already.
     if (this.#bootstrapRecord !== null && this.#bootstrapRecord.clusterId !== map.clusterId) return
     if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return
     if (!map.nodes.some((one) => one.dirId === dirId)) return
@@ -111,7 +111,7 @@ export class ClusterJoiner {
   /** Forms or finds a cluster for a blank node. */
   #discover(): void {
     this.#bootstrap = new Bootstrap(this.#deps, (nodes) => this.#form(nodes))
-    // Some peers called before this node knew what it was looking for.
+    // Process the peers that connected before the bootstrap started.
     for (const caller of this.#deps.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
     if (this.#earlyMap !== null) this.mapOffered(this.#earlyMap.caller, this.#earlyMap.map)
   }
@@ -123,14 +123,14 @@ export class ClusterJoiner {
     const bootstrapRecord = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
     this.#bootstrapRecord = bootstrapRecord
     writeBootstrapRecord(storage, bootstrapRecord)
-      // If the node was stopped meanwhile, its next start goes on from the note.
+      // If the node was stopped meanwhile, its next start resumes from the bootstrap record.
       .then(() => (isRunning() ? this.#finishForming(bootstrapRecord) : undefined))
       .catch((error: unknown) => halt(asError(error)))
   }
 
   /**
-   * Forms the cluster, once the note is durable: creates the meta group's first replica, then makes the directory belong to the cluster.
-   * After a crash at any point the next start goes on here.
+   * Forms the cluster once the bootstrap record is durable: creates the meta group's first replica, then binds the directory to the
+   * cluster. After a crash, the next start resumes here.
    */
   async #finishForming({ clusterId, shards, bytesMax }: BootstrapRecord): Promise<void> {
     const { storage, replicas, event } = this.#deps
@@ -144,7 +144,7 @@ export class ClusterJoiner {
     await storage.adoptCluster(clusterId)
     event({ code: 'cluster_formed', clusterId, shards, maxBytes: bytesMax })
     this.close()
-    // After a crash in between, the map may be known already. No change of it would then make this node follow it.
+    // After a crash, the map may already be stored, so no map change would occur to make this node apply it.
     this.#resume()
   }
 }

@@ -10,7 +10,7 @@ export class DirectoryRefusedError extends Error {
   }
 }
 
-/** Stops the node if the refusal of a peer is about its directory. Any other refusal may pass. */
+/** Halts the node if a peer has refused its directory. Other refusals may be temporary. */
 export function haltIfPermanent(halt: (error: Error) => void, code: PeerRefusal, message: string): void {
   if (code === 'RESTORED' || code === 'REMOVED') halt(new DirectoryRefusedError(code, message))
 }

@@ -1,5 +1,5 @@
-// Guards every call from outside, by timers and sockets. An exception there is a broken invariant: the node halts, and the program around
-// it goes on.
+// Wraps all timer and socket callbacks. An exception there means a broken invariant, so the node halts while the embedding program
+// continues.
 import { asError, type ConnectionHandlers, type Network, type Timers } from '@quorate/runtime'
 
 export type Guard = (work: () => void) => void

@@ -1,17 +1,17 @@
-// Gives memory back once a load has ended. V8 collects garbage only while something new is allocated, and a node that rests allocates nearly
-// nothing: the batches of its last checkpoints, and pieces of memory that entries have left, would stay for hours.
+// Triggers a garbage collection after a period of load. V8 collects only when it allocates, so an idle node would keep its last checkpoint
+// batches and freed entry memory for hours.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
 import type { MemoryBudget } from '../replication/group/memory-budget.ts'
 import type { Journal } from '../base/journal.ts'
 
-/** 32 MiB written to the log: less leaves little behind. */
+/** Collect only after 32 MiB were written to the log, because less leaves little garbage. */
 const LOAD_BYTES = 33_554_432
-/** Under a load the garbage goes by itself, and a collection now would be one too many. */
+/** Wait this long for idleness, because V8 collects by itself under load. */
 const IDLE_MS = 5_000
 
 export interface IdleGcDeps extends Pick<NodeContext, 'now'> {
-  /** Null if this process knows nothing of its memory. */
+  /** Null if the process's memory cannot be measured. */
   readonly processMemory: Pick<ProcessMemory, 'collect'> | null
   readonly journal: Pick<Journal, 'bytesWritten'>
   /** `bytes` are changed entries that wait for a checkpoint, which leaves garbage itself. */

@@ -1,4 +1,4 @@
-// Tells the cluster where this node stands, as its settings say (docs/operations/settings.md, "Labels").
+// Publishes this node's configured labels to the cluster (docs/operations/settings.md, "Labels").
 import { type Labels, type OperationAnswer, normalizeLabelCase } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
@@ -8,16 +8,16 @@ export interface LabelPublisherDeps extends Pick<NodeContext, 'self' | 'timers' 
   readonly router: Pick<OperationRouter, 'operate'>
 }
 
-/** Pause before the next try: while the cluster forms, this node is not in it yet, or nobody leads the meta group. */
+/** The retry delay while the cluster is forming, this node has not joined, or the meta group has no leader. */
 const RETRY_MS = 250
-/** The same where the cluster does not take the labels, as while some of its nodes know none. */
+/** The retry delay after the cluster has refused the labels, for example because some nodes are too old. */
 const REFUSED_RETRY_MS = 10_000
 /** Refusals that say nothing about the labels. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADED', 'UNKNOWN_NODE'])
 
 /**
- * Says them once in each life of the node, so that they outrank what `quorate node label` said before. Labels that the settings do not name stay
- * as they are.
+ * Publishes the labels once per process start, overriding earlier values from `quorate node label`. Labels that are not configured stay
+ * unchanged.
  */
 export class LabelPublisher {
   readonly #deps: LabelPublisherDeps

@@ -1,4 +1,4 @@
-// Tells of leaders on other nodes, once in each term of a shard. A replica tells by itself when it leads.
+// Logs each remote leader once per term. A local replica logs its own election.
 import type { GroupId } from '@quorate/protocol'
 import type { NodeEvent } from '../event.ts'
 import type { Replica } from '../replication/group/replica.ts'

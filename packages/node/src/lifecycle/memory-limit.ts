@@ -1,4 +1,4 @@
-// What a node may take of the memory of its container or machine.
+// Derives a node's memory limits from those of its container or machine.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { NodeEvent } from '../event.ts'
 import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../replication/group/memory-sizes.ts'

@@ -7,7 +7,7 @@ import type { NodeEvent } from '../event.ts'
 
 interface Audience {
   readonly who: string
-  /** How others are told their address: the option of `createNode`, and the flag of `quorate serve`. */
+  /** The `createNode` option and the `quorate serve` flag that set the advertised address. */
   readonly option: string
   readonly flag: string
 }
@@ -55,8 +55,8 @@ export class PortAddress {
   }
 
   /**
-   * Returns what others are told. `known` is what they were told before: if no option names a host, that one is used, with the port of
-   * today.
+   * Returns the advertised address. If no option sets a host, it reuses the host of `known`, the previously advertised address, with the
+   * current port.
    */
   advertisedAddress(known: string | undefined): string {
     if (this.#advertised !== undefined) return this.#advertised
@@ -85,9 +85,8 @@ export class NodeAddresses {
   }
 
   /**
-   * Checks that others can reach this node: an address that stands for all addresses of a machine means another machine to each of them. A
-   * new node is refused. One that has run like that before is only warned, as is a cluster of its own, which programs on the same machine
-   * reach all the same.
+   * Rejects a wildcard as the advertised address, because other machines cannot dial it. A node that has run this way before only gets a
+   * warning, and so does a standalone node, which local programs can still reach.
    * @throws QuorateError `ARGUMENT_INVALID`.
    */
   check(isBlank: boolean, warn: (event: NodeEvent) => void): void {

@@ -1,5 +1,5 @@
-// Builds the running parts of a node and holds them. Each part is given this object, and names in its own file which of the parts it uses
-// (docs/internals/node.md, "Parts").
+// Builds and holds a node's components. Each receives this object, and declares in its own file which dependencies it uses
+// (docs/internals/node.md, "Dependencies").
 import {
   directoryFormatOf,
   type DirId,
@@ -61,7 +61,7 @@ import type { NodeAddresses } from './node-address.ts'
 import { PeerDispatcher, raiseFormat } from './peer-dispatcher.ts'
 import { OverloadCounts } from '../base/overloads.ts'
 
-/** What `create-node.ts` has opened and worked out before there are any parts. */
+/** The resources and settings that `create-node.ts` prepares before the components are built. */
 export interface NodeStart
   extends
     JoinerOptions,
@@ -72,7 +72,7 @@ export interface NodeStart
   readonly addresses: NodeAddresses
 }
 
-/** Invariant: the constructor of a part uses only parts that were built before it. Its methods may use all. */
+/** Invariant: a component's constructor uses only components that were built earlier. Its methods may use any. */
 export class NodeDeps implements NodeContext {
   readonly self: DirId
   readonly boot: number
@@ -88,7 +88,7 @@ export class NodeDeps implements NodeContext {
   readonly disk: Disk
   readonly peerNetwork: Network
   readonly effort: CpuLoad | undefined
-  /** Null if this process knows nothing of its memory. */
+  /** Null if the process's memory cannot be measured. */
   readonly processMemory: ProcessMemory | null
   readonly machineBoot: string | null
   /** Monotonic ms. */
@@ -131,7 +131,7 @@ export class NodeDeps implements NodeContext {
   /** Copies of shards that clients are reading, for backups. */
   readonly shardCopies: ShardCopies
 
-  // Members of groups, operations of operators, and moves of slots.
+  // Membership changes, admin operations and slot moves.
   readonly meta: MetaGroup
   readonly placement: Placement
   readonly failureReports: FailureReporter
@@ -230,7 +230,7 @@ export class NodeDeps implements NodeContext {
     return { dirId, boot, clusterId, mapEpoch: this.map.epoch }
   }
 
-  /** Returns this node as others have to know it. */
+  /** Returns this node's record for the shard map. */
   ownNode(): MapNode {
     const { clients, peers } = this.addresses
     const known = this.map.node(this.self)
@@ -243,8 +243,8 @@ export class NodeDeps implements NodeContext {
   }
 
   /**
-   * Sends heartbeats when a tick is late. The tick itself judges only after the waiting messages are in, but heartbeats must leave at once:
-   * if one long turn follows another, peers would hear nothing.
+   * Sends heartbeats at once when a tick is late. The tick itself first waits for pending messages, so during consecutive long turns peers
+   * would otherwise receive nothing.
    */
   late(): void {
     // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
@@ -267,7 +267,7 @@ export class NodeDeps implements NodeContext {
     this.#announcer.tick()
     this.#idleGc.tick()
     this.eligibility.shedLeadership()
-    // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
+    // Send heartbeats after stepping the replicas, so that they omit a leader that has just stepped down.
     this.pairs.tick()
     this.joining.tick(now)
     this.broker.tick()
@@ -283,7 +283,7 @@ export class NodeDeps implements NodeContext {
 
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
   applyMap(map: ShardMap): void {
-    // While a node starts, it speaks to nobody. At the end of its start it follows the newest map.
+    // A starting node contacts no peer yet. It applies the latest map when it has started.
     if (!this.handshake.hasStarted) return
     this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
     this.replicas.applyMap(map)

@@ -1,5 +1,5 @@
-// Gives each frame of a peer to the part that handles it, and tells the parts when a peer connects. Heartbeats do not come here, as the
-// links answer them (replication/links/peer-transport.ts).
+// Dispatches peer frames and connection events to the components that handle them. Heartbeats are handled earlier, in
+// replication/links/peer-transport.ts.
 import { planRecord } from '@quorate/cluster'
 import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
@@ -45,7 +45,7 @@ export class PeerDispatcher implements PeerTransportListener {
     this.#deps = deps
   }
 
-  /** Each case says who may send the frame. The frame of anybody else is ignored. */
+  /** Each case checks who may send the frame, and ignores other senders. */
   received(caller: InboundPeer, frame: PeerFrame): void {
     const deps = this.#deps
     const { map } = deps
@@ -65,7 +65,7 @@ export class PeerDispatcher implements PeerTransportListener {
         // A node outside the map may ask only for itself. Members pass on the requests of others.
         if (frame.dirId !== peer && !this.#isMember(peer))
           throw new PeerFault('a non-member sent a join request for another node')
-        // What it has proved is the name in its hello.
+        // Only the name in the peer's hello has been authenticated.
         if (frame.dirId === peer && frame.name !== caller.hello.name)
           throw new PeerFault('the node name in the join request differs from the one in the handshake')
         return deps.meta.join(peer, frame)
@@ -87,7 +87,7 @@ export class PeerDispatcher implements PeerTransportListener {
         if (this.#isMember(peer)) deps.balancer.loadReceived(peer, frame)
         return
       case 'demand':
-        // Nodes of 66dfe779 send this for their own scheduler.
+        // Nodes of 0.3.0 send this for their own scheduler.
         return
       case 'addressHint':
         if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
@@ -149,9 +149,8 @@ export class PeerDispatcher implements PeerTransportListener {
 }
 
 /**
- * Raises the format of the data directory, so that a release that would skip entries of its log refuses it. Format 2 is due once
- * transactions may come into a log: a peer is there that knows them, or the plan lets them in. Format 3 is due once the plan lets the marks
- * of near caches in, and format 4 once it lets locks and watches in. Until then a node can go back to the release before.
+ * Raises the data directory's format, so that an older release refuses the directory instead of skipping log entries. Format 2 is needed
+ * once a peer or the plan allows transactions; later formats follow the plan's level. Until then, the node can be downgraded.
  */
 export function raiseFormat(
   { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,

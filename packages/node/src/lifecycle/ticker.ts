@@ -4,7 +4,7 @@ import { asError, type Runtime, type Timer } from '@quorate/runtime'
 
 export interface TickerDeps {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>
-  /** Called if a tick is late by more than a heartbeat: what must not wait any longer is done, and nobody is judged yet. */
+  /** Called when a tick is more than one heartbeat interval late. It does only urgent work, and checks no timeouts. */
   readonly late: () => void
   /** `now` in monotonic ms. */
   readonly tick: (now: number) => void
@@ -36,7 +36,7 @@ export class Ticker {
     this.#timer = timers.after(this.#dueAt - clock.monotonicMs(), () => this.#tick(false))
   }
 
-  /** Runs a tick. Before a late one the messages that wait are let in, once (`hasRead`), and only then it judges. */
+  /** Runs a tick. A late tick first yields once (`hasRead`), so that pending messages are read before timeouts are checked. */
   #tick(hasRead: boolean): void {
     if (this.#stopped) return
     const { runtime, late, tick, failed } = this.#deps

@@ -1,10 +1,10 @@
-// Says whether a new node may be counted on: whoever replaces nodes one by one must not take the next one while copies are missing that will come.
+// The readiness check for missing replicas. A rolling replacement must not continue while replicas are still being restored.
 import { isSuperseded, type MissingCopy } from '@quorate/cluster'
 import { type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { isWaitedFor } from '../control/members/replication-monitor.ts'
 import type { ReadinessCheck } from '../status.ts'
 
-/** Groups that are named. Where all shards lack a copy, a few of them say as much. */
+/** The most groups that the message lists. */
 const NAMED_GROUPS = 5
 
 const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
@@ -19,7 +19,7 @@ const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
 export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): ReadinessCheck {
   const waits = missing.filter(isWaitedFor)
   const relevant = waits.length > 0 ? waits : missing
-  // What is worst is told: for that somebody has to do something.
+  // Report the worst condition, because that one needs an operator.
   const prospect = (['noMajority', 'outage'] as const).find((one) =>
     relevant.some((of) => of.prospect === one),
   )

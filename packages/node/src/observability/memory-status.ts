@@ -1,4 +1,4 @@
-// Tells what a node takes of its memory.
+// Reports a node's memory usage.
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { MemoryStatus } from '../status.ts'
 

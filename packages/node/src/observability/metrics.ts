@@ -1,4 +1,4 @@
-// Collects the numbers of a node at one moment, for a program that shows them. They were counted anyway, or are read here.
+// Collects a node's current metrics for an exporter. Nothing is tracked solely for this purpose.
 import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
@@ -61,7 +61,10 @@ export function collectNodeMetrics(
   }
 }
 
-/** Counts the copies that do not answer, and one where there could be more. A cluster without room for another copy misses none. */
+/**
+ * Counts each group's unresponsive replicas, and reports one as missing if the group could have more. A replica is not missing if no node
+ * could host it.
+ */
 function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing'] {
   const missing = new Map(copies.missing().map((one) => [one.group, one]))
   return (map.map?.groups ?? []).map(({ group }) => {
@@ -96,7 +99,7 @@ function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex:
 
 const noDurations = new RequestCounts().durations
 
-/** For a replica that was condemned before this start or by recovery: it has no core. */
+/** For a replica that was quarantined before this start or by recovery: it has no core. */
 const quarantinedMetrics: ShardMeasures = {
   group: 0,
   state: 'condemned',

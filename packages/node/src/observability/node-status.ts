@@ -1,4 +1,4 @@
-// Builds the node's status document from its parts, when it is asked for.
+// Builds the node's status document on request.
 import { NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
@@ -59,7 +59,7 @@ function contentStatus({ state, bytesMax }: NonNullable<HostedReplica['shard']>)
   return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
 }
 
-/** Returns the status of a replica that was condemned before this start or by recovery: it has no core. */
+/** Returns the status of a replica that was quarantined before this start or by recovery: it has no core. */
 export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
   return {
     group: found.group,

@@ -1,4 +1,4 @@
-// Checks whether a node can do its part now. A rolling restart must not go on before it can.
+// The readiness checks of a node. A rolling restart must wait until they pass.
 import type { MissingCopy } from '@quorate/cluster'
 import {
   type DirId,
@@ -25,9 +25,9 @@ export interface ReadinessInfo {
   /** Returns true if the group's replica has applied all that was committed at some moment since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
   readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
-  /** True while this node is new, and others count on it for copies that are missing. */
+  /** True while this node is new and is expected to take over missing replicas. */
   readonly isFilling: boolean
-  /** Returns true while a copy of the group is being made here. The node does its part without it. */
+  /** Returns true while a replica of the group is being created here. That does not make the node unready. */
   readonly isArriving: (group: MapGroup) => boolean
   /** Returns the groups of the whole cluster that have too few live copies. */
   readonly missing: () => readonly MissingCopy[]
@@ -73,7 +73,7 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
-    // A node that hosts nothing misses no leader when it is cut off. It could send clients only to where it hears nobody.
+    // A node without replicas has no leader to lose when it is partitioned, so check separately that it reaches its peers.
     ...(formed && groups.size === 0
       ? [
           healthCheck(

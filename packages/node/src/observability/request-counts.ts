@@ -1,4 +1,4 @@
-// Counts what clients have asked of this node since its start, by kind and outcome. Counting allocates nothing.
+// Counts the client requests to this node since it started, by kind and outcome. Counting allocates nothing.
 import { type ClientReply, type ClientRequest, errorCodes } from '@quorate/protocol'
 import { DurationHistogram } from '@quorate/storage'
 import type { RequestCount, RequestDurations, RequestKind, RequestOutcome } from '../status.ts'
@@ -22,7 +22,7 @@ export class RequestCounts {
     scan: new DurationHistogram(),
   }
 
-  /** Called with the time from the arrival of a request to its reply, unless it was refused. */
+  /** Records the time from a request's arrival to its reply. Not called for refused requests. */
   recordDuration(type: ClientRequest['type'], durationMs: number): void {
     this.#durations[type].add(durationMs)
   }
@@ -40,12 +40,12 @@ export class RequestCounts {
     if (reply.type === 'answers') this.#operations[kind] += reply.answers.length
   }
 
-  /** Keys read and commands carried out. One request may hold many. */
+  /** Number of keys read and commands executed. One request may contain many. */
   get operations(): Readonly<Record<RequestKind, number>> {
     return { ...this.#operations }
   }
 
-  /** The outcomes that occurred, and `answered` in any case. */
+  /** Request counts by kind and outcome. Zero counts are omitted, except for `answered`. */
   get requests(): RequestCount[] {
     return requestKinds.flatMap((kind) =>
       outcomes

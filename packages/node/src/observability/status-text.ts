@@ -1,12 +1,12 @@
-// Writes the status document so that it fits one frame. If a node has very many shards, it names as many as fit, and the number of the
-// others.
+// Serializes the status document to fit in one frame. If a node has too many shards, the document lists as many as fit and reports how many
+// were omitted.
 import { limits } from '@quorate/protocol'
 import type { NodeStatus } from '../status.ts'
 
-/** Bytes of a frame that are left for the text. */
+/** Bytes available in a frame for the status text. */
 export const STATUS_TEXT_BYTES: number = limits.frameBytes - 64
 
-/** Returns JSON of at most `bytesMax` bytes in UTF-8. Shards that are not live come first. */
+/** Returns JSON of at most `bytesMax` bytes in UTF-8. If shards must be omitted, the shards that are not live are kept in preference. */
 export function statusText(status: NodeStatus, bytesMax: number): string {
   const whole = JSON.stringify(status)
   if (Buffer.byteLength(whole) <= bytesMax) return whole
@@ -30,7 +30,7 @@ export function statusText(status: NodeStatus, bytesMax: number): string {
   })
 }
 
-/** Returns as many of the first items as have at most `bytes` together. */
+/** Returns the longest prefix of `items` whose JSON fits in `bytes`. */
 function fitting<T>(items: readonly T[], bytes: number): T[] {
   let left = bytes
   const end = items.findIndex((item) => {

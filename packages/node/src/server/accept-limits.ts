@@ -7,9 +7,9 @@ export interface AcceptLimits {
   readonly timers: Timers
   /** Most connections open at a time; one more is closed. */
   readonly connectionsMax: number
-  /** A connection without a first frame after so long is closed. */
+  /** A connection without a first frame after this long is closed. */
   readonly helloTimeoutMs: number
-  /** Tells the connection that is one too many the reason, before it is closed. */
+  /** Sends the reason to a connection that exceeds the limit, before it is closed. */
   readonly onFull: (connection: Connection) => void
 }
 

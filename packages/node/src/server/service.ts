@@ -1,5 +1,4 @@
-// The interface between a node and its doors for clients. Each door speaks one protocol; everything behind this interface is the same for
-// all.
+// The protocol-independent interface between a node and its client servers.
 import type {
   StartedCopy,
   CopiedEntry,
@@ -24,8 +23,8 @@ export interface Service {
   /** Returns true if the map has the group, here or on other nodes. */
   isMapped(group: number): boolean
   /**
-   * Returns the address for clients of the group's leader, as far as this node knows it. Of a group that other nodes host it is the address
-   * of one of them: a client with an older map goes on from there.
+   * Returns the client address of the group's leader, if known. For a group that is not hosted here, it returns one of the group's hosts,
+   * which can redirect the client further.
    */
   leaderHint(group: number): string | null
   /** Returns the group that has a slot, or will have it in a moment, if `former` does not serve it; null if this node does not know. */
@@ -34,16 +33,16 @@ export interface Service {
   slotsMovedWith(slot: number, group: number): readonly number[]
   /** Returns the status document, short enough for one frame; `withTokens` for those who may change tokens. */
   statusJson(withTokens: boolean): string
-  /** Returns why nothing can be taken now that needs this level of the plan; null if it can. */
+  /** Returns why requests that need this cluster level must be refused now; null if they are allowed. */
   levelRefusal(level: number): Rejection | null
-  /** Carries out an operation on the cluster, here or at the node that decides. Takes and returns JSON texts; never rejects. */
+  /** Executes an operation on the cluster, here or at the node that decides. Takes and returns JSON texts; never rejects. */
   operate(json: string): Promise<string>
   /**
-   * Freezes the shard as the replica here has it, for a backup. `slots` has a bit for each slot that is wanted. Rejects with an error that has
-   * a `code`, as everything about the copy does.
+   * Opens a point-in-time copy of the local replica for a backup. `slots` is a bitmap of the wanted slots. All errors of the copy have a
+   * `code`.
    */
   copyShard(group: GroupId, slots: Uint8Array): Promise<ShardCopy>
-  /** Makes versions of the shard begin above all that exist. `ahead` is as in `ShardCopyRequest`. Resolves with a code if this node could not. */
+  /** Raises the shard's versions above all existing ones. `ahead` is as in `ShardCopyRequest`. Resolves with a code on failure. */
   raiseVersions(group: GroupId, ahead: number): Promise<RaisedVersions | Rejection>
   /** Monotonic ms. */
   now(): number
@@ -60,15 +59,15 @@ export interface ShardCopy {
 
 export interface RaisedVersions {
   readonly lastVersion: number
-  /** L, whole ms. */
+  /** The leader's reading of the log clock, in whole ms. */
   readonly clock: number
 }
 
 /** A shard as clients use it. Every request is answered exactly once (rule 19). */
 export interface ServedShard {
-  /** L, by which commands and reads are judged; null if this node does not lead the shard. */
+  /** The leader's reading of the log clock, against which deadlines are checked; null if this node does not lead the shard. */
   readonly leaderTime: number | null
-  /** The log clock of the replica here, which may be far behind L. */
+  /** The local replica's log clock, which may be far behind `leaderTime`. */
   readonly clock: number
   readonly locks: Pick<ShardLocks, 'table'>
   readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'delivered'>

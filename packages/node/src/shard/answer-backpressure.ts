@@ -1,4 +1,4 @@
-// Decides what a shard that stores too many answers still admits of a client's section: only what frees some (docs/internals/sessions.md).
+// Backpressure for a shard that stores too many answers: it admits only requests that free some (docs/internals/sessions.md).
 import { decodeSection, encodeSection } from '@quorate/protocol'
 
 /**

@@ -1,11 +1,11 @@
-// How much of the cluster's limit of bytes a shard has (docs/internals/time.md, "Eviction").
+// Computes a shard's quota of the cluster's size limit (docs/internals/time.md, "Eviction").
 import { limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 
 /**
- * Returns the bytes that the shard's entries may take; 0 = no limit. While no slot can move, all shards have the same. Later each has its
- * part for each slot that it owns by its own log, as the map is up to a second late: a shard would evict what has just arrived.
+ * Returns the shard's size limit, or 0 for none. Until slots may move, all shards have the same limit. After that it is proportional to the
+ * slots owned according to the shard's log. The map can lag by a second, so using it would evict entries that have just arrived.
  */
 export function byteLimitOf(
   { map, settings, slotsMayMove }: Pick<ReplicaHost, 'map' | 'settings' | 'slotsMayMove'>,
@@ -15,7 +15,7 @@ export function byteLimitOf(
   return quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
 }
 
-/** Returns the part that slots have of what the cluster keeps. */
+/** Returns the quota of the cluster's size limit for this number of slots. */
 export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
-  // With less the largest section would find no room, however much is evicted.
+  // Below `shardBytesMin`, the largest section would never fit, however much is evicted.
   Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))

@@ -1,6 +1,6 @@
 /**
- * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all
- * writes that are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
+ * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all writes
+ * that are in flight, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
  */
 import {
   COMMAND_EXPANSION_MAX,
@@ -22,7 +22,7 @@ import type { Replica } from '../replication/group/replica.ts'
 import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
 import { VictimSource } from './victim-source.ts'
 
-/** Pause before the next search for victims, if there is more to look at: it may first have to take the mark off every entry. */
+/** The pause before an unfinished search for victims continues. The search may first have to clear the visited bit of every entry. */
 export const EVICT_RETRY_MS = 1
 /** Pause if nothing could be evicted. */
 export const EVICT_IDLE_MS = 100
@@ -31,7 +31,7 @@ export const EVICT_IDLE_MS = 100
 const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + COMMAND_EXPANSION_MAX
 /** The same for a change in a transaction, which has 8 bytes besides key and value. */
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
-/** What `admit` counts for a lock beside key and value: its section has 33 bytes more. */
+/** The overhead that `admit` charges for a lock. Its section has 33 bytes in addition to key and value. */
 const LOCK_GROWTH = 33 + COMMAND_GROWTH
 /** The most that a lock can take. Its value has 66 bytes besides the holder's name. */
 const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
@@ -41,12 +41,12 @@ const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROW
  */
 const LOCK_RESERVE_FRACTION = 0.05
 
-/** Evictions begin above the limit and go on until the shard is so far below it, so that not every write causes one. */
+/** Eviction starts above the limit and continues until the shard is this fraction below it, so that not every write causes one. */
 const SLACK = 1 / 32
 /** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
 const PINNED_GROWTH_FRACTION = 0.2
 
-/** The evictor spares at most this many remembered victims in a row. After that it evicts them too, as the shard has hardly any others. */
+/** The evictor skips at most this many near-cached victims in a row. After that it evicts them too, because the shard has few others. */
 const SKIPPED_MAX = 4_096
 
 export class Evictor {
@@ -56,17 +56,18 @@ export class Evictor {
   readonly #victims: VictimSource
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
-  /** Victims that were spared since the last one that no near cache had. */
+  /** The number of consecutive victims that were skipped because a near cache holds them. */
   #skipped = 0
   /** The most bytes by which sections that are queued or in the log may make the shard grow. */
   #pending = 0
   #pendingPinned = 0
   /** New locks among these sections. */
   #pendingLocks = 0
-  /** Bytes of the largest section that was refused for want of room, which evictions now make. */
+  /** The size of the largest section that was refused for lack of space. Eviction frees at least this much. */
   #neededBytes = 0
   /**
-   * Last log index when this leader was elected. What earlier leaders admitted is in this state's bytes only once it is applied up to here.
+   * The last log index when this leader was elected. The shard's size includes the writes of earlier leaders only once this index is
+   * applied.
    */
   #termStart = Number.POSITIVE_INFINITY
   #busy = false
@@ -98,7 +99,7 @@ export class Evictor {
     this.maybeEvict()
   }
 
-  /** Returns the requester for a section that is admitted, which also counts it as under way; otherwise the reason. */
+  /** Admits a section, counts it as in flight and returns its requester. Otherwise returns the reason for refusing it. */
   admit(
     { kind, bytes, count, changes, pins, keeps }: SectionHeader,
     requester: Requester,
@@ -137,7 +138,7 @@ export class Evictor {
     }
   }
 
-  /** Returns false if `admit` will refuse a lock with so many bytes of key and value until other pinned entries have gone. */
+  /** Returns false if `admit` will refuse a lock with this many bytes of key and value until other pinned entries have gone. */
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
     if (limit === 0 || this.#fitsLockReserve(1)) return true
@@ -151,7 +152,7 @@ export class Evictor {
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
     if (excess === 0) return
-    // Until a checkpoint an eviction takes memory, as any change does, so it waits if memory is full. If the disk is full it goes on.
+    // An eviction uses memory until the next checkpoint, so it waits while memory is full. A full disk does not stop it.
     if (this.#host.memory.admission === 'overloaded') return this.#scheduleCheck(EVICT_IDLE_MS)
     this.#busy = true
     const averageBytes = this.#state.stats.bytes / Math.max(1, this.#state.stats.keys)
@@ -222,7 +223,7 @@ export class Evictor {
     proposals.enqueue({
       bytes: encodeSection({ kind: 'evict', group, victims }),
       requester: {
-        // Writes that were refused do not wait for a shard that shrinks.
+        // Skip the shrink throttle's pause if refused writes are waiting for space.
         answers: () => ended(this.#neededBytes === 0 ? this.#shrinkThrottle.pauseMs(this.#state.stats) : 0),
         refused: () => ended(EVICT_IDLE_MS),
         open: () => ended(EVICT_IDLE_MS),

@@ -1,5 +1,4 @@
-// Follows a read from its first step to its answers. Rows are fetched from the store until they and the state in memory belong to one
-// moment (rule 27).
+// Executes a read, fetching rows from the store until they are consistent with the state in memory (rule 27).
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'

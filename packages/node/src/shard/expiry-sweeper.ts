@@ -1,6 +1,6 @@
 /**
- * Removes expired entries, also those that nobody reads (docs/internals/time.md). The leader keeps one timer, for the earliest deadline. A
- * shard without deadlines has no timer, and a look costs it one comparison.
+ * Removes expired entries, including those that are never read (docs/internals/time.md). The leader keeps one timer, for the earliest
+ * deadline. A shard without deadlines has no timer.
  */
 import { encodeSection } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
@@ -8,18 +8,18 @@ import type { ShardState, ShardStats } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
 
-/** Expired entries that one sweep removes: if they are small, about a millisecond of apply. */
+/** The most expired entries that one sweep removes. Applying that many small removals takes about a millisecond. */
 const SWEEP_ENTRIES = 256
 /**
- * 4 MiB: what one sweep or eviction removes at most, by the average size of the shard's entries. Each replica may have to read all of it
- * from disk, which takes some ten milliseconds.
+ * One sweep or eviction removes at most 4 MiB, estimated from the average entry size. Each replica may have to read all of it from disk,
+ * which takes about ten milliseconds.
  */
 const REMOVED_BYTES = 4_194_304
 /** Shortest pause between two sweeps of a shard. With `SWEEP_ENTRIES` that makes some 40,000 entries a second. */
 const SWEEP_PAUSE_MS = 5
 /** Pause after a sweep that was refused. */
 const SWEEP_RETRY_MS = 100
-/** Before a deadline a leader looks at the log clock at least this often, as a majority may pull that clock ahead. */
+/** While it waits for a deadline, a leader checks the log clock at least this often, because a majority may move that clock forward. */
 const SWEEP_POLL_MS = 10_000
 
 export class ExpirySweeper {
@@ -29,7 +29,7 @@ export class ExpirySweeper {
   #timer: Timer | null = null
   /** The deadline that the timer waits for. */
   #armedFor = 0
-  /** A sweep is under way, or a scan of the store for the next deadline. */
+  /** True during a sweep, or during a scan of the store for the next deadline. */
   #busy = false
 
   constructor(host: ReplicaHost, replica: Replica<ShardState>, propose: () => void) {
@@ -78,7 +78,7 @@ export class ExpirySweeper {
     const { earliestDeadline } = this.#state
     const isDue = typeof earliestDeadline === 'number' && earliestDeadline <= this.#replica.leaderTime()
     if (!isDue) return this.schedule()
-    // Until a checkpoint a removal takes memory, as any change does, so it waits if memory is full. If the disk is full it goes on.
+    // A removal uses memory until the next checkpoint, so the sweep waits while memory is full. A full disk does not stop it.
     if (this.#host.memory.admission === 'overloaded') return this.schedule(SWEEP_RETRY_MS)
     this.#sweep()
   }

@@ -1,4 +1,4 @@
-// A shard of this node as the moves of its slots use it.
+// Adapts a local shard to the interface that slot moves use.
 import { type Answer, encodeSection, type GroupId, type Section, type StagedEntry } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
@@ -14,7 +14,7 @@ export class HostedShard implements MovingShard {
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #awaitsSlots: () => boolean
 
-  /** `awaitsSlots` returns true until the shard has the slots that it is founded with. */
+  /** `awaitsSlots` returns true until the shard has its initial slots. */
   constructor(
     host: ReplicaHost,
     replica: Replica<ShardState>,
@@ -64,9 +64,9 @@ export class HostedShard implements MovingShard {
   propose(section: Section): Promise<Answer | null> {
     return new Promise((resolve) => {
       const barrier = this.#barriers.current
-      // A peer may ask for more than this cluster knows yet.
+      // A peer may request a slot move before the cluster's level allows one.
       if (barrier === null || !this.#host.slotsMayMove()) return resolve(null)
-      // A shard that has had anything to do with a slot is not founded any more.
+      // Wait for the initial slots, because a shard that has taken part in a move can no longer be bootstrapped.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)
       const requester = {
@@ -82,7 +82,7 @@ export class HostedShard implements MovingShard {
         })
         this.#host.turn.at('propose', this.#replica.proposeQueued)
       }
-      // After these two steps another shard may come to serve the slots.
+      // After these two steps another shard may serve the slots, so near caches must drop their keys first.
       if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
         barrier.drainSlots(section.slots, requester, propose)
       else propose(requester)

@@ -10,7 +10,7 @@ const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 export class KeyspaceNotifier {
   readonly #host: Pick<ReplicaHost, 'broker'>
   readonly #barriers: Pick<ShardBarriers, 'current'>
-  /** The notifications of log entries that wait at the gate, or behind such an entry. No recall takes longer than 600 ms. */
+  /** Notifications that wait at the invalidation barrier, or are queued after one that does. An invalidation takes at most 600 ms. */
   readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
 
   constructor(host: Pick<ReplicaHost, 'broker'>, barriers: Pick<ShardBarriers, 'current'>) {
@@ -26,7 +26,7 @@ export class KeyspaceNotifier {
   applied({ changes, clock, appliedTerm }: ShardState): void {
     if (changes.length === 0 || !this.wantsChanges) return
     const barrier = this.#barriers.current
-    // An earlier leader may have told of its own entries.
+    // Skip entries of earlier terms, because their leader may have published them already.
     if (barrier?.term !== appliedTerm) return
     const { events } = this.#host.broker
     const messages = changes.flatMap((change) => notificationsOf(change, clock, events))

@@ -1,8 +1,8 @@
-// A shard as the moves of its slots see it, at either side.
+// The interface through which a slot move uses its source shard and its target shard.
 import type { Answer, GroupId, MoveSection, MoveStep, Section, StagedEntry } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 
-/** Which rows to read: those of `slots`, ascending, in the first one only those behind the key `after`. */
+/** Selects the rows of `slots` in ascending order, starting after the key `after` in the first slot. */
 export interface RowRange {
   readonly slots: readonly number[]
   /** Empty: from the beginning of the first slot. */
@@ -33,22 +33,22 @@ export interface MovingShard {
   /** True if this replica leads, and has applied all that earlier leaders committed. */
   readonly leads: boolean
   readonly term: number
-  /** True if there is room for rows of others: staging them may not keep clients from writing. */
+  /** True if rows from another shard can be staged without blocking client writes. */
   readonly mayStage: boolean
-  /** False while memory is full: until a checkpoint a deletion takes some, as any change does. */
+  /** False while memory is full, because even a deletion uses memory until the next checkpoint. */
   readonly mayDelete: boolean
-  /** Returns the ms until so many bytes may come in, and counts them. */
+  /** Charges these bytes to the rate limit, and returns the ms to wait before receiving them. */
   throttle(bytes: number): number
   /** L, the log clock as this leader reads it, ms. */
   leaderTime(): number
   /** Proposes a section as a log entry of its own. Resolves with its answer; with null if it was refused or has an open outcome. */
   propose(section: Section): Promise<Answer | null>
-  /** Reads rows, whatever the state of their slots. Resolves with null if the replica has ended, or took another state meanwhile. */
+  /** Reads rows, whatever the state of their slots. Resolves with null if the replica has stopped or a snapshot has replaced its state. */
   versions(range: RowRange): Promise<RowPage<RowVersion> | null>
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
 }
 
-/** Returns the section for a step of a move. Only `accept` and `own` need more than that: seals, a version or a clock. */
+/** Returns the section for a step of a move. Only `accept` and `own` need additional fields: digests, a version or a clock. */
 export function moveSection(
   { group }: Pick<MovingShard, 'group'>,
   step: MoveStep,
@@ -60,5 +60,5 @@ export function moveSection(
 
 export const noKey: Uint8Array = new Uint8Array(0)
 
-/** 256 KiB: a page of rows ends with the one that reaches that. */
+/** A page ends with the row that brings it to 256 KiB. */
 export const PAGE_BYTES = 262_144

@@ -1,5 +1,5 @@
-// Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/node.md, "Read rounds"), others for
-// apply or the log clock alone.
+// The pending reads of one group. Linearizable reads wait for their round and then for apply (docs/internals/node.md, "Read rounds"); other
+// reads wait only for apply or the log clock.
 import type { ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
 
@@ -40,7 +40,7 @@ export class ReadQueue {
     return { tag: this.#tag, count }
   }
 
-  /** Notes that the tag's round confirmed the leader. Returns that round and its reads, which no longer wait for it. */
+  /** Records that the tag's round confirmed the leader. Returns the round and the number of reads that waited for it. */
   confirmed(tag: number, index: number): { readonly round: number; readonly count: number } | null {
     const waiting = this.#waiting.get(tag)
     if (waiting === undefined || waiting.index !== null) return null
@@ -61,7 +61,7 @@ export class ReadQueue {
   }
 
   /**
-   * Refuses the reads of a tag that lost its leader. Returns the round and the reads that no longer wait for it; null if it was confirmed.
+   * Refuses the reads of a tag after leadership was lost. Returns their round and their number, or null if the round was already confirmed.
    */
   dropped(tag: number, code: Rejection): { readonly round: number; readonly count: number } | null {
     const waiting = this.#waiting.get(tag)
@@ -97,7 +97,7 @@ interface TimedRead {
   readonly until: number
 }
 
-/** Reads that have their time already, and wait until one number of the state has come far enough: its applied index, or its log clock. */
+/** Reads with a fixed evaluation time that wait until the applied index, or the log clock, reaches a target. */
 export class TimedReads {
   #waiting: TimedRead[] = []
 

@@ -1,7 +1,7 @@
 // Scans of a shard that wait to make a page. Only a few do so at a time, as a page may take some MiB while its rows are collected.
 import type { ReadCallbacks } from './execute-read.ts'
 
-/** Pages of scans that one group makes at a time, each of up to some MiB; others wait. */
+/** The number of scan pages that one group builds concurrently. Each can take several MiB. */
 export const CONCURRENT_SCANS_MAX = 2
 
 export class ScanQueue {
@@ -14,7 +14,7 @@ export class ScanQueue {
     return this.#waiting.length
   }
 
-  /** Calls `begin`, now or later. The `end` that it gets calls the scan's own, and then lets the next scan begin. */
+  /** Calls `begin` when a permit is free, with callbacks that forward to `end` and then start the next scan. */
   enqueue(end: ReadCallbacks, begin: (end: ReadCallbacks) => void): void {
     this.#waiting.push(() =>
       begin({

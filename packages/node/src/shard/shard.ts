@@ -45,14 +45,14 @@ const HEADROOM_FACTOR = 8
 const READS_WAITING_MAX = 4_096
 
 /**
- * Bytes that have to be free beside a section. A large one needs more, so that those who write a lot are refused first, and there is always
- * room for small writes.
+ * The queue space that must remain free after adding a section. Large sections need more, so that backpressure hits heavy writers first and
+ * small writes always fit.
  */
 const headroomFor = (bytes: number): number => Math.min(HEADROOM_FACTOR * bytes, QUEUED_BYTES / 2)
 
 export class Shard implements ReplicaBehaviour {
   readonly replica: Replica<ShardState>
-  /** The shard as moves of its slots see it. */
+  /** The interface that slot moves use. */
   readonly moving: MovingShard
   readonly locks: ShardLocks
   readonly watch: ShardWatch
@@ -62,7 +62,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #leases = new TimedReads()
   /** Reads of entries that expire between the log clock and the time of the read. Only a leader has them (docs/internals/time.md). */
   readonly #ticks = new TimedReads()
-  /** A tick for these reads is queued or in the log. They share it. */
+  /** True while a tick is queued or in the log. One tick serves all waiting reads. */
   #isTicking = false
   readonly #scans = new ScanQueue()
   readonly #hashes: StateHashes
@@ -102,7 +102,7 @@ export class Shard implements ReplicaBehaviour {
     return this.replica.state
   }
 
-  /** L; null if this replica does not lead. */
+  /** The leader's reading of the log clock; null if this replica does not lead. */
   get leaderTime(): number | null {
     return this.replica.isLeader ? this.replica.leaderTime() : null
   }
@@ -112,7 +112,7 @@ export class Shard implements ReplicaBehaviour {
     return byteLimitOf(this.#host, this.state)
   }
 
-  /** Returns what would happen here if the cluster kept `maxBytes`; null if this replica does not lead. */
+  /** Predicts this shard's evictions under a cluster size limit of `maxBytes`; null if this replica does not lead. */
   forecast(maxBytes: number): LimitForecast | null {
     if (!this.replica.isLeader) return null
     return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
@@ -122,7 +122,7 @@ export class Shard implements ReplicaBehaviour {
     return this.#evictor.hasRoomForLock(bytes)
   }
 
-  /** Called when the cluster may keep another number of bytes. */
+  /** Called when the cluster's size limit changes. */
   limitChanged(): void {
     this.#evictor.maybeEvict()
   }
@@ -144,7 +144,7 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
-    // An older replica could not read it in its log.
+    // An older replica could not decode a section with `settles` in its log.
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
@@ -194,7 +194,7 @@ export class Shard implements ReplicaBehaviour {
    */
   #leaseRead(given: ReadRequest, nearRequester: NearCaller | null): void {
     const { replica } = this
-    // First, as this may show that the replica leads no more.
+    // Check the lease first, because the check may reveal that the replica no longer leads.
     const hasLease = replica.isLeader && holdsLease(this.#host, replica)
     const read = this.#admit(given, nearRequester)
     if (read === null) return
@@ -206,7 +206,7 @@ export class Shard implements ReplicaBehaviour {
     this.#leases.wait(read, t, commitIndex)
   }
 
-  /** Returns the read with its way through the gate. Refuses it and returns null if this replica cannot take it. */
+  /** Wraps the read in the invalidation barrier. Refuses it and returns null if this replica cannot serve it. */
   #admit(read: ReadRequest, nearRequester: NearCaller | null): ReadRequest | null {
     const { replica } = this
     const barrier = this.#barriers.current
@@ -220,8 +220,8 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /**
-   * Returns true if the slots of all these keys have left this shard. The log, or a round, would say the same only later, and the client waits
-   * meanwhile. If they have come back by now, another leader knows it, and the client finds out where it goes on.
+   * Returns true if the slots of all these keys have left this shard, so that the client can be redirected without waiting for the log or a
+   * read round. If the slots have since returned under another leader, the client's retry discovers that.
    */
   #haveMoved(keys: readonly Uint8Array[]): boolean {
     return (
@@ -297,10 +297,7 @@ export class Shard implements ReplicaBehaviour {
     this.#evictor.stop()
   }
 
-  /**
-   * Proposes the slots that the map gave this shard when it was founded, if this leader's shard has none yet. Apply takes the proposal
-   * once.
-   */
+  /** Proposes the initial slots that the map gave this shard, if it has none yet. A repeated proposal has no effect. */
   claimFirstSlots(map: ShardMap): void {
     const { replica } = this
     if (this.#isBootstrapping || !replica.isLeader || !replica.raft.servesReads) return
@@ -320,14 +317,14 @@ export class Shard implements ReplicaBehaviour {
     this.#host.turn.at('propose', this.#propose)
   }
 
-  /** Returns the epoch of the slots that this shard is founded with and does not have yet; null if there are none. */
+  /** Returns the epoch of the initial slots that this shard still lacks; null if there are none. */
   #pendingBootstrapEpoch(map: ShardMap | null): number | null {
     if (this.state.stats.slots > 0) return null
     const foundedAt = map?.groups.find(({ group }) => group === this.replica.group)?.foundedAt ?? 0
     return foundedAt === 0 || this.#hasHadSlots() ? null : foundedAt
   }
 
-  /** Returns true if a founding or a move has ever touched a slot: a shard that has given all of them away is not founded again. */
+  /** Returns true if the shard has ever had a slot. A shard that has given all its slots away must not be bootstrapped again. */
   #hasHadSlots(): boolean {
     for (let slot = 0; slot < limits.slots && !this.#isBootstrapped; slot += 1)
       this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
@@ -347,7 +344,7 @@ export class Shard implements ReplicaBehaviour {
   #evaluate(): void {
     if (this.replica.condition !== 'live') return
     const ticked = this.#ticks.ready(this.state.clock)
-    // The reads that are left came after the tick had its stamp, and need another one.
+    // The remaining reads arrived after the tick was stamped, so they need another tick.
     if (this.#ticks.count > 0) this.#proposeTick()
     for (const { read, t } of ticked) this.#begin(read, t)
     for (const { read, t } of this.#leases.ready(this.state.appliedIndex)) this.#begin(read, t)
@@ -376,7 +373,7 @@ export class Shard implements ReplicaBehaviour {
     })
   }
 
-  /** Proposes a tick. Its stamp is L when it is appended, so that it reaches the time of every read that waits by then. */
+  /** Proposes a tick. It is stamped with the leader's time when appended, so it covers every read that is waiting by then. */
   #proposeTick(): void {
     if (this.#isTicking) return
     this.#isTicking = true
@@ -409,9 +406,8 @@ export class Shard implements ReplicaBehaviour {
 }
 
 /**
- * Returns true if a leader may answer reads by its lease now (docs/correctness.md, rule 7; D5, D6). Then nobody else can have been elected
- * yet, so its commit index covers all that was ever acknowledged. The core knows of terms, transfers and voters, the node of stalls and
- * clocks.
+ * Returns true if a leader may serve lease reads now (docs/correctness.md, rule 7; D5, D6). No other leader can have been elected yet, so
+ * its commit index covers every acknowledged write. The Raft core checks terms, transfers and voters; the node checks stalls and clocks.
  */
 function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
   // A quiet leader has not been stepped with the newest confirmations yet (decision 12).
@@ -423,7 +419,7 @@ function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
   return sentAt !== null && sentAt > host.quiet.leaseVoidedAt() && now < raft.leaseUntil(now)
 }
 
-/** Returns the keys of a client's commands; none if one of them is marked, as the log has to say then what has become of it. */
+/** Returns the keys of a client's commands. Returns none for a section with `settles`, because only the log can decide its outcome. */
 function keysOf(bytes: Uint8Array, { kind, settles }: SectionHeader): readonly Uint8Array[] {
   return kind === 'commands' && !settles ? commandKeys(bytes) : []
 }

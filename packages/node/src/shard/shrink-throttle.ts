@@ -1,25 +1,25 @@
-// What a shard does after somebody has made the limit of the cluster smaller: it evicts what is too much slowly, as clients go on meanwhile.
+// Throttles eviction after the cluster's size limit was lowered, so that clients are still served while the shard shrinks.
 import { type LimitForecast, limits } from '@quorate/protocol'
 import type { ShardStats } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { quotaOf } from './byte-limit.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 
-/** Part of the limit by which a shard may exceed it while evictions are under way. */
+/** Part of the limit by which a shard may exceed it while evictions are in flight. */
 export const HEADROOM = 0.25
 /** Part of the limit that entries with `evict: false` may take, so that there is always something to evict. */
 export const PINNED_FRACTION = 0.1
 /** Pause between two evictions while a shard shrinks, so that eight shards evict some 20,000 small entries a second. */
 export const SHRINK_PAUSE_MS = 100
 
-/** Follows the limit of a shard. Only a change of the limit, and no write, brings the shard above `HEADROOM`. */
+/** Tracks a shard's size against its limit. Only a lowered limit, never a write, takes the shard beyond `HEADROOM`. */
 export class ShrinkThrottle {
-  /** The fewest bytes that the shard had since it has to shrink; null while it has not. */
+  /** The shard's smallest size since it began to shrink; null while it is not shrinking. */
   #lowWaterBytes: number | null = null
   /** The bytes that the shard had when its evictions last paused. */
   #pausedAt = Infinity
 
-  /** Returns the bytes up to which writes are admitted: also a shard that shrinks takes them, as long as it gets no larger. */
+  /** Returns the size up to which writes are admitted. A shrinking shard accepts writes too, as long as it does not grow. */
   ceiling(limit: number, { bytes }: Pick<ShardStats, 'bytes'>): number {
     if (bytes <= limit) this.end()
     else if (this.#lowWaterBytes !== null || bytes > limit * (1 + HEADROOM))
@@ -28,8 +28,8 @@ export class ShrinkThrottle {
   }
 
   /**
-   * Returns the pause after an eviction, ms. There is none until the shard is smaller than it was at the last one: clients may write more than
-   * one eviction removes, and it would never get to its limit.
+   * Returns the pause after an eviction, in ms. It is 0 unless the shard has shrunk since the last pause, because otherwise writes could
+   * outpace eviction and the shard would never reach its limit.
    */
   pauseMs({ bytes }: Pick<ShardStats, 'bytes'>): number {
     if (this.#lowWaterBytes === null || bytes >= this.#pausedAt) return 0
@@ -44,11 +44,11 @@ export class ShrinkThrottle {
   }
 }
 
-/** Returns what would happen to a shard if the cluster kept `bytesMax`. */
+/** Predicts a shard's evictions under a cluster size limit of `bytesMax`. */
 export function forecast(stats: ShardStats, bytesMax: number, shardBytesMin: number): LimitForecast {
   const { slots, bytes, keys, pinnedBytes } = stats
   const needed = pinnedBytes / PINNED_FRACTION
-  // A shard with few slots has more than their part.
+  // Every shard gets at least `shardBytesMin`, however few slots it has.
   const maxBytesLeast = needed <= shardBytesMin ? 0 : Math.ceil(needed * (limits.slots / slots))
   const limit = bytesMax === 0 ? Infinity : quotaOf(bytesMax, slots, shardBytesMin)
   const excess = Math.max(0, bytes - limit)

@@ -21,7 +21,7 @@ export function readStale(
 ): void {
   const ageNow = (): number | null => host.quiet.staleAge(replica, replica.state.appliedIndex)
   const isTooOld = (age: number | null): boolean => maxAge !== null && (age === null || age > maxAge)
-  // Applied before the read begins: what is applied between the read and its answer would make the answer seem younger than it is.
+  // Flush pending entries first. Entries applied between the read and its answer would make the answer seem fresher than it is.
   replica.apply.flush()
   // Applying may have ended the replica.
   if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')

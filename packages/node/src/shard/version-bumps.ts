@@ -1,17 +1,17 @@
-// Lets the versions of a shard begin anew above all that any cluster has given, before entries of a backup come (decision 36).
+// Raises a shard's versions above any that a cluster has issued, before a backup is restored into it (decision 36).
 import { encodeSection, type GroupId, limits, validateSection } from '@quorate/protocol'
 import type { Shard } from './shard.ts'
 import type { Rejection } from '../base/overloads.ts'
 
 /**
- * No shard has ever changed more than a million times a second since 1970. So versions that begin here are above all that any shard has
- * counted up to, wherever it is.
+ * No shard has averaged a million changes a second since 1970. Versions derived from the clock at this rate therefore exceed those of any
+ * shard in any cluster.
  */
 export const VERSIONS_PER_MS = 1_000
 
 export interface BumpResult {
   readonly lastVersion: number
-  /** L, whole ms. */
+  /** The leader's reading of the log clock, in whole ms. */
   readonly clock: number
 }
 
@@ -27,11 +27,11 @@ type BumpedShard = Pick<Shard, 'leaderTime' | 'write'> & {
   readonly state: Pick<Shard['state'], 'lastVersion' | 'slotsIn'>
 }
 
-/** The log command says by how much the versions rise, and not up to where. So two at a time would rise twice. */
+/** Serializes the bumps of each shard. The log command carries an increment, not a target, so concurrent bumps would add up. */
 export class VersionBumps {
   readonly #inFlight = new Map<GroupId, Promise<BumpResult | Rejection>>()
 
-  /** Resolves with a code if not all is known to have happened; to raise versions again does no harm. */
+  /** Resolves with a rejection code if the bump may be incomplete. It is safe to retry. */
   async raise(group: GroupId, shard: BumpedShard, wanted: BumpRequest): Promise<BumpResult | Rejection> {
     for (let before = this.#inFlight.get(group); before !== undefined; before = this.#inFlight.get(group))
       await before
@@ -50,9 +50,9 @@ async function raise(
   shard: BumpedShard,
   { ahead, slots }: BumpRequest,
 ): Promise<BumpResult | Rejection> {
-  // A leader that has not applied what earlier ones committed may lack a rise.
+  // A leader that has not yet applied the entries of earlier terms may be missing an earlier bump.
   if (!shard.moving.leads || shard.leaderTime === null) return 'NOT_LEADER'
-  // Such a slot may bring the versions of a shard that has risen already, and these would rise once more.
+  // An arriving slot may carry versions that were already bumped, and they would be bumped again.
   if (shard.state.slotsIn('arriving').length > 0 || isMapStale(group, shard, slots)) return 'not_ready'
   const clock = Math.floor(shard.leaderTime)
   const target = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
@@ -71,8 +71,8 @@ async function raise(
 }
 
 /**
- * Returns true if a slot has left the shard, with the versions of then, and the map does not say so yet. It may be at a new shard, which nobody
- * would ask to let its versions rise.
+ * Returns true if a slot has left the shard but the map does not show it yet. The slot may be at a new shard that the caller does not know,
+ * so its versions would not be bumped.
  */
 const isMapStale = (group: GroupId, { state }: BumpedShard, slots: Uint32Array): boolean =>
   (['gone', 'none'] as const).some((left) => state.slotsIn(left).some((slot) => slots[slot] === group))

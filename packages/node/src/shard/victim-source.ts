@@ -12,9 +12,9 @@ import type { Replica } from '../replication/group/replica.ts'
 /** Scans of the store for one eviction. */
 const EVICT_SCANS = 16
 
-/** The store is asked first if at least this part of the rows read last were victims. */
+/** Victims are taken from the store first if at least this fraction of the rows last read were victims. */
 const YIELD_MIN = 0.25
-/** If it is not, every 64th choice asks it all the same, since entries leave memory meanwhile. */
+/** Even at a lower yield, every 64th choice tries the store, because entries keep leaving memory. */
 const STORE_RETRY_INTERVAL = 64
 
 export class VictimSource {
@@ -31,8 +31,8 @@ export class VictimSource {
   }
 
   /**
-   * Finds victims worth about `bytes`, at most `count`. Calls `then` once, now or later, but never if the replica ended. An empty list
-   * means that there is more to look at, null that nothing can be evicted at present.
+   * Finds at most `count` victims that total about `bytes`. Calls `then` once, unless the replica stops. An empty list means that the
+   * caller should retry; null means that nothing can be evicted now.
    */
   choose(bytes: number, count: number, then: (victims: readonly Victim[] | null) => void): void {
     this.#calls += 1
@@ -46,7 +46,7 @@ export class VictimSource {
     }
     const victims = this.#state.chooseVictims(bytes, count)
     this.#isMemoryExhausted = victims === null
-    // If memory has no victims (null), an empty list makes the evictor ask again, and then the store is asked.
+    // If memory has no victims, return an empty list. The evictor then retries, and the retry scans the store.
     then(victims ?? [])
   }
 

@@ -57,7 +57,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
 
 function optionsOf(names: readonly string[], width: number, textOf: ChartProps['textOf']): uPlot.Options {
   const style = getComputedStyle(document.documentElement)
-  // Both are asked for at each drawing, as the colours may change from light to dark.
+  // Both are requested at each drawing, as the colours may change from light to dark.
   const stroke = (): string => style.getPropertyValue('--muted')
   const grid = { stroke: () => style.getPropertyValue('--line'), width: 1 }
   const font = '11px system-ui, sans-serif'

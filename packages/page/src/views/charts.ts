@@ -36,7 +36,7 @@ export function Charts({ moments }: { readonly moments: readonly Sample[] }): Ma
   </section>`
 }
 
-/** Some operation is always under way; one that waits for so long is worth telling. */
+/** An in-flight operation is shown only once it has waited this long, because there always is one. */
 const WAITING_SHOWN_MS = 1000
 
 export interface LoadProps {

@@ -1,4 +1,4 @@
-// Asks for a token where the cluster wants one.
+// Requests a token where the cluster wants one.
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
 

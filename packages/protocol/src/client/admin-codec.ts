@@ -1,4 +1,4 @@
-// Requests for changes of members, over a client connection.
+// Encodes and decodes the membership change requests that are sent over a client connection.
 import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import type { AdminRequest, ClientFrame, ServerFrame } from '../client-frame.ts'

@@ -1,5 +1,5 @@
-// Memory in which the watch records of changed entries lie side by side. Every replica of a watched shard keeps a record of each write for
-// minutes, so a record is encoded in place, and needs no buffer or view of its own.
+// A buffer that stores the watch records of changed entries back to back. Every replica of a watched shard keeps a record of each write for
+// minutes, so records are encoded in place instead of each having its own buffer or view.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { RemovalReason, WatchPosition } from '../watch.ts'
@@ -23,7 +23,7 @@ export const changeBytes = (change: TaggedChange): number =>
   (change.type === 'set' ? SET_FIELDS_BYTES + change.value.length : 0)
 
 export class ChangeChunk {
-  /** Invariant: the writer never grows, so `#bytes` stays its memory. */
+  /** Invariant: the writer never reallocates, so `#bytes` always refers to the writer's buffer. */
   readonly #writer: ByteWriter
   readonly #bytes: Buffer
 
@@ -32,12 +32,11 @@ export class ChangeChunk {
     this.#bytes = Buffer.from(this.#writer.written(0, 0).buffer)
   }
 
-  /** Bytes that are still free. */
   get freeBytes(): number {
     return this.#bytes.length - this.#writer.length
   }
 
-  /** Appends the bytes that `encodeWatchRecord` would make, and returns where they start. The record has to fit. */
+  /** Appends the same bytes that `encodeWatchRecord` would produce, and returns their offset. The record must fit in the chunk. */
   add(change: TaggedChange): number {
     if (changeBytes(change) > this.freeBytes)
       assert.fail(`a record of ${changeBytes(change)} bytes does not fit in the chunk`)
@@ -58,7 +57,7 @@ export class ChangeChunk {
     return this.#writer.written(start, start + length)
   }
 
-  /** Returns the key of a record, with one character for each byte. */
+  /** Returns the record's key as a string with one character per byte. */
   keyName(start: number): string {
     const keyAt = start + RECORD_HEAD_BYTES + KEY_LENGTH_BYTES
     return this.#bytes.toString('latin1', keyAt, keyAt + this.#bytes.readUInt16LE(keyAt - KEY_LENGTH_BYTES))

@@ -27,7 +27,7 @@ export const READ = 2
 export const RELAXED_READ = 3
 export const SCAN = 4
 export const NEAR_READ = 5
-/** The length that each key of a near read has after the keys. */
+/** A near read ends with the client's cached version of each key. This is the size of one such version. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
 export const WRITE_BYTES = 17
@@ -38,7 +38,10 @@ const LINEARIZABLE = 0
 const LEASE = 1
 const STALE = 2
 
-/** Encodes a frame in bytes of its own. Asserts that it is not above `limits.frameBytes`: `clientRequestBytes` helps to cut before. */
+/**
+ * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `clientRequestBytes` to split requests across
+ * frames beforehand.
+ */
 export function encodeClientFrame(frame: ClientFrame): Uint8Array {
   switch (frame.type) {
     case 'hello': {
@@ -75,9 +78,9 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
 }
 
 /**
- * Decodes a client's frame. The sections of writes and scans are *views* of `bytes`: copy them before keeping them longer. The section of a write
- * is not checked here, but by `validateSection`.
- * @throws BadFrameError for anything else than exactly one well-formed frame
+ * Decodes a client's frame. The sections of writes and scans are *views* of `bytes`, so copy them if you need to retain them. The section
+ * of a write is validated separately, by `validateSection`.
+ * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
   switch (frameTypeOf(bytes)) {
@@ -196,7 +199,7 @@ export function writeConsistency(writer: ByteWriter, how: RelaxedRead): void {
   if (how.maxAge !== null) writer.milliseconds(how.maxAge, 'maxAge')
 }
 
-/** Writes what a near read has in front of its group. */
+/** Writes the fields of a near read that precede the group id. */
 export function writeNearHeader(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
   assert.ok(!wantsTracking || how?.consistency === 'lease', 'only a lease read may request key tracking')
   if (how === null) writer.u8(LINEARIZABLE, 'consistency')

@@ -1,4 +1,4 @@
-// The frames for copies of shards, in both directions.
+// Encodes and decodes the request and response frames for copying a shard.
 import assert from 'node:assert/strict'
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
@@ -34,7 +34,7 @@ export function decodeCopy(bytes: Uint8Array): CopyFrame {
   return { type: 'copy', requestId, request: readRequest(fields.oneOf(requestTypes), fields.array()) }
 }
 
-/** Its decoder does not check the frame once more, as pages are many. */
+/** Skips the usual check of decoding the frame again, because a copy sends many pages. */
 export function encodeCopied({ requestId, answer }: CopiedFrame): Uint8Array {
   return checkedFrame(packFrame(serverFrameTypes.copied, [requestId, answer.type, answerFields(answer)]))
 }

@@ -1,11 +1,12 @@
-// The grants of sessions, in both directions: `type u8 | grants u16`, then for each grant `group u32 | version nat | seal`, 16 bytes.
+// Session grants have the same layout in both directions: `type u8 | grants u16`, then for each grant `group u32 | version nat | seal`. The
+// seal is 16 bytes long.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { SessionGrant } from '../client-frame.ts'
 import { checkedFrame } from '../frame-length.ts'
 
 const GRANT_BYTES = 28
-/** One frame has no more of them. A client sends another frame. */
+/** The maximum number of grants per frame. A client with more grants sends several frames. */
 export const GRANTS_MAX = 1_000
 
 export function encodeGrants(type: number, grants: readonly SessionGrant[]): Uint8Array {

@@ -1,5 +1,5 @@
-// The frame that tells a client where slots went: `type u8 | hints u16`, then for each hint `from u32 | to u32 | hasLeader u8 | [leader] |
-// slots u16 | slot u16 ...`.
+// The frame that notifies a client of the new owners of moved slots: `type u8 | hints u16`, then for each hint `from u32 | to u32 |
+// hasLeader u8 | [leader] | slots u16 | slot u16 ...`.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { ServerFrame, SlotHint } from '../client-frame.ts'

@@ -1,4 +1,4 @@
-// The frames about locks, in both directions.
+// Encodes and decodes lock requests and their answers.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
@@ -17,11 +17,11 @@ import {
 import { readLockKey, writeLockKey } from '../section/lock-section.ts'
 import { readCode, writeCode } from '../overload.ts'
 
-// On the wire a type is its position in these lists, from 1. Stable.
+// A type is encoded as its 1-based position in these lists, so the order must not change.
 const requestTypes = ['acquire', 'renew', 'release'] as const
 const answerTypes = ['held', 'queued', 'turn', 'ended', 'refused', 'failed'] as const
 const MESSAGE_BYTES = 1_024
-/** A guess of the length of a question or an answer. The writer grows if it is too low. */
+/** The estimated size of one request or answer. The writer grows if the estimate is too low. */
 const ESTIMATED_ITEM_BYTES = 96
 
 export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array {
@@ -43,7 +43,7 @@ export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array 
   return checkedFrame(writer.finish())
 }
 
-/** The keys are copies. */
+/** The decoded keys are copies, not views of `bytes`. */
 export function decodeLockRequests(bytes: Uint8Array): LockRequestsFrame {
   const requests = readList(bytes, (reader): LockRequest => {
     const type = requestTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')

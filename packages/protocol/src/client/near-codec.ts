@@ -1,4 +1,4 @@
-// The frames of a near cache, and the notices that it gets among the replies.
+// Encodes and decodes the frames that a near cache sends, and the notices that it receives in `replies` frames.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
@@ -6,10 +6,10 @@ import { clientFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import type { NearFrame, NearNotice } from '../near.ts'
 
-/** Types of replies that are notices. They follow the types in `server-frame-codec.ts`. */
+/** The reply type codes of notices. They continue the numbering in `server-frame-codec.ts`. */
 export const INVALIDATION = 6
 export const RENEWED = 7
-/** A type and three numbers: as long as a notice can be without its key. */
+/** The maximum size of a notice, excluding its key: a type byte and three numbers. */
 const NOTICE_BYTES = 25
 
 export function encodeNearFrame(frame: NearFrame): Uint8Array {
@@ -70,7 +70,7 @@ export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
   if (key !== null) writer.raw(key)
 }
 
-/** Reads a notice after its type. */
+/** Reads a notice whose type byte has already been read. */
 export function readNotice(reader: ByteReader, type: typeof INVALIDATION | typeof RENEWED): NearNotice {
   const number = reader.positive()
   const holder = reader.positive()

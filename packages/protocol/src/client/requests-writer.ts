@@ -1,4 +1,5 @@
-// Writes a `requests` frame from drafts: the hot path of a client. The bytes are those of `encodeClientFrame`.
+// Builds a `requests` frame from drafts (pre-encoded commands and keys). This is the client's hot path. It produces the same bytes as
+// `encodeClientFrame`.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { SessionId } from '../command.ts'
@@ -31,15 +32,15 @@ import {
   writeNearHeader,
 } from './client-frame-codec.ts'
 
-/** The most bytes that a request has besides its drafts, also one that opens a session and has none. */
+/** The maximum size of a request, excluding its drafts. It also covers a request that opens a session, which has no drafts. */
 export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES
-/** The length of a whole scan, which has no draft. */
+/** The maximum size of an entire scan request. Scans do not use drafts. */
 export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
 
-/** A command, or several that only travel together, with the name for this attempt. */
+/** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
 export interface SequencedDraft extends Draft {
   readonly sequence: number
-  /** Offsets of the commands after the first, which have the next sequences. */
+  /** The offsets of the commands after the first. These commands take the consecutive numbers after `sequence`. */
   readonly extraOffsets?: readonly number[]
 }
 
@@ -50,16 +51,16 @@ export interface CommandsHeader {
   readonly group: GroupId
   readonly session: SessionId
   readonly ackedUpTo: number
-  /** The length of all drafts together. */
+  /** The total size of all drafts. */
   readonly draftBytes: number
-  /** All commands are marked (`Command.settles`). */
+  /** Sets the `Command.settles` flag on every command. */
   readonly settles?: boolean
 }
 
 export class RequestsWriter {
   readonly #writer: ByteWriter
 
-  /** `requests` is the number of requests that follow; `bytes` is a guess at the length of the frame. */
+  /** `requests` is the number of requests that will be written, and `bytes` is the estimated size of the frame. */
   constructor(mapEpoch: number, requests: number, bytes: number) {
     this.#writer = new ByteWriter(REQUESTS_HEADER_BYTES + bytes)
     this.#writer.u8(clientFrameTypes.requests, 'frame type')
@@ -67,7 +68,7 @@ export class RequestsWriter {
     this.#writer.u32(requests, 'requests')
   }
 
-  /** Writes a section of commands of one session. */
+  /** Writes a section of commands that all belong to one session. */
   commands<Sequenced extends SequencedDraft>(
     header: CommandsHeader,
     drafts: readonly Sequenced[],
@@ -113,13 +114,13 @@ export class RequestsWriter {
     assert.ok(at === end && writer.length === end, 'section length does not match its header')
   }
 
-  /** Writes an encoded section of any other kind. */
+  /** Writes an already encoded section. This is used for every kind of section except commands. */
   section(requestId: number, group: GroupId, section: Uint8Array): void {
     this.#writeHead({ requestId, group }, section.length)
     this.#writer.raw(section)
   }
 
-  /** Writes a read of the drafted keys; with `how` null it is linearizable. */
+  /** Writes a read request for the keys in `drafts`. The read is linearizable if `how` is null. */
   keys(requestId: number, group: GroupId, drafts: readonly Draft[], how: RelaxedRead | null): void {
     checkCount(drafts.length)
     this.#writer.u8(how === null ? READ : RELAXED_READ, 'request type')
@@ -130,7 +131,7 @@ export class RequestsWriter {
     this.#writeDrafts(drafts)
   }
 
-  /** Does the same for a client with a near cache. */
+  /** Like `keys`, but for a client with a near cache. */
   nearKeys(
     { requestId, group }: { readonly requestId: number; readonly group: GroupId },
     drafts: readonly Draft[],
@@ -169,7 +170,7 @@ export class RequestsWriter {
     this.#writer.u32(length, 'section length')
   }
 
-  /** Copies drafts that are neighbours in one chunk at once: mostly that is all of them. */
+  /** Copies drafts that are adjacent in the same chunk in one operation. Usually all drafts are adjacent. */
   #writeDrafts(drafts: readonly Draft[]): void {
     let chunk: Draft['chunk'] | null = null
     let start = 0
@@ -187,7 +188,7 @@ export class RequestsWriter {
   }
 }
 
-/** Marks the command at `at`, and the further commands of its draft. */
+/** Sets the `SETTLES` flag on the command at offset `at` and on the other commands in its draft. */
 function markDraft(writer: ByteWriter, at: number, extraOffsets: readonly number[]): void {
   writer.setBits(at + FLAGS_OFFSET, SETTLES)
   for (const offset of extraOffsets) writer.setBits(at + offset + FLAGS_OFFSET, SETTLES)

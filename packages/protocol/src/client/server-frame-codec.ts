@@ -35,12 +35,14 @@ const AGED_ANSWERS = 4
 const GRANTED_ANSWERS = 5
 /** `type u8 | requestId f64 | leaderTime f64 | count u16`. */
 const ANSWERS_BYTES = 19
-/** `hasAge u8 | age f64`, or the `holder f64` of a grant. The byte that a grant has for each answer is within `answerBytesMax`. */
+/**
+ * Covers either `hasAge u8 | age f64` or a grant's `holder f64`. A grant also adds one byte per answer, which `answerBytesMax` includes.
+ */
 const AGE_BYTES_MAX = 9
 
 /**
- * Encodes a frame in bytes of its own. Asserts that it is not above `limits.frameBytes`: `clientReplyBytesMax` helps to cut before. `form`
- * is for a map in it.
+ * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `clientReplyBytesMax` to split replies across
+ * frames beforehand. `form` selects the slot encoding if the frame contains a shard map.
  */
 export function encodeServerFrame(frame: ServerFrame, form: SlotEncoding = 'runs'): Uint8Array {
   if (frame.type === 'locks') return encodeLockAnswers(frame)
@@ -80,8 +82,8 @@ function packServerFrame(
 }
 
 /**
- * Decodes a node's frame. Everything in it is safe to keep: values are copies.
- * @throws BadFrameError for anything else than exactly one well-formed frame
+ * Decodes a node's frame. Values are copied, so the result is safe to retain.
+ * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
   switch (frameTypeOf(bytes)) {

@@ -1,4 +1,4 @@
-// The frames of watches. A record is encoded once, and a batch of records once for all streams that want it.
+// Encodes and decodes watch frames. Each record is encoded once, and each batch of records is encoded once for all streams that receive it.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { allocTransient } from '../bytes/allocate.ts'
@@ -19,20 +19,20 @@ import type {
   WatchRequest,
 } from '../watch.ts'
 
-/** The place in each list is the number on the wire. */
+/** A value is encoded on the wire as its index in the list. */
 const origins = ['now', 'after', 'birth', 'arrival'] as const
 const recordKinds = ['set', 'deleted', 'expired', 'evicted', 'arrived', 'left'] as const
 const streamEnds: readonly StreamEnd[] = ['more', 'gap', 'full', ...errorCodes]
 const IS_PREFIX = 1
 const RENEWALS = 2
-/** Enough for the fixed fields of any frame or record here. */
+/** An upper bound on the size of the fixed fields of any frame or record in this file. */
 const FIELDS_BYTES = 64
 /** `type u8 | stream f64`. */
 const STREAM_HEAD_BYTES = 9
 /** `kind u8 | version f64 | index f64`. */
 export const RECORD_HEAD_BYTES = 17
 
-/** The records of one `changes` frame have at most so many bytes. */
+/** The maximum total size of the records in one `changes` frame. */
 export const WATCH_RECORDS_BYTES_MAX: number = limits.frameBytes - FIELDS_BYTES
 
 export function encodeWatchRequest(request: WatchRequest): Uint8Array {
@@ -122,7 +122,7 @@ function readRecord(reader: ByteReader): WatchRecord {
   return { type: kind, version, index, key, expiresAt, value: readValue(reader, reader.u32(), 'copy') }
 }
 
-/** Encodes what a `changes` frame has behind its stream. `records` come from `encodeWatchRecord`. */
+/** Encodes the fields of a `changes` frame that follow the stream id. `records` come from `encodeWatchRecord`. */
 export function encodeWatchBatch(upTo: WatchProgress, t: number, records: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter(records.reduce((sum, { length }) => sum + length, FIELDS_BYTES))
   writeProgress(writer, upTo)
@@ -132,7 +132,7 @@ export function encodeWatchBatch(upTo: WatchProgress, t: number, records: readon
   return writer.finish()
 }
 
-/** Returns the `changes` frame that gives a batch to one stream. */
+/** Returns the `changes` frame that delivers an encoded batch to one stream. */
 export function watchBatchFrame(stream: number, batch: Uint8Array): Uint8Array {
   const frame = allocTransient(STREAM_HEAD_BYTES + batch.length)
   frame[0] = serverFrameTypes.changes

@@ -1,20 +1,23 @@
-// Checks a shard map, before it leaves and after it came.
+// Validates a shard map before it is encoded and after it is decoded.
 import { U16_MAX, U32_MAX, isNatural } from '../bytes/numbers.ts'
 import { isIdentity } from '../bytes/text.ts'
 import { limits } from '../limits.ts'
 import type { MapGroup, MapNode, ShardMap } from '../shard-map.ts'
 import { groupsOf } from './slot-runs.ts'
 
-/** Version, cluster, epoch, counts, and as many runs of slots as there can be. */
+/** Covers the version, cluster id, epoch, list lengths and the maximum number of slot runs. */
 const FIXED_BYTES = 64 + 6 * limits.slots
-/** Upper bounds of what `shard-map-codec.ts` writes: a node without its texts, a group with a change but without its lists. */
+/**
+ * Upper bounds on the sizes that `shard-map-codec.ts` writes. A node's size excludes its strings. A group's size includes a membership
+ * change but excludes the lists.
+ */
 const NODE_BYTES = 22
 const GROUP_BYTES = 64
 const REPLICA_BYTES = 24
 const INCARNATION_BYTES = 8
 const DIR_ID_BYTES = 16
 
-/** Says what is wrong with a map; null if nothing is. */
+/** Returns a description of the problem, or null if the map is valid. */
 export function validateShardMap(map: ShardMap): string | null {
   if (!isIdentity(map.clusterId)) return 'clusterId must be 32 lower-case hex digits'
   if (!isNatural(map.epoch)) return 'epoch must be a non-negative safe integer'
@@ -30,8 +33,8 @@ export function validateShardMap(map: ShardMap): string | null {
 }
 
 /**
- * A map travels whole in a welcome. Each character of a name or address counts three bytes, so that nothing has to be encoded to learn
- * the length.
+ * The whole map must fit in one `welcome` frame. Names and addresses are estimated at three bytes per character, which avoids encoding
+ * them.
  */
 function validateSize({ nodes, leaving, removed, groups }: ShardMap): string | null {
   let bytes = FIXED_BYTES + DIR_ID_BYTES * (leaving.length + removed.length)

@@ -1,4 +1,5 @@
-// The slots of a shard map with as few bits for each as its groups need. Slots are scattered, so that runs of them take ten times as much.
+// Bit-packs the slot table of a shard map, using the fewest bits per slot that can identify a group. A group's slots are scattered, so
+// run-length encoding takes ten times as much space.
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import { limits } from '../limits.ts'
 
@@ -11,13 +12,13 @@ interface Packed {
   readonly packed: Buffer
 }
 
-/** What was packed last, and what was read last: most new maps have the slots of the one before. */
+/** Caches of the last table packed and the last table read, because most new maps have the same slots as the previous map. */
 let written: Packed | null = null
 let last: Packed | null = null
 
 /**
- * Returns for each slot the place of its group in `ids`, counted from 1; 0 if it has none. The lowest bits come first. `ids` holds the group
- * of every slot.
+ * Packs each slot as the 1-based index of its group in `ids`, or 0 if the slot is unassigned, lowest bits first. `ids` must contain every
+ * group that owns a slot.
  */
 export function packSlots(slots: Uint32Array, ids: readonly number[]): Uint8Array {
   if (written?.slots === slots && isSame(written.ids, ids)) return written.packed
@@ -37,7 +38,7 @@ export function packSlots(slots: Uint32Array, ids: readonly number[]): Uint8Arra
   return packed
 }
 
-/** Reads what `packSlots` returned. The same bytes give the same slots, which are shared: do not change them. */
+/** Decodes the output of `packSlots`. The returned array is cached and shared between callers, so do not modify it. */
 export function readPackedSlots(reader: ByteReader, ids: readonly number[]): Uint32Array {
   const width = widthFor(ids)
   const packed = reader.view((limits.slots * width) / BYTE_BITS)
@@ -60,7 +61,7 @@ export function readPackedSlots(reader: ByteReader, ids: readonly number[]): Uin
   return slots
 }
 
-/** Returns how many bits hold a place, at most 16: a map has no more groups than that. */
+/** Returns the number of bits per group index. The limit on groups in a map keeps this at 16 or less. */
 const widthFor = (ids: readonly number[]): number => Math.max(1, 32 - Math.clz32(ids.length))
 
 const isSame = (one: readonly number[], other: readonly number[]): boolean =>

@@ -1,4 +1,4 @@
-// The shard map as bytes: in frames, in the meta group's state and in a node's cache of it.
+// The binary encoding of the shard map, used in frames, in the meta group's state and in a node's cached copy.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
@@ -10,11 +10,11 @@ import { packSlots, readPackedSlots } from './packed-slots.ts'
 import { encodeSlots, readSlots } from './slot-runs.ts'
 
 const SHARD_MAP_VERSION = 2
-/** As version 2, with `bytesMax` behind the slots: only for clusters with a limit. */
+/** Like version 2, with `bytesMax` after the slots. Used only for clusters with a size limit. */
 const BOUNDED_MAP_VERSION = 3
-/** As version 3, with packed slots, and for clusters without a limit, too. It only travels: what is stored has runs. */
+/** Like version 3, but with bit-packed slots and an optional size limit. Used only on the wire; stored maps are run-length encoded. */
 const PACKED_MAP_VERSION = 4
-/** Enough for most maps; the writer grows for the others. */
+/** The initial buffer size. It is enough for most maps, and the writer grows for larger ones. */
 const CAPACITY_BYTES = 4096
 
 /** Returns the map of a cluster that is not formed yet: epoch 0, no nodes, no groups, every slot unassigned. */
@@ -33,13 +33,16 @@ export function emptyShardMap(clusterId: ClusterId): ShardMap {
   }
 }
 
-/** How the slots are written: as runs, which every version reads, or packed, for those who tell `FEATURE_PACKED_MAPS`. */
+/**
+ * The encoding of the slot table: run-length, which every release can read, or bit-packed, for receivers that advertise
+ * `FEATURE_PACKED_MAPS`.
+ */
 export type SlotEncoding = 'runs' | 'packed'
 
-/** Encoded maps. Maps are immutable and go to every client and peer: each is checked and encoded once. */
+/** A cache of encoded maps. Maps are immutable and are sent to every client and peer, so each is validated and encoded only once. */
 const encoded = { runs: new WeakMap<ShardMap, Uint8Array>(), packed: new WeakMap<ShardMap, Uint8Array>() }
 
-/** Encodes a map; asserts that `decodeShardMap` would take it. The bytes are shared: do not change them. */
+/** Encodes a map, and asserts that `decodeShardMap` would accept it. The returned bytes are shared, so do not modify them. */
 export function encodeShardMap(map: ShardMap, form: SlotEncoding = 'runs'): Uint8Array {
   const before = encoded[form].get(map)
   if (before !== undefined) return before
@@ -71,14 +74,15 @@ function encode(map: ShardMap, isPacked: boolean): Uint8Array {
 }
 
 /**
- * The map decoded last. A client gets the same map from every node and in every welcome, a node from each of its peers: one copy is kept.
+ * The most recently decoded map. Clients and nodes receive the same map from every node they connect to, so this cache avoids duplicate
+ * copies.
  */
 let last: { readonly bytes: Buffer; readonly map: ShardMap } | null = null
 
 /**
- * Decodes a map that fills `bytes`. The map does not refer to `bytes`, and is shared: do not change it.
- * @throws BadFrameError also if its parts do not fit together (a slot of an unknown group, a replica on an unknown node, a name used
- * twice ...)
+ * Decodes a map that spans all of `bytes`. The result holds no reference to `bytes`. It is shared, so do not modify it.
+ * @throws BadFrameError if the map is malformed or inconsistent (a slot of an unknown group, a replica on an unknown node, a duplicate name
+ * ...)
  */
 export function decodeShardMap(bytes: Uint8Array): ShardMap {
   if (last?.bytes.equals(bytes) === true) return last.map

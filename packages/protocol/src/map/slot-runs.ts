@@ -1,19 +1,19 @@
-// The slots of a shard map, as runs of one group each. They are most of a map, and most new maps only change members: what was found out
-// about the same slots is kept.
+// Run-length encoding of a shard map's slot table. The table makes up most of a map, and most new maps only change membership, so results
+// are cached per table.
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { limits } from '../limits.ts'
 
 const UNASSIGNED = 0
-/** Length and group of a run. */
+/** The encoded size of one run: its length and its group id. */
 const RUN_BYTES = 6
 
 const written = new WeakMap<Uint32Array, Uint8Array>()
 const groups = new WeakMap<Uint32Array, ReadonlySet<number>>()
-/** The slots read last, with their runs. */
+/** The most recently decoded slot table, with its encoded runs. */
 let last: { readonly runs: Buffer; readonly slots: Uint32Array } | null = null
 
-/** Returns `runs u16`, then for each `length u16 | group u32`. The bytes are shared: do not change them. */
+/** Returns `runs u16`, then `length u16 | group u32` for each run. The returned bytes are shared, so do not modify them. */
 export function encodeSlots(slots: Uint32Array): Uint8Array {
   const before = written.get(slots)
   if (before !== undefined) return before
@@ -30,7 +30,7 @@ export function encodeSlots(slots: Uint32Array): Uint8Array {
   return bytes
 }
 
-/** Reads what `encodeSlots` returned. The same runs give the same slots, which are shared: do not change them. */
+/** Decodes the output of `encodeSlots`. The returned array is cached and shared between callers, so do not modify it. */
 export function readSlots(reader: ByteReader): Uint32Array {
   const runs = reader.view(reader.u16() * RUN_BYTES)
   if (last?.runs.equals(runs) === true) return last.slots
@@ -49,7 +49,7 @@ export function readSlots(reader: ByteReader): Uint32Array {
   return slots
 }
 
-/** Returns the groups that have a slot. */
+/** Returns the groups that own at least one slot. */
 export function groupsOf(slots: Uint32Array): ReadonlySet<number> {
   const before = groups.get(slots)
   if (before !== undefined) return before

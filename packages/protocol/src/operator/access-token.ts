@@ -1,27 +1,27 @@
-// Tokens that let clients in. The plan keeps their hashes: whoever reads a log or a disk learns no secret.
+// Access tokens for clients. The cluster plan stores only their hashes, so reading a log or a disk reveals no secrets.
 import { createHash } from 'node:crypto'
 
-/** What a token allows: to see entries, to change them, to change the cluster. None contains another. */
+/** The rights that a token can grant: reading entries, changing them, or changing the cluster. No right includes another. */
 export const rights = ['read', 'write', 'admin'] as const
-/** What a token allows: reading entries, changing them, or changing the cluster. No right includes another. */
+/** A right that a token grants: reading entries, changing them, or changing the cluster. No right includes another. */
 export type Right = (typeof rights)[number]
 
 export interface AccessToken {
   /** Unique in the cluster. */
   readonly name: string
-  /** SHA-256 of the secret, in hex. The secret is random and long, so that nobody can try all of them. */
+  /** SHA-256 of the secret, in hex. The secret is long and random, so it cannot be brute-forced. */
   readonly hash: string
   readonly rights: readonly Right[]
   /** Key prefixes to which `read` and `write` apply; empty for all keys. */
   readonly prefixes: readonly string[]
 }
 
-/** Returns what `AccessToken.hash` is for this secret. */
+/** Computes `AccessToken.hash` for a secret. */
 export const tokenHash = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 
 export const noTokens: readonly AccessToken[] = []
 
-/** Returns tokens from JSON; null for anything else. */
+/** Validates a parsed JSON value as a list of tokens. Returns null if it is invalid. */
 export function parseTokens(input: unknown): readonly AccessToken[] | null {
   return Array.isArray(input) && input.every(isToken) ? input : null
 }

@@ -1,4 +1,5 @@
-// The plan: what operators have said about the cluster. The meta group keeps it beside the shard map, and only nodes get it.
+// The cluster plan: the desired state that operators have configured. The meta group stores it next to the shard map. It is sent to nodes,
+// but not to clients.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isNatural } from '../bytes/numbers.ts'
 import type { DirId, GroupId } from '../identity.ts'
@@ -7,54 +8,54 @@ import { limits } from '../limits.ts'
 import { type AccessToken, noTokens, parseTokens } from './access-token.ts'
 import { noSlotPlan, type SlotPlan, parseSlotPlan } from './slot-plan.ts'
 
-/** Copies of each shard. The number is odd, as four copies survive no more losses than three. */
+/** Copies of each shard. The number is odd, as four copies tolerate no more failures than three. */
 export type Copies = 1 | 3 | 5
 
 /** The labels of a node, for example `{ zone: 'a', host: 'h7' }`. */
 export type Labels = Readonly<Record<string, string>>
 
 /**
- * Where leaders go. Together, a write costs least; spread, they have more CPUs. `auto`: together while there is time, and spread when a node
- * has none left.
+ * Leader placement policies. `together` puts leaders on one node, which makes writes cheapest. `even` spreads them over more CPUs. `auto`
+ * keeps them together until the node is too busy.
  */
 export const leaderPolicies = ['auto', 'even', 'together'] as const
 export type LeaderPolicy = (typeof leaderPolicies)[number]
 
 export interface ClusterPlan {
-  /** What a node must know to take part (`levels`). Never shrinks. */
+  /** The feature level that a node must support to be in the cluster (see `levels`). It never decreases. */
   readonly level: number
-  /** Copies of each shard, as far as there are nodes. */
+  /** The number of replicas per shard, provided that there are enough nodes. */
   readonly copies: Copies
-  /** No replica is moved while this is true; what is under way ends. */
+  /** While true, no new replica move starts. Moves in progress finish. */
   readonly paused: boolean
-  /** Most shards whose members change at the same time. */
+  /** The maximum number of shards that may change membership at the same time. */
   readonly movesAtOnce: number
-  /** Bytes of snapshots that a node sends in a second; 0 = no limit. */
+  /** The rate limit on the snapshots that a node sends; 0 means no limit. */
   readonly bytesPerSecond: number
   readonly leaders: LeaderPolicy
-  /** Bytes that the entries of all shards may take; 0 = no limit; null = as the cluster was formed (`ShardMap.bytesMax`). */
+  /** The size limit for the entries of all shards. 0 means no limit, and null means the limit set at bootstrap (`ShardMap.bytesMax`). */
   readonly maxBytes: number | null
   /** Nodes that are being emptied, or are kept empty. */
   readonly drained: readonly DirId[]
-  /** Labels of nodes, `zone` and `host` among them. */
+  /** The labels of each node, such as `zone` and `host`. */
   readonly labels: Readonly<Record<DirId, Labels>>
-  /** Moves that an operator has ordered and that are not done, in this order. */
+  /** The unfinished moves that operators have requested, in execution order. */
   readonly moves: readonly RequestedMove[]
-  /** From level `slotMoves` on. */
+  /** The desired slot assignment. Requires level `slotMoves`. */
   readonly slots: SlotPlan
-  /** Those that let clients in. */
+  /** The tokens that clients can authenticate with. */
   readonly tokens: readonly AccessToken[]
-  /** Seals the grants of sessions. Nodes alone know it; empty as long as there was no token. */
+  /** The secret that signs session grants. Only nodes know it. It is empty until the first token is created. */
   readonly sessionSecret: string
 }
 
 export interface RequestedMove {
   readonly group: GroupId
-  /** All nodes that shall host the group. */
+  /** The complete list of nodes that should host the group. */
   readonly nodes: readonly DirId[]
 }
 
-/** The plan of a cluster of which nobody has said anything. */
+/** The default plan, before operators have changed anything. */
 export const emptyPlan: ClusterPlan = {
   level: levels.plan,
   copies: 3,
@@ -71,23 +72,23 @@ export const emptyPlan: ClusterPlan = {
   sessionSecret: '',
 }
 
-/** Returns the text that is replicated. Fields that this version does not know are kept by whoever changes a plan. */
+/** Returns the JSON text that the meta group replicates. Code that modifies a plan preserves fields that this release does not know. */
 export function serializePlan(plan: ClusterPlan): string {
   const { slots, leaders, tokens, sessionSecret, maxBytes, ...rest } = plan
-  // What nobody has said anything about is left out: earlier versions write the same text.
+  // Omit settings that are at their defaults, so that the text matches what earlier releases write.
   return JSON.stringify({
     ...rest,
     ...(leaders === emptyPlan.leaders ? {} : { leaders }),
     ...(maxBytes === null ? {} : { maxBytes }),
     ...(slots === noSlotPlan ? {} : { slots }),
     ...(tokens.length === 0 ? {} : { tokens }),
-    // Nodes of 02fa112 look for this in place of the level.
+    // 0.2.0 nodes check this field instead of the level.
     ...(plan.level < levels.transactions ? {} : { transactions: true }),
     ...(sessionSecret === '' ? {} : { sessionSecret }),
   })
 }
 
-/** Throws a `BadFrameError` for anything that is no plan. Fields that are missing have their value from `emptyPlan`. */
+/** Throws a `BadFrameError` if the text is not a valid plan. Missing fields take their defaults from `emptyPlan`. */
 export function parsePlan(text: string): ClusterPlan {
   const input = parseObject(text)
   const { transactions = false, ...fields } = input as Record<string, unknown>
@@ -145,7 +146,10 @@ const isMove = (value: unknown): boolean =>
   isListOf(value['nodes'], isString) &&
   (value['nodes'] as unknown[]).length <= limits.configurationReplicas
 
-/** Spells each label as other nodes do: `A` beside a zone `a` would be a zone of its own, which nobody means. */
+/**
+ * Changes the case of each label value to match existing nodes. Otherwise, typing `A` for zone `a` would accidentally create a separate
+ * zone.
+ */
 export function normalizeLabelCase<Value extends string | null>(
   labels: Readonly<Record<string, Value>>,
   { nodes }: { readonly nodes: readonly { readonly labels: Labels }[] },

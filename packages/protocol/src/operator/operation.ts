@@ -1,84 +1,85 @@
-// What operators ask of a cluster, and what they are told: JSON documents, for people and programs alike. Fields are only added.
+// Operator requests and their responses. They are JSON documents, read by both people and programs, so fields may be added but never
+// removed.
 import type { GroupId } from '../identity.ts'
 import type { AccessToken } from './access-token.ts'
 import type { Copies, Labels, LeaderPolicy } from './cluster-plan.ts'
 
-/** A request to the node that leads the meta group. Any node passes it on. Nodes go by their names. */
+/** A request to the meta group's leader. Any node forwards it. Nodes are identified by name. */
 export type Operation =
-  /** Asks how the cluster is and what will move. With `change`: what would move after it; nothing is changed. */
+  /** Returns the cluster's state and planned moves. With `change`, previews the resulting moves without applying it. */
   | {
       readonly do: 'view'
       readonly change?: PlanChange
       /**
-       * Somebody only wants to look, so that a node answers also if it takes no change from him. Before a change a client asks without this, and so
-       * finds a node that takes it.
+       * Marks a read-only query, which a node answers even if it would refuse changes from this caller. Before making a change, a client
+       * omits this flag to find a node that will accept the change.
        */
       readonly onlyLooks?: true
     }
-  /** Changes the plan. With `basis`, of an earlier view: only if nothing that the view was made of has changed since. */
+  /** Changes the plan. If `basis` from an earlier view is given, the change applies only if that view is still current. */
   | { readonly do: 'change'; readonly change: PlanChange; readonly basis?: string }
-  /** Removes a node that hosts no shard, for good. */
+  /** Permanently removes a node that hosts no shard. */
   | {
       readonly do: 'remove'
       readonly node: string
-      /** Also with replicas that it hosts: it never comes back. Refused while it is heard. */
+      /** Declares the node permanently lost, and removes it even if it hosts replicas. Refused while the node is reachable. */
       readonly lost?: boolean
     }
-  /** Hands the leadership of a shard to a node; without `to`, to the one that holds most of its log. */
+  /** Transfers a shard's leadership to the node `to`, or by default to the most up-to-date replica. */
   | { readonly do: 'transfer'; readonly group: GroupId; readonly to?: string }
-  /** Asks the leader of a shard what another `maxBytes` of the cluster would do to it. */
+  /** Queries a shard's leader for the effect of a new cluster-wide `maxBytes` on its shard. */
   | { readonly do: 'forecast'; readonly group: GroupId; readonly maxBytes: number }
 
-/** A change of the cluster, for `cache.admin.plan` and `cache.admin.apply`. Settings that you omit stay as they are. */
+/** A cluster change, for `cache.admin.plan` and `cache.admin.apply`. Settings that you omit stay as they are. */
 export interface PlanChange {
   /** Copies of each shard. */
   readonly copies?: Copies
-  /** True starts no new moves; running moves finish. */
+  /** If true, no new moves start; running moves finish. */
   readonly paused?: boolean
   /** How many shards may move at the same time. */
   readonly movesAtOnce?: number
-  /** Limit on the snapshot bytes that a node sends; 0 is no limit. */
+  /** Limit on the snapshot bytes that a node sends; 0 means no limit. */
   readonly bytesPerSecond?: number
   /** `together` puts the leaders on one node, `even` spreads them, and `auto` spreads them only under load. */
   readonly leaders?: LeaderPolicy
-  /** Bytes that the cluster keeps; 0 = no limit. */
+  /** The cluster's size limit; 0 means no limit. */
   readonly maxBytes?: number
   /** Names of nodes to empty. */
   readonly drain?: readonly string[]
   /** Names of drained nodes that may host replicas again. */
   readonly undrain?: readonly string[]
-  /** For each node the labels to set; null removes one. */
+  /** The labels to set on each node; null removes a label. */
   readonly labels?: Readonly<Record<string, Readonly<Record<string, string | null>>>>
   /**
-   * Moves of shards to the named nodes. The list replaces all moves that were ordered before. An empty list also undoes the running ones
-   * where still possible: slots stay where they are, no shard is opened, and empty shards are retired.
+   * Moves shards to the named nodes, replacing all previously requested moves. An empty list also undoes running moves where still
+   * possible: slots stay in place, no shard is created, and empty shards are retired.
    */
   readonly moves?: readonly { readonly group: GroupId; readonly nodes: readonly string[] }[]
   /** Adds, removes, splits, merges or weights shards, or moves slots. */
   readonly shards?: ShardChange
-  /** Longest time for which a slot may stand still while it moves, ms. */
+  /** How long a slot may be unavailable while it moves, in ms. */
   readonly maxPauseMs?: number
   /** Raises the cluster's feature level, which cannot be undone. Nodes do this automatically when a client first needs a feature. */
   readonly level?: number
-  /** The same as the level `transactions`, as nodes of 02fa112 ask for it. */
+  /** How 0.2.0 nodes request the level `transactions`. */
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }
 }
 
-/** What shall become of shards and slots. Each change begins from where slots are to be by those before it. */
+/** A change to shards or slots. Each change builds on the slot assignment planned by earlier changes. */
 export type ShardChange =
-  /** Opens shards, each with the share of slots that its weight gives it; 1 without one. */
+  /** Creates shards. Each gets slots in proportion to its `weight`, which defaults to 1. */
   | { readonly do: 'add'; readonly count?: number; readonly weight?: number }
-  /** Spreads the slots of a shard over all others, and retires it. */
+  /** Spreads a shard's slots over all other shards, then retires it. */
   | { readonly do: 'remove'; readonly shard: GroupId }
-  /** Gives half of a shard's slots to a new one. */
+  /** Moves half of a shard's slots to a new shard. */
   | { readonly do: 'split'; readonly shard: GroupId }
-  /** Gives all slots of a shard to another one, and retires it. */
+  /** Moves all slots of `shard` to `into`, then retires `shard`. */
   | { readonly do: 'merge'; readonly shard: GroupId; readonly into: GroupId }
-  /** Brings a shard to the share that this weight gives it beside the others. */
+  /** Sets a shard's relative weight, and moves slots to match. */
   | { readonly do: 'weight'; readonly shard: GroupId; readonly weight: number }
-  /** Moves so many slots of one shard to another, or these slots, wherever they are. */
+  /** Moves either a number of slots from one shard, or specific slots from any shard. */
   | { readonly do: 'move'; readonly from: GroupId; readonly to: GroupId; readonly slots: number }
   | {
       readonly do: 'move'
@@ -88,31 +89,31 @@ export type ShardChange =
     }
 
 export type OperationAnswer =
-  /** `view`: the cluster as it is now; null after a `transfer`, which another node carries out. */
+  /** `view` is the cluster's current state. It is null after a `transfer`, which another node executes. */
   | { readonly ok: true; readonly view: ClusterView | null; readonly forecast?: LimitForecast }
   | { readonly ok: false; readonly code: OperationRefusal; readonly message: string }
 
 export type OperationRefusal =
-  /** The request has a mistake; the message says which. */
+  /** The request is invalid; the message has the details. */
   | 'BAD_REQUEST'
   | 'UNKNOWN_NODE'
   | 'UNKNOWN_SHARD'
-  /** The cluster is not as it was when the plan was made. */
+  /** The cluster has changed since the plan was computed. */
   | 'STALE'
-  /** Nothing was done as it would be unsafe; the message says why. */
+  /** The operation would be unsafe, so nothing was done. The message explains why. */
   | 'UNSAFE'
-  /** Some nodes run a version that does not know this. */
+  /** Some nodes are too old to support the operation. */
   | 'MIXED_VERSIONS'
-  /** Administration is not open on this port. */
+  /** Admin operations are not allowed on this port. */
   | 'NOT_ALLOWED'
-  /** Nobody leads the meta group now, or it did not answer in time. `unknown`: the change may still happen. */
+  /** The meta group has no leader, or the leader timed out. After `UNKNOWN`, the change may still take effect. */
   | 'NO_LEADER'
   | 'UNKNOWN'
   | 'OVERLOADED'
 
-/** What another `maxBytes` does to a shard, or to all of them. */
+/** The effect of a new `maxBytes` on one or all shards. */
 export interface LimitForecast {
-  /** The smallest limit that has room for the entries with `evict: false`. */
+  /** The smallest limit that still fits the entries with `evict: false`. */
   readonly maxBytesLeast: number
   /** Estimate of the bytes to evict. */
   readonly bytes: number
@@ -134,29 +135,29 @@ export interface ClusterView {
   readonly paused: boolean
   /** How many shards may move at once. */
   readonly movesAtOnce: number
-  /** Limit on the snapshots that a node sends; 0 is no limit. */
+  /** Rate limit on a node's outgoing snapshots; 0 means none. */
   readonly bytesPerSecond: number
-  /** Where leaders go: `auto`, `even` or `together`. */
+  /** Leader placement: `auto`, `even` or `together`. */
   readonly leaders?: LeaderPolicy
-  /** Size above which the cluster evicts; 0 is no limit. */
+  /** Size above which the cluster evicts; 0 means no limit. */
   readonly maxBytes?: number
-  /** Only for a change of `maxBytes`. */
+  /** Present only when `maxBytes` changes. */
   readonly forecast?: LimitForecast
-  /** How long a node may be silent before others replace it; 0: replicas move only when ordered. */
+  /** How long a node may be unreachable before it is replaced; if 0, replicas move only on request. */
   readonly replaceAfterMs: number
-  /** Every member. */
+  /** All member nodes. */
   readonly nodes: readonly NodeView[]
-  /** Running moves of replicas. */
+  /** Replica moves in progress. */
   readonly underWay: readonly MoveView[]
   /** Planned moves, in order. */
   readonly next: readonly MoveView[]
-  /** Useful moves that wait for your order, because `replaceAfterMs` is 0. */
+  /** Suggested moves that you must start yourself, because `replaceAfterMs` is 0. */
   readonly possible: readonly MoveView[]
   /** Why no planned move can start, or null. */
   readonly waits: string | null
   /** Why the caller may not change the cluster. Such a caller gets no `tokens`. */
   readonly onlyLooks?: string
-  /** Without their secrets. */
+  /** The tokens, without their secrets. */
   readonly tokens?: readonly TokenView[]
   /** Present once shards or slots have been changed, and in the plan for such a change. */
   readonly slots?: SlotsView
@@ -164,17 +165,17 @@ export interface ClusterView {
 
 export type TokenView = Pick<AccessToken, 'name' | 'rights' | 'prefixes'>
 
-/** Shards and their slots, now and after what was asked for. */
+/** The current and planned assignment of slots to shards. */
 export interface SlotsView {
   readonly shards: readonly ShardAllocation[]
   readonly underWay: readonly SlotMoveView[]
   /** Slots still to move. */
   readonly left: number
-  /** Slots of the same change that have moved. */
+  /** Slots that this change has moved so far. */
   readonly done: number
-  /** The fewest slots that must move to give each shard its share. */
+  /** The fewest slots that must move to match the shards' weights. */
   readonly least: number
-  /** The smallest and the largest planned share of a shard; 1 matches its weight exactly. */
+  /** The lowest and highest ratio of a shard's planned slots to its weighted quota; 1 is exact. */
   readonly spread: readonly [number, number]
   readonly maxPauseMs: number
   /** Why no slot can move, or null. */
@@ -183,7 +184,7 @@ export interface SlotsView {
 
 export interface ShardAllocation {
   readonly shard: GroupId
-  /** `open`; `planned`: not open yet; `leaving`: retired some time after its last slot has moved. */
+  /** `open`: in use; `planned`: not created yet; `leaving`: retired some time after its last slot has moved. */
   readonly state: 'open' | 'planned' | 'leaving'
   readonly weight: number
   readonly slots: number
@@ -196,7 +197,7 @@ export interface SlotMoveView {
   readonly to: GroupId
   /** Slots still to move. */
   readonly left: number
-  /** True if the remaining slots stay in the source shard. */
+  /** True if the move is being undone, so the remaining slots stay in the source. */
   readonly back: boolean
 }
 
@@ -225,11 +226,11 @@ export interface NodeView {
 
 /** A running or planned move of a shard's replicas. */
 export interface MoveView {
-  /** Number of the shard. */
+  /** The shard's id. */
   readonly group: GroupId
   /** The nodes that will host the shard. */
   readonly nodes: readonly string[]
-  /** Empty if the move started before the answering node became leader. */
+  /** Nodes that gain a replica; empty if the move predates the current meta leader. */
   readonly coming: readonly string[]
   /** The nodes that lose their replica. */
   readonly going: readonly string[]
@@ -244,12 +245,12 @@ export interface MoveView {
 /**
  * Why a shard moves.
  *
- * - `lost`, `condemned`: a copy is gone or damaged.
+ * - `lost`, `condemned`: a copy is lost or damaged.
  * - `copies`: the shard has too few or too many copies.
  * - `drain`: a node is being emptied.
- * - `labels`: copies share a zone or host, and need not.
- * - `balance`: a node hosts more than its share.
- * - `ordered`: an operator asked for the move.
+ * - `labels`: copies needlessly share a zone or host.
+ * - `balance`: a node hosts too many replicas.
+ * - `ordered`: an operator requested the move.
  * - `unknown`: the answering node does not know the reason.
  */
 export type MoveReason =

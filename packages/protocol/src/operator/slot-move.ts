@@ -1,20 +1,20 @@
-// Moves of slots from one shard to another, as the meta group records them and tells all nodes.
+// Slot moves between shards, in the form that the meta group records and broadcasts to all nodes.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
 
-/** An open move. Its record goes when nothing of it is left to do at either side. */
+/** A slot move in progress. Its record is deleted once both shards have finished their work. */
 export interface SlotMove {
-  /** Index of its record in the meta log: higher than that of every earlier move, and the epoch of the slots at their new shard. */
+  /** The index of the move's record in the meta log, so ids always increase. It also becomes the epoch of the slots at their new shard. */
   readonly id: number
   readonly from: GroupId
   readonly to: GroupId
-  /** Slots that are neither accepted nor given back yet, ascending. */
+  /** The slots that have been neither accepted by the target nor returned to the source, in ascending order. */
   readonly slots: readonly number[]
-  /** What is still open is to be given back. */
+  /** True if the remaining slots are to be returned to the source. */
   readonly back: boolean
-  /** Longest time for which a slot may stand still, ms. */
+  /** How long a slot may stay frozen during the move, in ms. */
   readonly maxPauseMs: number
 }
 
@@ -32,7 +32,7 @@ export function encodeSlotMoves(moves: readonly SlotMove[]): Uint8Array {
   return writer.finish()
 }
 
-/** Throws a `BadFrameError` for anything that `encodeSlotMoves` does not make. */
+/** Throws a `BadFrameError` unless the bytes are valid output of `encodeSlotMoves`. */
 export function decodeSlotMoves(bytes: Uint8Array): SlotMove[] {
   const reader = new ByteReader(bytes)
   const moves: SlotMove[] = []
@@ -55,7 +55,7 @@ export function encodeSlots(slots: readonly number[]): Uint8Array {
   return writer.finish()
 }
 
-/** Throws a `BadFrameError` for anything that `encodeSlots` does not make. */
+/** Throws a `BadFrameError` unless the bytes are valid output of `encodeSlots`. */
 export function decodeSlots(bytes: Uint8Array): number[] {
   const reader = new ByteReader(bytes)
   const slots = readSlots(reader)

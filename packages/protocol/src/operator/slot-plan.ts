@@ -1,26 +1,28 @@
-// The part of the plan that is about shards and their slots.
+// The section of the cluster plan that covers shards and their slots.
 import { isNatural } from '../bytes/numbers.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
 
-/** Slots that shall be at a shard, ascending. */
+/** Assigns `slots`, in ascending order, to the shard `to`. */
 export interface SlotOrder {
   readonly to: GroupId
   readonly slots: readonly number[]
 }
 
 export interface SlotPlan {
-  /** Shares of slots that shards should have beside each other, by id; 1 for those that are not named. */
+  /** The relative weight of each shard, by id, which determines its fraction of the slots. The default is 1. */
   readonly weights: Readonly<Record<string, number>>
-  /** The weights from before the orders: a cancel brings them back. */
+  /** The weights from before the current `orders`. Cancelling the change restores them. */
   readonly formerWeights: Readonly<Record<string, number>>
-  /** The highest id of a shard that shall be there: all up to it are opened. 0 = nobody asked for more shards. */
+  /** The highest planned shard id. Every shard up to this id gets created. 0 if no additional shards were requested. */
   readonly lastShard: GroupId
-  /** Shards that get no slots, and are retired some time after they have given all of theirs away. */
+  /** Shards that are being removed. They receive no slots, and are retired some time after their last slot has moved away. */
   readonly leaving: readonly GroupId[]
-  /** Where slots shall be; each is named once at most. Those that are there already show how far a change has come. */
+  /**
+   * The desired owners of slots. Each slot appears at most once. Slots stay listed after they have moved, so that progress can be measured.
+   */
   readonly orders: readonly SlotOrder[]
-  /** Longest time for which a slot may stand still while it moves, ms. */
+  /** How long a slot may stay frozen while it moves, in ms. */
   readonly maxPauseMs: number
 }
 
@@ -33,7 +35,7 @@ export const noSlotPlan: SlotPlan = {
   maxPauseMs: 1_000,
 }
 
-/** Returns a plan from JSON with its missing fields; null if it is none. */
+/** Validates a parsed JSON value as a slot plan, and fills in defaults for missing fields. Returns null if it is invalid. */
 export function parseSlotPlan(input: unknown): SlotPlan | null {
   if (!isRecord(input)) return null
   const plan = { ...noSlotPlan, ...input } as Record<keyof SlotPlan, unknown>

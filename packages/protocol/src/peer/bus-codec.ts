@@ -1,4 +1,4 @@
-// The frames of pub/sub between nodes.
+// Encodes and decodes the pub/sub frames between nodes.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'

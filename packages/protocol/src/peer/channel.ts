@@ -1,18 +1,18 @@
-// Says on which of the three connections of a link a frame travels, so that urgent frames never wait behind data.
+// Assigns each frame to one of the three connections of a peer link, so that bulk data never delays urgent frames.
 import type { Channel, GroupMessage, PeerFrame } from '../peer-frame.ts'
 import { unreachable } from '../unreachable.ts'
 
 export const channels: readonly Channel[] = ['control', 'append', 'bulk']
 
 /**
- * Appends without entries travel with the others. An empty one that overtook them would find their entries missing and be rejected, and
- * everything on its way would be sent again.
+ * Empty appends use the append channel too. Otherwise they could overtake earlier appends and be rejected for the missing entries, which
+ * would make the leader resend everything in flight.
  */
 export function channelOf({ message }: GroupMessage): Channel {
   return message.type === 'appendRequest' ? 'append' : 'control'
 }
 
-/** Whether a frame of an open link may come on this connection. Greetings and `progress` never may. */
+/** Returns whether a frame may arrive on this channel of an established link. Handshake frames and `progress` are never allowed. */
 export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean {
   switch (frame.type) {
     case 'probe':
@@ -43,7 +43,7 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'slotRequest':
       return channel === 'control'
     case 'slotAnswer':
-      // Rows never delay what is urgent.
+      // Answers with rows use the bulk channel, so that they do not delay urgent frames.
       return channel === ('entries' in frame.answer ? 'bulk' : 'control')
     case 'hello':
     case 'welcome':

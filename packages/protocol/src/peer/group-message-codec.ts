@@ -1,4 +1,4 @@
-// One message of a `messages` frame: from one replica to another, with the payloads of its entries.
+// Encodes and decodes one Raft message within a `messages` frame, including the payloads of its entries.
 import assert from 'node:assert/strict'
 import type { AppendRequest, EntryMeta, Message } from '@quorate/raft'
 import type { ByteReader } from '../bytes/byte-reader.ts'
@@ -50,7 +50,9 @@ export function writeGroupMessage(
   writeBody(writer, message, payloads)
 }
 
-/** Reads a message. Each payload is copied by itself: payloads stay in the log's tail long after the frame. */
+/**
+ * Reads a message. Each payload is copied separately, because payloads stay in the in-memory log tail long after the frame is discarded.
+ */
 export function readGroupMessage(reader: ByteReader): GroupMessage {
   const type = reader.u8()
   const group = reader.u32()

@@ -1,4 +1,4 @@
-// How nodes introduce themselves: hello, its answers, a new node's request to join, and where a member was sighted.
+// Encodes and decodes the peer handshake (hello and its responses), join requests and address hints.
 import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'

@@ -1,4 +1,4 @@
-// The heartbeat of a pair of nodes and its answer. There is one of each per tick, whatever the number of groups.
+// Encodes and decodes heartbeats and their answers. A node sends each peer one heartbeat per tick, regardless of the number of groups.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { peerFrameTypes } from '../frame-types.ts'
@@ -10,11 +10,11 @@ const HEARTBEAT_BYTES = 66
 const LED_GROUP_BYTES = 28
 /** `group u32 | commitIndex f64 | capped u8`. */
 const COMMIT_BYTES = 13
-/** `type u8`, four f64, `count u32`. */
+/** `type u8`, four f64, `eligibility u8`, `count u32`. */
 const ANSWER_BYTES = 38
 const heartbeatFlags = { hasLedSet: 1, allowsDelayedAck: 2, confirms: 4, idle: 8 }
 const HEARTBEAT_FLAGS = 15
-/** Values by their codes on the wire. */
+/** A value is encoded on the wire as its index in this list. */
 const eligibilities: readonly LeaderEligibility[] = ['fit', 'unfit', 'full', 'stopping']
 
 export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {

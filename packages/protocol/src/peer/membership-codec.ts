@@ -1,11 +1,11 @@
-// What nodes tell each other about members of groups, besides the messages of the groups themselves.
+// Encodes and decodes the peer frames about group membership and load, which are sent outside Raft.
 import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import type { PeerFrame } from '../peer-frame.ts'
 
-/** A report may name every slot twice. */
+/** Large enough for a report that lists every slot twice. */
 const REPORT_BYTES_MAX = 65_536 + limits.messageBytes
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
@@ -25,7 +25,7 @@ export function encodeMetaReport({ command }: Frame<'metaReport'>): Uint8Array {
   return packFrame(peerFrameTypes.metaReport, [command])
 }
 
-/** Reads a report. The host decodes the command. */
+/** Decodes a report, except for the meta command inside it, which the node decodes. */
 export function decodeMetaReport(bytes: Uint8Array): Frame<'metaReport'> {
   const fields = new FieldReader(unpackFrame(bytes), 1)
   const command = fields.copy()

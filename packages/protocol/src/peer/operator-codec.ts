@@ -1,4 +1,4 @@
-// What nodes tell each other for operators: the plan, operations that are passed on, and what each node finds wrong.
+// Encodes and decodes the peer frames for cluster administration: the plan, forwarded operator requests and failure reports.
 import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
 import { peerFrameTypes } from '../frame-types.ts'

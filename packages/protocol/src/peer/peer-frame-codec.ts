@@ -62,8 +62,8 @@ const HASH_DIGITS_MAX = 128
 const HASH = /^[0-9a-f]+$/
 
 /**
- * Encodes a frame in bytes of its own. Asserts that it is not above `limits.frameBytes`: `groupMessageBytesMax` and `snapshotRowBytesMax`
- * help to cut before.
+ * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `groupMessageBytesMax` and
+ * `snapshotRowBytesMax` to split data across frames beforehand.
  */
 export function encodePeerFrame(frame: PeerFrame): Uint8Array {
   switch (frame.type) {
@@ -123,9 +123,9 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
 }
 
 /**
- * Decodes a peer's frame. Everything in it is safe to keep: payloads and rows are copies of their own. Payloads of commands are not
- * checked here, but by `validateSections`.
- * @throws BadFrameError for anything else than exactly one well-formed frame
+ * Decodes a peer's frame. Payloads and rows are copied, so the result is safe to retain. Command payloads are validated separately, by
+ * `validateSections`.
+ * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
   switch (frameTypeOf(bytes)) {

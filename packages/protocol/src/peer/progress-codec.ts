@@ -1,4 +1,5 @@
-// The question whether a connection is alive, and the answer, which also allows further appends.
+// Encodes and decodes `probe`, which checks that a connection is alive, and its response `progress`, which also grants credit for more
+// appends.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'

@@ -1,4 +1,4 @@
-// Questions of a move's target to its source, and the answers.
+// Encodes and decodes the requests that the target shard of a slot move sends to the source, and their answers.
 import type { SlotDigest, StagedEntry } from '../command.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
 import { type PackableValue, packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
@@ -185,7 +185,7 @@ function readCursor(array: unknown): SlotCursor {
   return { slot: fields.natural(limits.slots - 1), after: readKey(fields, 0) }
 }
 
-/** Reads the end of a page: a place, or nil. */
+/** Reads the cursor for the next page, which is nil on the last page. */
 function readNext(fields: FieldReader): SlotCursor | null {
   const next = fields.arrayOrNull()
   return next === null ? null : readCursor(next)

@@ -1,4 +1,4 @@
-// Chunks of a snapshot and their answers, and the checksum of a row.
+// Encodes and decodes snapshot chunks and their answers, and computes row checksums.
 import zlib from 'node:zlib'
 import { FieldReader } from '../bytes/field-reader.ts'
 import { U8_MAX } from '../bytes/numbers.ts'
@@ -12,18 +12,18 @@ import type { SnapshotFrame, SnapshotIdentity, SnapshotRow } from '../peer-frame
 type SnapshotChunk = Extract<SnapshotFrame, { type: 'snapshotChunk' }>
 type SnapshotAnswer = Extract<SnapshotFrame, { type: 'snapshotAnswer' }>
 
-/** The longest id of a snapshot, in UTF-8. */
+/** The maximum length of a snapshot id, in UTF-8. */
 const SNAPSHOT_ID_BYTES = 255
 /** `kind u8 | slot u16 | keyLen u32`. */
 const ROW_HEADER_BYTES = 7
-/** The most that a row adds to a chunk besides key and value: an array of five, kind, slot, two lengths, checksum. */
+/** The maximum overhead of a row beyond its key and value: the header of a five-element array, kind, slot, two lengths and checksum. */
 const ROW_BYTES_MAX = 24
 
 const outcomes = ['more', 'installed', 'refused'] as const
 
 /**
- * Returns crc32 of `kind u8 | slot u16 | keyLen u32 | key | value`, little-endian; the length keeps key and value apart. The receiver
- * checks it before it stages a row: the codec does not.
+ * Returns the crc32 of `kind u8 | slot u16 | keyLen u32 | key | value`, little-endian. The key length makes the boundary between key and
+ * value unambiguous. The codec does not verify the checksum; the receiver does, before it stages a row.
  */
 export function rowChecksum(row: Pick<SnapshotRow, 'kind' | 'slot' | 'key' | 'value'>): number {
   const header = new DataView(new ArrayBuffer(ROW_HEADER_BYTES))

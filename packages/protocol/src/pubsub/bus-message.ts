@@ -1,17 +1,17 @@
-// Pub/sub between nodes: each node sends each peer one stream of posts (docs/internals/pubsub.md).
+// Pub/sub between nodes: each node sends one stream of bus messages to each peer (docs/internals/pubsub.md).
 
-/** A subscription names a channel, a pattern of channels, or a channel of `SPUBLISH`, which no pattern matches. */
+/** A subscription is to a channel, a channel pattern, or a sharded channel (`SPUBLISH`). Patterns never match sharded channels. */
 export const topicKinds = ['channel', 'pattern', 'sharded'] as const
 export type TopicKind = (typeof topicKinds)[number]
 
-/** A channel or a pattern: room for the longest key after `__keyspace@15__:`. */
+/** The maximum length of a channel name or pattern. It fits `__keyspace@15__:` followed by the longest key. */
 export const TOPIC_BYTES_MAX = 2_048
 
 export interface ChannelMessage {
   readonly kind: Exclude<TopicKind, 'pattern'>
   readonly channel: Uint8Array
   readonly payload: Uint8Array
-  /** The stored key that a keyspace notification is about; null for a client's message. */
+  /** For a keyspace notification, the affected key as it is stored. Null for a message that a client published. */
   readonly key: Uint8Array | null
 }
 
@@ -19,18 +19,21 @@ export type BusMessage =
   | { readonly type: 'message'; readonly message: ChannelMessage }
   /** The sender now has `count` subscribers of this topic. */
   | { readonly type: 'topic'; readonly kind: TopicKind; readonly name: Uint8Array; readonly count: number }
-  /** Bits of `keyspaceEvents`. With stamp 0, the sender's own setting. Otherwise a `CONFIG SET`, and the highest stamp wins. */
+  /**
+   * `events` holds the enabled `keyspaceEvents` bits. Stamp 0 denotes the sender's startup setting. Any other stamp comes from a `CONFIG
+   * SET`, and the highest stamp wins.
+   */
   | { readonly type: 'events'; readonly stamp: number; readonly events: number }
-  /** The sender has seen this stream of the receiver begin, and the posts before this post name all its topics. */
+  /** Confirms that the sender has seen the start of the receiver's stream `stream`, and has finished sending its full list of topics. */
   | { readonly type: 'current'; readonly stream: number }
 
 export type BusFrame =
-  /** The frames of a stream count from 1. A higher `stream` ends the streams before it. */
+  /** The frames of a stream are numbered from 1. A higher `stream` number supersedes all earlier streams. */
   | {
       readonly type: 'bus'
       readonly stream: number
       readonly sequence: number
       readonly busMessages: readonly BusMessage[]
     }
-  /** The sender has carried out the receiver's frames up to `sequence`. */
+  /** Acknowledges that the sender has processed the receiver's frames up to `sequence`. */
   | { readonly type: 'busAck'; readonly stream: number; readonly sequence: number }

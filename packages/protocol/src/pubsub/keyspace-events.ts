@@ -1,14 +1,14 @@
-// Redis's setting `notify-keyspace-events`, as bits.
+// Represents the Redis setting `notify-keyspace-events` as a bit mask.
 
-/** The letters in the order in which Redis prints them. A letter's place is its bit. */
+/** The flag letters, in the order in which Redis prints them. A letter's index is its bit number. */
 const LETTERS = 'g$lshzxetdnKEm'
 const bitOf = (letter: string): number => 1 << LETTERS.indexOf(letter)
-/** The letter `A`: all letters before `n`. */
+/** The mask for `A`, which is shorthand for all letters before `n`. */
 const ALL = bitOf('n') - 1
 
 export const KEYSPACE_EVENTS_MAX: number = 2 ** LETTERS.length - 1
 
-/** The bits that have an effect here. The other letters are accepted, and stand for events that never occur. */
+/** The flags that Quorate implements. The other letters are accepted, but their events never occur. */
 export const keyspaceEvents: Readonly<
   Record<'keyspace' | 'keyevent' | 'generic' | 'string' | 'expired' | 'evicted' | 'new', number>
 > = {

@@ -1,50 +1,54 @@
-// The interface between a node and a door that offers pub/sub. Methods throw, or reject with, a QuorateError whose outcome is `not-done`.
+// The interface between a node and a server that offers pub/sub to clients. Methods throw, or reject with, a QuorateError whose outcome is
+// `not-done`.
 import type { ChannelMessage, TopicKind } from './bus-message.ts'
 
-/** Calls from the node to one connection. They must not throw. */
+/** The callbacks that the node invokes on a connection. They must not throw. */
 export interface PubSubListener {
-  /** `pattern` is the subscribed pattern that matched. Returns false if the connection does not take the message. */
+  /** `pattern` is the subscribed pattern that matched. Returns false if the connection does not accept the message. */
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean
-  /** The token may no longer read what the connection has subscribed to. The subscriptions have ended. */
+  /** Called when the subscriptions were cancelled because the connection's token has lost read access to them. */
   expelled(): void
 }
 
-/** A message that was admitted and is not sent yet. */
+/** A message that has passed admission checks but has not been sent yet. */
 export interface PreparedMessage {
-  /** The subscriptions that would receive the message now. */
+  /** The number of subscriptions that would receive the message now. */
   readonly receivers: number
   send(): Promise<unknown>
 }
 
-/** The subscribers of all nodes that this node reaches, or only those of this node. */
+/** Whether a query covers the subscribers of all reachable nodes, or only of this node. */
 export type TopicScope = 'cluster' | 'node'
 
-/** One connection's use of pub/sub. */
+/** The pub/sub handle of one connection. */
 export interface PubSubClient {
   /** Returns the number of this client's subscriptions of a kind. */
   count(kind: TopicKind): number
   names(kind: TopicKind): Uint8Array[]
-  /** Subscribes to all names or to none. Returns `count(kind)` after each name. */
+  /** Subscribes to all of `names` atomically. Returns the running `count(kind)` after each name is added. */
   subscribe(kind: TopicKind, names: readonly Uint8Array[]): number[]
-  /** Returns `count(kind)` after each name. */
+  /** Returns the running `count(kind)` after each name is removed. */
   unsubscribe(kind: TopicKind, names: readonly Uint8Array[]): number[]
-  /** Resolves when every node within reach knows the subscriptions as they are now. */
+  /** Resolves when the current subscriptions have propagated to every reachable node. */
   settled(): Promise<void>
-  /** Resolves with the number of receivers when their nodes have the message. Messages keep the order of the calls. */
+  /** Resolves with the number of receivers once the message has reached their nodes. Messages are delivered in call order. */
   publish(message: ChannelMessage): Promise<number>
-  /** For a transaction, which sends its messages only after it has committed. */
+  /** Admits a message without sending it. Transactions use this, because they may publish only after they commit. */
   prepare(message: ChannelMessage): Promise<PreparedMessage>
-  /** Returns the topics with subscribers whose names this client may learn, and that match the pattern if there is one. */
+  /** Returns the topics that have subscribers and are visible to this client, filtered by `pattern` if it is given. */
   topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]>
   /** Returns the number of subscribers for each name. */
   subscribers(kind: TopicKind, names: readonly Uint8Array[], scope: TopicScope): Promise<number[]>
-  /** Returns the bits of `keyspaceEvents` that are switched on in the cluster. */
+  /** Returns the `keyspaceEvents` bits that are enabled in the cluster. */
   events(): Promise<number>
   setEvents(events: number): Promise<void>
-  /** The connection has shown another token. */
+  /** Called when the connection authenticates with a different token. */
   changeToken(token: string | undefined): void
   /** Ends all subscriptions: no further message is delivered. The client stays usable. */
   unsubscribeAll(): void
-  /** The door has closed the connection because of its unread messages. Counts that, and ends all subscriptions. */
+  /**
+   * Called when the server has closed the connection for having too many unread messages. Records this in the metrics, and ends all
+   * subscriptions.
+   */
   fellBehind(): void
 }

@@ -1,6 +1,6 @@
 /**
- * The one parser of commands. It checks them and walks through them in place, without an object for any of them: the present command is in
- * the cursor's fields. `command` makes an object of these fields. The format is in command-layout.ts.
+ * The only parser for commands. It validates and iterates over them in place, without allocating an object per command: the cursor's fields
+ * describe the current command. Call `command` to get it as an object. command-layout.ts describes the format.
  */
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
@@ -32,18 +32,18 @@ export const commandCondition: Readonly<Record<Condition['type'], number>> = {
   ifPresent: IF_PRESENT,
 }
 
-/** True if the section at `offset` of `payload` holds commands. The bytes may also be no section at all. */
+/** Returns true if the section at `offset` of `payload` holds commands. Safe to call on unvalidated bytes. */
 export function isCommandSection(payload: Uint8Array, offset: number): boolean {
   return payload[offset] === sectionKinds.commands
 }
 
-/** Returns how many commands a section says that it has, without checking it; 1 for other sections, and for bytes that are none. */
+/** Returns the command count in a section's header, without validating the section. Returns 1 if the bytes are not a commands section. */
 export function declaredCommandCount(section: Uint8Array): number {
   if (!isCommandSection(section, 0)) return 1
   return Math.min(limits.sectionCommands, (section[10] ?? 1) | ((section[11] ?? 0) << 8))
 }
 
-/** The form for each value of a command's first byte; undefined where no op has that number. */
+/** Command layouts indexed by opcode, the first byte of a command. Unused opcodes map to undefined. */
 const formsByCode: readonly (CommandLayout | undefined)[] = Array.from({ length: U8_MAX + 1 }, (_, code) =>
   Object.values(commandLayouts).find((form) => form.code === code),
 )
@@ -56,11 +56,11 @@ export class CommandCursor {
   view: DataView = noView
   /** Offset of the next command. */
   #next = 0
-  /** How many commands of the section are still to come. */
+  /** The number of unread commands in the section. */
   #left = 0
   #end = 0
   #firstSequence = 0
-  /** Offset of the present command or section, for errors. */
+  /** Offset of the current command or section, for error messages. */
   #at = 0
 
   // Fields of the section.
@@ -69,7 +69,7 @@ export class CommandCursor {
   ackedUpTo = 0
   count = 0
 
-  // Fields of the present command.
+  // Fields of the current command.
   op: Command['op'] = 'set'
   sequence = 0
   notAfter = 0
@@ -81,19 +81,19 @@ export class CommandCursor {
   ifVersion = 0
   /** The time to live; 0 = none. */
   ttl = 0
-  /** The command's number, level and operands. */
+  /** The command's opcode, feature level and operands. */
   layout: CommandLayout = commandLayouts.set
-  /** For a set: the entry is never evicted. */
+  /** True for a set whose entry must never be evicted. */
   pins = false
-  /** The command is marked (`Command.settles`). */
+  /** True if the command has the `Command.settles` flag. */
   settles = false
   /** The changes of a transaction; null for every other command. */
   changes: readonly Change[] | null = null
-  /** Place of the tagged value of a set, which may be kept as it is. */
+  /** The offset of a set's tagged value, which can be stored without re-encoding. */
   valueAt = 0
   valueLength = 0
 
-  /** Changes to another payload. Without one the cursor keeps none alive. */
+  /** Points the cursor at a new payload. Call it without an argument to release the previous payload for garbage collection. */
   attach(payload: Uint8Array = noBytes): void {
     this.bytes = payload
     this.view =
@@ -105,7 +105,7 @@ export class CommandCursor {
   }
 
   /**
-   * Goes to the section of commands that begins at `offset`, before its first command.
+   * Positions the cursor before the first command of the section at `offset`.
    * @throws BadFrameError
    */
   begin(offset: number): void {
@@ -130,7 +130,7 @@ export class CommandCursor {
     if (this.#end > view.byteLength) this.#fail('truncated input')
   }
 
-  /** Goes before a command that begins the payload and has no section around it, as in a draft. */
+  /** Positions the cursor before a draft: a single command at the start of the payload, without a section header. */
   beginDraft(): void {
     this.#firstSequence = 0
     this.#left = 1
@@ -139,7 +139,7 @@ export class CommandCursor {
   }
 
   /**
-   * Goes to the next command. Returns false if there is none; the section ends where `end` says.
+   * Advances to the next command. Returns false at the end of the section, whose offset is `end`.
    * @throws BadFrameError
    */
   next(): boolean {
@@ -180,12 +180,12 @@ export class CommandCursor {
     return true
   }
 
-  /** The offset behind the last command, at which the next section begins. */
+  /** The offset just past the last command, where the next section begins. */
   get end(): number {
     return this.#end
   }
 
-  /** Returns the whole command; key and value are views of the payload. */
+  /** Returns the current command as an object. Its key and value are views of the payload. */
   command(): Command {
     const command = this.#unmarked()
     return this.settles ? { ...command, settles: true } : command
@@ -215,14 +215,14 @@ export class CommandCursor {
   #numeric(op: NumericCommandBody['op'], key: Uint8Array): Command {
     const { sequence, notAfter } = this
     let at = this.#at + FIXED_BYTES
-    // `incr` is frequent, and a literal is faster than fields that are added by name.
+    // A fast path for the frequent `incr`: an object literal is faster than adding fields dynamically.
     if (op === 'incr') return { op, sequence, notAfter, key, by: this.#float(at) }
     const command: Record<string, unknown> = { op, sequence, notAfter, key }
     for (const name of this.layout.operands) {
       command[name] = this.#float(at)
       at += FLOAT_BYTES
     }
-    // The type of `commandForms` ensures that the operands are all the fields of this op.
+    // The cast is safe because the type of `commandForms` requires every field of the op to be listed as an operand.
     return command as Command
   }
 
@@ -237,7 +237,7 @@ export class CommandCursor {
     return { type: 'bytes', bytes: this.#viewOf(valueAt + 1, valueLength - 1) }
   }
 
-  /** Returns a plain `Uint8Array`, also if the payload is a `Buffer`, whose `slice` would not copy. */
+  /** Returns a plain `Uint8Array` even if the payload is a `Buffer`, because calling `slice` on a `Buffer` view would not copy it. */
   #viewOf(at: number, length: number): Uint8Array {
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length)
   }

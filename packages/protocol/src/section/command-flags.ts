@@ -1,4 +1,4 @@
-// What commands, and the changes of a transaction, have in common on the wire: ops, flags, and the fields that flags announce.
+// The wire encoding that commands and transaction changes have in common: opcodes, flags, and the optional fields that flags enable.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command.ts'
@@ -9,7 +9,7 @@ export const OP_SET: number = commandForms.set.code
 export const OP_DEL: number = commandForms.del.code
 export const OP_TOUCH: number = commandForms.touch.code
 export const OP_PERSIST: number = commandForms.persist.code
-/** Only in a transaction. */
+/** This opcode is valid only inside a transaction. */
 export const OP_CHECK = 7
 
 export const CONDITION_MASK = 0b011
@@ -17,12 +17,12 @@ export const IF_VERSION = 1
 export const IF_ABSENT = 2
 export const IF_PRESENT = 3
 export const HAS_TTL = 0b100
-/** Flag of a set whose entry is never evicted. */
+/** Marks a set whose entry must never be evicted. */
 export const PINS = 0b1000
-/** Flag of a marked command, whatever its op (`Command.settles`). */
+/** Encodes `Command.settles`. Valid with every op. */
 export const SETTLES = 0b1_0000
 
-/** Flag of a set in a transaction which replaces nothing but the value. */
+/** Marks a set in a transaction that replaces only the value, and keeps the entry's deadline and eviction setting. */
 export const KEEPS = 0b10_0000
 
 export const FLOAT_BYTES = 8
@@ -50,7 +50,7 @@ export function flagsOf(command: KeyBody): number {
   }
 }
 
-/** Returns the length of the fields that the flags announce. */
+/** Returns the encoded size of the command's optional fields. */
 export const optionBytes = (command: KeyBody): number =>
   (command.condition.type === 'ifVersion' ? FLOAT_BYTES : 0) + (hasTtl(command) ? FLOAT_BYTES : 0)
 
@@ -61,7 +61,7 @@ export function writeOptions(writer: ByteWriter, command: KeyBody): void {
   writer.positive(command.ttl, 'ttl')
 }
 
-/** Returns the condition that the flags name. `version` counts only for `IF_VERSION`. */
+/** Returns the condition encoded in `flags`. `version` is used only for `IF_VERSION`. */
 export function conditionOf(flags: number, version: number): Condition {
   switch (flags & CONDITION_MASK) {
     case IF_VERSION:

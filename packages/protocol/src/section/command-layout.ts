@@ -1,5 +1,5 @@
-// One command in its section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] | [ttl f64] | [operands f64] | key | value`.
-// This file writes commands, and `CommandCursor` reads them.
+// The layout of a command within a section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] |
+// [ttl f64] | [operands f64] | key | value`. This file writes commands, and `CommandCursor` reads them.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import {
@@ -26,7 +26,7 @@ import { changesBytes, writeChanges } from './transaction.ts'
 /** A row of `commandForms`, prepared for the codec. */
 export interface CommandLayout extends Pick<CommandForm, 'code' | 'level'> {
   readonly op: CommandBody['op']
-  /** The flags that the command may have. Others have no meaning yet, and a later version may give them one. */
+  /** The mask of flags that are valid for the command. The other bits are reserved for later releases. */
   readonly flags: number
   readonly operands: readonly string[]
 }
@@ -40,10 +40,13 @@ export const commandLayouts = Object.fromEntries(
   }),
 ) as Readonly<Record<CommandBody['op'], CommandLayout>>
 
-/** Length of the fields up to and with `notAfter`. */
+/** The size of the fields up to and including `notAfter`. */
 export const FIXED_BYTES = 20
 
-/** The maximum by which the key and value that a command stores are longer than the command. It is negative if they are always shorter. */
+/**
+ * The maximum number of bytes by which a stored key and value can exceed the size of the command that wrote them. Negative if they are
+ * always smaller.
+ */
 export const COMMAND_EXPANSION_MAX: number = Math.max(
   ...Object.values(commandLayouts).map(
     ({ op, operands }) =>
@@ -64,8 +67,8 @@ function valueBytesOf(command: CommandBody): number {
 }
 
 /**
- * Writes a command. `sequenceDelta` is that of its sequence from the section's `firstSequence`: only the distance travels, so that a
- * long-lived session never runs out of numbers.
+ * Writes a command. `sequenceDelta` is its sequence number minus the section's `firstSequence`. Only the delta is encoded, so that a
+ * long-lived session never overflows the 32-bit field.
  */
 export function writeCommand(
   writer: ByteWriter,

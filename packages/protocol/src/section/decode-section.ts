@@ -1,4 +1,4 @@
-// Reads sections from a payload, or checks them without an object for any command. `CommandCursor` parses the sections of commands.
+// Decodes the sections of a payload, or validates them without allocating an object per command. `CommandCursor` parses the commands.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { Command, CommandSection, Section, SessionId, Victim } from '../command.ts'
@@ -19,11 +19,13 @@ type OtherSection = Exclude<Section, CommandSection>
 
 interface Decoded<Kind> {
   readonly section: Kind
-  /** The offset behind the section. */
+  /** The offset just past the section. */
   readonly end: number
 }
 
-/** Shared by the functions of this file. Each detaches it before it returns, so that it keeps no payload alive. */
+/**
+ * Shared by the functions in this file. Each function detaches the cursor before returning, so that the payload can be garbage collected.
+ */
 const cursor = new CommandCursor()
 
 const leadersOnly: ReadonlySet<Section['kind']> = new Set([
@@ -41,8 +43,8 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
 ])
 
 /**
- * Decodes the section that begins at `offset` (default 0) of `payload`, and says where it ends. Keys, values and slots in it are *views*
- * of `payload`: copy them before keeping them longer.
+ * Decodes the section at `offset` (default 0) of `payload`, and returns it with its end offset. Keys, values and slots are *views* of
+ * `payload`, so copy them if you need to retain them.
  * @throws BadFrameError
  */
 export function decodeSection(payload: Uint8Array, offset = 0): Decoded<Section> {
@@ -64,8 +66,8 @@ export function decodeSections(payload: Uint8Array): Section[] {
 }
 
 /**
- * Checks every number and length in a section that fills `bytes`, so that apply meets only what it can execute. With origin `client` it
- * refuses the kinds that only the shard's leader makes.
+ * Validates every number and length in a section that spans all of `bytes`, so that the state machine never receives a section that it
+ * cannot apply. If `origin` is `client`, it also rejects the section kinds that only a leader may create.
  * @throws BadFrameError
  */
 export function validateSection(
@@ -82,7 +84,7 @@ export function validateSection(
 }
 
 /**
- * Checks a log entry's payload, each section as `validateSection` does, and returns the headers.
+ * Validates each section of a log entry's payload like `validateSection`, and returns the headers.
  * @throws BadFrameError
  */
 export function validateSections(payload: Uint8Array): SectionHeader[] {
@@ -95,15 +97,17 @@ export function validateSections(payload: Uint8Array): SectionHeader[] {
   return headers
 }
 
-/** Returns the keys of the commands in a validated section, in the order of their answers; none if it has other contents. */
+/**
+ * Returns the keys of the commands in a validated section, in the order of their answers. Returns an empty list for other section kinds.
+ */
 export function commandKeys(bytes: Uint8Array): readonly Uint8Array[] {
   const { section } = decodeSection(bytes)
   return section.kind === 'commands' ? section.commands.map(({ key }) => key) : []
 }
 
 /**
- * Returns true if a log entry's payload has a transaction. It makes no object for any command: a node of a cluster without transactions
- * does this for each append.
+ * Returns true if a log entry's payload contains a transaction. It avoids allocating per command, because nodes call it on every append
+ * until the cluster uses transactions.
  */
 export function hasTransaction(payload: Uint8Array): boolean {
   cursor.attach(payload)
@@ -114,12 +118,12 @@ export function hasTransaction(payload: Uint8Array): boolean {
         cursor.begin(at)
         while (cursor.next()) if (cursor.changes !== null) return true
       }
-      // The length of the section. The step is never 0, so that damaged bytes come to their end, too.
+      // Advance by the section's length, but never by 0, so that the loop also terminates on corrupt bytes.
       at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + 6, true))
     }
     return false
   } catch (error) {
-    // Apply handles damaged entries, on all replicas in the same way.
+    // Corrupt entries are handled when they are applied, identically on all replicas.
     if (error instanceof BadFrameError) return false
     throw error
   } finally {
@@ -163,7 +167,7 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
   }
 }
 
-/** Adds to the header what the leader needs to know of the cursor's present command. */
+/** Updates the header's summary fields with the cursor's current command. */
 function noteCommand(header: Writable<SectionHeader>): void {
   if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
   if (cursor.layout.level > header.level) header.level = cursor.layout.level
@@ -181,7 +185,7 @@ function noteCommand(header: Writable<SectionHeader>): void {
 
 type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 
-/** Returns the header of a section in which nothing has been found yet. */
+/** Returns a section header with all summary fields at their defaults. */
 function plainHeader(
   kind: Section['kind'],
   group: number,
@@ -300,7 +304,7 @@ function readSweepLimit(reader: ByteReader): number {
   return limit
 }
 
-/** Reads victims; their keys are views. */
+/** Reads the entries to evict. Their keys are views of the payload. */
 function readVictims(reader: ByteReader): Victim[] {
   const count = reader.u32()
   if (count === 0 || count > limits.evictEntries) reader.fail('number of victims out of range')

@@ -1,31 +1,32 @@
-// Commands and keys of reads, encoded before it is known when, to which node and under which name they will travel.
+// Drafts are commands and read keys that are encoded in advance, before their send time, target node, session and sequence number are
+// known.
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandBody } from '../command.ts'
 import { CommandCursor } from './command-cursor.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
 
-/** The place of one draft: `[offset, offset + length)` of its chunk. */
+/** The location of one draft: bytes `[offset, offset + length)` of its chunk. */
 export interface Draft {
   readonly chunk: DraftChunk
   readonly offset: number
   readonly length: number
 }
 
-/** Places in a command's layout: the flags (u8), the distance from the section's first sequence (u32), and `notAfter` (f64). */
+/** Offsets within an encoded command: the flags (u8), the delta from the section's first sequence (u32), and `notAfter` (f64). */
 export const FLAGS_OFFSET = 1
 export const SEQUENCE_OFFSET = 8
 export const NOT_AFTER_OFFSET = 12
-/** The length in front of a key in a read. */
+/** The size of the length prefix of each key in a read. */
 const KEY_LENGTH_BYTES = 2
 
 /**
- * Memory for drafts, one behind the other. A sender copies them from here into each frame in which they travel, neighbours at once, and
- * fills in what differs between attempts. There is no object per command.
+ * A buffer that stores drafts back to back, without an object per command. For each attempt, the sender copies the drafts into a frame
+ * (adjacent drafts in one operation) and fills in the fields that vary between attempts.
  */
 export class DraftChunk {
   readonly capacity: number
   readonly writer: ByteWriter
-  /** Drafts that are still needed, as the owner counts them. At 0 the chunk may be cleared. */
+  /** The number of drafts still in use, maintained by the chunk's owner. The chunk may be cleared when this reaches 0. */
   live = 0
 
   constructor(capacity: number) {
@@ -41,12 +42,12 @@ export class DraftChunk {
     return this.writer.length + bytes <= this.capacity
   }
 
-  /** Appends a command; its sequence and `notAfter` are filled in when it travels. Asserts that it keeps its limits. */
+  /** Appends a command, and asserts that it is within the limits. Its sequence and `notAfter` are filled in when it is sent. */
   command(key: Uint8Array, command: CommandBody): void {
     writeCommand(this.writer, key, command, 0, 0)
   }
 
-  /** Appends a key as a read has it. */
+  /** Appends a key in the format of a read request. */
   key(key: Uint8Array): void {
     this.writer.u16(key.length, 'key length')
     this.writer.raw(key)
@@ -62,12 +63,12 @@ export class DraftChunk {
   }
 }
 
-/** Returns the length of a command's draft. */
+/** Returns the number of bytes that `DraftChunk.command` would append. */
 export function commandDraftBytes(key: Uint8Array, command: CommandBody): number {
   return commandBytes(command, key.length)
 }
 
-/** Returns the length of the draft of a read's key. */
+/** Returns the number of bytes that `DraftChunk.key` would append. */
 export function keyDraftBytes(key: Uint8Array): number {
   return KEY_LENGTH_BYTES + key.length
 }

@@ -1,4 +1,4 @@
-// Makes the bytes of a section, which a client sends and a log entry holds.
+// Encodes a section, the unit of writes that clients send and log entries store.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandSection, EvictSection, Section } from '../command.ts'
@@ -24,7 +24,7 @@ import {
 } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
 
-/** Returns the length of `encodeSection(section)`, for callers that cut batches to `limits.sectionBytes`. */
+/** Returns the length of `encodeSection(section)`, so that callers can split batches to fit `limits.sectionBytes`. */
 export function sectionBytes(section: Section): number {
   switch (section.kind) {
     case 'commands':
@@ -64,7 +64,7 @@ export function sectionBytes(section: Section): number {
   }
 }
 
-/** Encodes a section in bytes of its own. Asserts that it keeps its limits: callers cut sections before. */
+/** Encodes a section into a new buffer. Asserts that it is within the limits, so callers must split large sections beforehand. */
 export function encodeSection(section: Section): Uint8Array {
   const length = sectionBytes(section)
   if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)

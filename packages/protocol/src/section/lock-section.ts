@@ -44,7 +44,7 @@ export function writeLockKey(writer: ByteWriter, key: Uint8Array): void {
   writer.raw(key)
 }
 
-/** Returns a view. */
+/** Returns a view of the reader's bytes, not a copy. */
 export function readLockKey(reader: ByteReader): Uint8Array {
   const length = reader.u16()
   if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')

@@ -8,13 +8,13 @@ export const SECTION_HEADER_BYTES = 12
 export const COMMANDS_HEADER_BYTES = 28
 /** `session group u32 | session version f64`. */
 export const SESSION_BYTES = 12
-/** Length of a set of slots: one bit for each. */
+/** The size of a slot bitmap, which has one bit per slot. */
 export const SLOT_BITS_BYTES = 2048
-/** Length of `version f64 | keyLength u16`, in front of a victim's key. */
+/** The size of `version f64 | keyLength u16`, which precedes each key in an `evict` section. */
 export const VICTIM_BYTES = 10
 export const SECTION_VERSION = 1
 
-/** Numbers of the kinds. Stable. */
+/** The wire codes of the section kinds. They must never change. */
 export const sectionKinds = {
   commands: 1,
   openSession: 2,
@@ -32,28 +32,28 @@ export const sectionKinds = {
   watched: 14,
 } as const
 
-/** What the leader needs to know of a section whose body it only checks and copies. */
+/** A summary of a section for the leader, which validates and copies the body without decoding it. */
 export interface SectionHeader {
   readonly kind: Section['kind']
   readonly group: GroupId
-  /** The number of answers that apply will give: one for each command; 1 for every other kind. */
+  /** The number of answers that applying the section produces: one per command, or 1 for other section kinds. */
   readonly count: number
   /** Length of the whole section. */
   readonly bytes: number
   /** The session that the section uses or closes; null for the other kinds. */
   readonly session: SessionId | null
-  /** Every command is a `del`: the section is admitted even if space is short. */
+  /** True if every command is a `del`. Such a section is admitted even when space is low. */
   readonly deletesOnly: boolean
-  /** One of the commands is a `set` with `evict: false`, or the section makes a new lock. */
+  /** True if any command is a `set` with `evict: false`, or if the section creates a lock. */
   readonly pins: boolean
-  /** One of the changes leaves an entry its pin, if it has one. */
+  /** True if any transaction change has `keeps`, which preserves an existing entry's exemption from eviction. */
   readonly keeps: boolean
-  /** One of the commands is marked (`Command.settles`). */
+  /** True if any command has the `Command.settles` flag. */
   readonly settles: boolean
   /** The number of changes in all transactions of the section. */
   readonly changes: number
-  /** The highest level that one of the commands needs; 0 if none needs a level. */
+  /** The highest feature level that any command requires, or 0 if there is no requirement. */
   readonly level: number
-  /** The latest `notAfter` in the section; 0 without one. */
+  /** The latest `notAfter` deadline in the section, or 0 if there is none. */
   readonly notAfterMax: number
 }

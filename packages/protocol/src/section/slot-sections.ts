@@ -20,10 +20,9 @@ const KEY_LENGTH_BYTES = 2
 /** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */
 const ENTRY_BYTES = 23
 
-/** Steps by number, from 1. The list only grows at its end, since logs hold the numbers. */
+/** A step is encoded as its 1-based position in this list. Logs store these numbers, so only append to the list. */
 const steps: readonly MoveStep[] = ['expect', 'freeze', 'accept', 'drop', 'thaw', 'fence', 'own']
 
-/** Steps that have a version and a clock. */
 const hasVersionAndClock = (step: MoveStep): boolean => step === 'accept' || step === 'own'
 
 /** Returns the length that one entry adds to a `stage` section. */
@@ -87,7 +86,7 @@ export function writeStage(writer: ByteWriter, { move, entries, absent }: StageS
   writeKeys(writer, absent)
 }
 
-/** Reads a `stage`; keys and values are views. */
+/** Reads the body of a `stage` section. Keys and values are views of the payload. */
 export function readStage(reader: ByteReader): Omit<StageSection, 'kind' | 'group'> {
   const move = reader.positive()
   const count = reader.u32()
@@ -110,7 +109,7 @@ export function writePurge(writer: ByteWriter, { move, slots, keys }: PurgeSecti
   writeKeys(writer, keys)
 }
 
-/** Reads a `purge`; its keys are views. */
+/** Reads the body of a `purge` section. Keys are views of the payload. */
 export function readPurge(reader: ByteReader): Omit<PurgeSection, 'kind' | 'group'> {
   const move = reader.positive()
   const slots = readSlots(reader)

@@ -1,4 +1,4 @@
-// The changes of a transaction, in the place of a value: `count u16`, then for each
+// Encodes and decodes a transaction's changes, which occupy the command's value field: `count u16`, then for each change
 // `op u8 | flags u8 | keyLen u16 | valueLen u32 | [ifVersion f64] | [ttl f64] | key | value`.
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
@@ -25,7 +25,7 @@ import {
 } from './command-flags.ts'
 
 const COUNT_BYTES = 2
-/** Length of the fields in front of those that flags announce. */
+/** The size of a change's fixed fields, which precede the optional fields. */
 const FIXED_BYTES = 8
 
 const ops = { set: OP_SET, del: OP_DEL, touch: OP_TOUCH, persist: OP_PERSIST, check: OP_CHECK } as const
@@ -58,7 +58,10 @@ export function writeChanges(writer: ByteWriter, changes: readonly Change[]): vo
   }
 }
 
-/** Reads the changes that fill the next `length` bytes; keys and values are views. `key` is that under which the transaction travels. */
+/**
+ * Reads the changes in the next `length` bytes. Keys and values are views. `key` is the key of the enclosing command, and must equal the
+ * first change's key.
+ */
 export function readChanges(reader: ByteReader, length: number, key: Uint8Array): Change[] {
   const end = reader.offset + length
   const count = reader.u16()

@@ -1,50 +1,60 @@
-// Follows which slots a client on the port for cluster mode believes this node to have (docs/guide/from-redis.md, "Cluster mode").
+// Tracks which slots a cluster-mode client believes this node owns (docs/guide/from-redis.md, "Cluster mode").
 //
-// Libraries reload the slots only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would never learn
-// that a node is back, and would leave its keys out of KEYS and SCAN for ever.
+// Client libraries reload the slot map only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would
+// never learn that a node is back, and would omit its keys from KEYS and SCAN forever.
 import { limits } from '@quorate/protocol'
 import { hasSlot, type Topology, type SlotRange, slotsIn } from './topology.ts'
 import { ErrorReply } from '../protocol/reply.ts'
 
 /**
- * A client routes by slot if it sends keys of so many different slots in a row, all of this node. Other clients rarely do that by chance at
- * the start of a connection, but would sooner or later. A client that has sent a foreign key therefore needs the longer proof.
+ * A client is assumed to route by slot once it has used this many distinct slots in a row that all belong to this node. A non-routing
+ * client would eventually do that by chance, so a client that has already sent another node's key needs `LATE_PROOF_SLOTS`.
  */
 const PROOF_SLOTS = 12
 const LATE_PROOF_SLOTS = 40
-/** Commands for a redirected slot that were on their way already are redirected too. They would otherwise overtake the first one. */
+/**
+ * After a MOVED, commands for the same slot are redirected too for this long. Otherwise pipelined commands would overtake the redirected
+ * command.
+ */
 const REDIRECT_MS = 1_000
-/** The pause between two redirections while the layout stays the same. A node may restart so quickly that the layout never changes. */
+/**
+ * The minimum time between redirects while the topology is unchanged. They must still recur, because a node can restart too quickly for the
+ * topology to change.
+ */
 const PAUSE_MS = 60_000
 /**
- * A client also sends foreign keys when their node has just died, which this node notices only after a second. MOVED would send it back to
- * the dead node until its library gives up. Foreign keys are therefore served for this long, unless their node is known to have been away.
+ * How long to serve another node's keys before redirecting. The client may be sending them because their owner has just died, which this
+ * node takes a second to notice. MOVED would then send the client back to the dead node until its library gives up. There is no grace
+ * period if the owner is known to have just come back.
  */
 const GRACE_MS = 2_000
 
 export class ClusterClient {
-  /** `plain`: the client sends any key here, and would not understand MOVED. */
+  /** A `plain` client sends every key to this node, and would not understand MOVED. */
   #kind: 'unknown' | 'routing' | 'plain' = 'unknown'
-  /** Slots of this node that the client has used in a row. Once it is routing, only those since a node was last away. */
+  /** The slots of this node that the client has used in a row. For a routing client, the set is cleared whenever a node is unreachable. */
   readonly #proof = new Set<number>()
-  /** The slots that this node had while another was away, as long as the client may not know that the other is back. */
+  /**
+   * The slots that this node advertised while another node was unreachable. They are kept until the client has learned that the node is
+   * back.
+   */
   #borrowed: readonly SlotRange[] | null = null
-  /** When the first and the last of the recent foreign keys came. */
+  /** The times of the first and last recent commands for another node's slots. */
   #foreign: { readonly since: number; readonly at: number; readonly topology: Topology } | null = null
   #redirected: { readonly slot: number; readonly at: number; readonly topology: Topology } | null = null
 
-  /** Returns the slots whose keys the client expects from this node. In doubt it lists a key twice rather than never. */
+  /** Returns the slots whose keys the client expects this node to list. When in doubt, it is better to list a key twice than to miss it. */
   listedRanges(topology: Topology): readonly SlotRange[] {
     return (hasUnreachableNode(topology) ? null : this.#borrowed) ?? topology.own?.ranges ?? []
   }
 
-  /** Notes that the client was told this layout. */
+  /** Records that this topology was sent to the client. */
   learned(topology: Topology): void {
     this.#borrowed = hasUnreachableNode(topology) ? (topology.own?.ranges ?? null) : null
     if (this.#borrowed !== null && this.#kind === 'routing') this.#proof.clear()
   }
 
-  /** Notes a command for this slot. Returns the MOVED that replaces the command, or null if the command is to run. */
+  /** Records a command for this slot. Returns the MOVED error to reply with, or null if the command should run. */
   redirect(slot: number, topology: Topology, now: number): ErrorReply | null {
     if (topology.own === undefined) return null
     if (hasSlot(topology.own.ranges, slot)) {
@@ -62,7 +72,7 @@ export class ClusterClient {
 
   #usedOwnSlot(slot: number, topology: Topology): void {
     const needed = this.#kind === 'plain' ? LATE_PROOF_SLOTS : PROOF_SLOTS
-    // While this node has all slots, a key proves nothing.
+    // While this node owns all slots, receiving a key is no evidence that the client routes by slot.
     if (this.#proof.size < needed && slotsIn(topology.own?.ranges ?? []) < limits.slots) this.#proof.add(slot)
     if (this.#proof.size >= needed) {
       this.#kind = 'routing'
@@ -71,7 +81,10 @@ export class ClusterClient {
     if (this.#kind === 'routing' && hasUnreachableNode(topology)) this.learned(topology)
   }
 
-  /** One redirection makes a library reload all slots. More would only fail the pipelines that it has sent meanwhile. */
+  /**
+   * Rate-limits redirects. One MOVED makes a library reload the whole slot map, and more would only fail the pipelines that it has sent
+   * meanwhile.
+   */
   #mayRedirect(slot: number, topology: Topology, now: number): boolean {
     const earlier = this.#foreign
     const since = earlier?.topology === topology && now - earlier.at < PAUSE_MS ? earlier.since : now

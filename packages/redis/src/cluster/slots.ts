@@ -1,18 +1,18 @@
-// Sorts keys by their slots. Only the keys of one slot can be read or changed at one moment.
+// Groups keys by slot. Keys can be read or changed atomically only if they are in the same slot.
 import { slotOf } from '@quorate/protocol'
 import { CommandError } from '../commands/arguments.ts'
 import { ErrorReply } from '../protocol/reply.ts'
 
 export const crossSlot: ErrorReply = new ErrorReply("CROSSSLOT Keys in request don't hash to the same slot")
 
-/** Refuses keys that no single shard decides about. */
+/** Throws a CROSSSLOT error unless all keys are in the same slot. */
 export function checkSlots(keys: readonly Uint8Array[]): void {
   const [first] = keys
   if (first !== undefined && keys.some((key) => slotOf(key) !== slotOf(first)))
     throw new CommandError(crossSlot)
 }
 
-/** Returns the items of each slot, in their order. */
+/** Groups the items by slot, preserving their order. */
 export function groupBySlot<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Uint8Array,

@@ -1,8 +1,9 @@
-// Says which node a client in cluster mode asks for which slots. Any node answers for all keys, so each gets an even share, whichever
-// shards it leads: the slots of a shard are in thousands of runs, and a client reads the list again whenever something fails.
+// Computes the slot map that cluster-mode clients see. Any node can serve any key, so the slots are split evenly among the nodes,
+// regardless of which shards they lead. The real layout would be too large: a shard's slots form thousands of ranges, and clients reload
+// the map after every failure.
 import { limits, type MapNode, type ShardMap } from '@quorate/protocol'
 
-/** Slots in a row. */
+/** An inclusive range of consecutive slots. */
 export interface SlotRange {
   readonly first: number
   readonly last: number
@@ -16,42 +17,42 @@ export const hasSlot = (ranges: readonly SlotRange[], slot: number): boolean =>
 
 export const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: limits.slots - 1 }]
 
-/** Returns the parts of the runs that lie in `range`. */
+/** Returns the intersection of `ranges` with `range`. */
 export const rangesWithin = (ranges: readonly SlotRange[], range: SlotRange): SlotRange[] =>
   ranges
     .map(({ first, last }) => ({ first: Math.max(first, range.first), last: Math.min(last, range.last) }))
     .filter(({ first, last }) => first <= last)
 
 export interface NodeEndpoint {
-  /** 40 digits, as Redis has them. */
+  /** A Redis-style node id of 40 hex digits. */
   readonly id: string
   readonly host: string
   readonly port: number
-  /** Others have its share until it is back. */
+  /** True if the node is unreachable. Its slots are assigned to other nodes until it returns. */
   readonly isAway: boolean
-  /** The slots for which clients shall ask this node, ascending. None for one that hosts no shard. */
+  /** The slots that clients should route to this node, in ascending order. Empty if the node hosts no shard. */
   readonly ranges: readonly SlotRange[]
 }
 
 export interface Topology {
-  /** Undefined if the map does not know the node that answers. */
+  /** The local node, or undefined if it is not in the shard map. */
   readonly own: NodeEndpoint | undefined
-  /** The same order at each node. */
+  /** All nodes, sorted identically on every node. */
   readonly endpoints: readonly NodeEndpoint[]
-  /** How much the cluster keeps, in bytes; 0: no limit. */
+  /** The cluster's size limit, in bytes; 0 means no limit. */
   readonly bytesMax: number
 }
 
 export interface TopologyDeps {
-  /** Returns where Redis clients reach a node. */
+  /** Returns the address at which Redis clients reach a node. */
   readonly endpointOf: (node: Pick<MapNode, 'name' | 'clientAddress'>) => Pick<NodeEndpoint, 'host' | 'port'>
-  /** Returns true for the name of a node that was not heard lately. */
+  /** Returns true if there has been no recent contact with the named node. */
   readonly isAway: (name: string) => boolean
-  /** The address of the node that answers, for clients of Quorate. */
+  /** The local node's address for native Quorate clients. */
   readonly ownAddress: string
 }
 
-/** Keeps the layout until the map changes, or a node goes or comes back. */
+/** Caches the topology until the shard map or the set of unreachable nodes changes. */
 export class TopologyCache {
   readonly #deps: TopologyDeps
   #known: { readonly map: ShardMap; readonly away: string; readonly topology: Topology } | null = null
@@ -77,7 +78,7 @@ function topologyOf(
   const hosts = new Set(
     groups.flatMap(({ group, replicas }) => (group === 0 ? [] : replicas.map(({ node }) => node))),
   )
-  // A node that came back with an empty directory is there twice for a while. The newer one is behind the older one.
+  // A node that rejoined with an empty data directory is briefly listed twice. The newer entry comes later in the list, so it wins.
   const byAddress = new Map(nodes.map((node) => [node.clientAddress, node]))
   const members = [...byAddress.values()].toSorted(
     (one, other) => compare(one.name, other.name) || compare(one.dirId, other.dirId),
@@ -100,8 +101,8 @@ function topologyOf(
 const compare = (one: string, other: string): number => (one < other ? -1 : Number(one > other))
 
 /**
- * Returns the slots of each node. One that goes away leaves those of the others where they are, and gets its own again when it comes back.
- * `present`: who is there; if nobody seems to be, all count as present.
+ * Returns the slot ranges of each node. An unreachable node's slots are spread over the other nodes until it returns, and no other slots
+ * move. `present` flags the reachable nodes; if there are none, all are treated as reachable.
  */
 export function assignSlots(present: readonly boolean[]): readonly (readonly SlotRange[])[] {
   const takers = [...present.keys()].filter((at) => present[at] === true || !present.includes(true))
@@ -120,7 +121,7 @@ export function assignSlots(present: readonly boolean[]): readonly (readonly Slo
   return assignments
 }
 
-/** Returns so many even parts of a run. */
+/** Splits a range into `count` ranges of nearly equal size. */
 const split = ({ first, last }: SlotRange, count: number): SlotRange[] =>
   Array.from({ length: count }, (_, at) => ({
     first: first + Math.floor(((last - first + 1) * at) / count),

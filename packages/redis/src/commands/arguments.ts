@@ -1,10 +1,10 @@
-// Reads arguments as Redis does, and refuses them in its words.
+// Parses command arguments as Redis does, with the same error messages.
 import { ErrorReply, UnsupportedReply } from '../protocol/reply.ts'
 import { parseInteger } from '../keyspace/values.ts'
 
-/** Ends a command before anything was done. */
+/** Thrown to abort a command before it has had any effect. */
 export class CommandError extends Error {
-  /** The answer to the client. */
+  /** The error reply to send to the client. */
   readonly failure: ErrorReply
 
   constructor(reason: string | ErrorReply) {
@@ -22,12 +22,12 @@ export const syntaxError = (): never => {
   throw new CommandError('ERR syntax error')
 }
 
-/** Refuses a command, a part of one, or a script that Redis would carry out and this server cannot. */
+/** Rejects a command, subcommand or script that Redis supports but this server does not. */
 export const unsupported = (reason: string): never => {
   throw new CommandError(new UnsupportedReply(reason))
 }
 
-/** Returns the name of an option, or of a part of a command, in capitals: clients write both in any case. */
+/** Upper-cases an option or subcommand name, since these are case-insensitive. */
 export const keywordOf = (given: Buffer | undefined): string => (given ?? '').toString('latin1').toUpperCase()
 
 export const integerOf = (text: Buffer | undefined): number =>
@@ -41,7 +41,7 @@ export function parseDatabase(given: Buffer | undefined): number {
   return database
 }
 
-/** Options have names in any case, and some take the argument behind them. */
+/** Parses case-insensitive options. An option of kind `value` consumes the next argument. */
 export function parseOptions(
   args: readonly Buffer[],
   known: Readonly<Record<string, 'flag' | 'value'>>,
@@ -52,7 +52,7 @@ export function parseOptions(
     const name = keywordOf(args[at])
     const kind = Object.hasOwn(known, name) ? known[name] : undefined
     if (kind === undefined) return refuse((args[at] ?? '').toString())
-    // Redis takes a flag as often as it comes.
+    // Like Redis, allow flags to be repeated.
     if (kind === 'value' && options.has(name)) return syntaxError()
     if (kind === 'value') at += 1
     options.set(name, kind === 'flag' ? true : (args[at] ?? syntaxError()))
@@ -60,7 +60,7 @@ export function parseOptions(
   return options
 }
 
-/** Refuses options that contradict each other. Returns the one that was given. */
+/** Returns which of the mutually exclusive options `names` was given, or null. Throws a syntax error if there are several. */
 export function oneOf(options: ReadonlyMap<string, unknown>, ...names: readonly string[]): string | null {
   const given = names.filter((name) => options.has(name))
   return given.length > 1 ? syntaxError() : (given[0] ?? null)

@@ -1,4 +1,4 @@
-// Commands that count, find and combine the bits of whole texts.
+// BITCOUNT, BITPOS and BITOP, which count, find and combine the bits of strings.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { checkSlots } from '../cluster/slots.ts'
@@ -8,12 +8,12 @@ import { bitAt } from './bits.ts'
 import { integerOf, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** 256 MiB for the sources of one BITOP, which may name one key many times. */
+/** 256 MiB: the limit on the total size of a BITOP's sources, which may list the same key many times. */
 const SOURCE_BYTES_MAX = 268_435_456
-/** How many bits of each byte are 1. */
+/** The number of set bits in each byte value. */
 const POPCOUNT = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
 
-/** Bits in a row, both ends included; the last one is in front of the first if there are none. */
+/** An inclusive range of bit offsets. It is empty if `last` is less than `first`. */
 interface BitRange {
   readonly first: number
   readonly last: number
@@ -24,7 +24,7 @@ async function getString(context: Context, name: Buffer): Promise<Buffer | null>
   return value === undefined ? null : toRedisString(value)
 }
 
-/** Reads a first and a last place, which count from the end if they are negative, and whether they are bytes or bits. */
+/** Parses `start end [BYTE | BIT]`. Negative indexes are relative to the end of the string. */
 function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): BitRange {
   const [first, last] = [start, end].map((given) => (given === undefined ? null : integerOf(given)))
   const word = unit === undefined ? 'BYTE' : keywordOf(unit)
@@ -50,7 +50,7 @@ function countOf(text: Buffer, { first, last }: BitRange): number {
   return count
 }
 
-/** Returns the place of the first such bit; -1 if there is none. */
+/** Returns the offset of the first bit in the range that equals `wanted`, or -1 if there is none. */
 function findBit(text: Buffer, wanted: number, { first, last }: BitRange): number {
   const other = wanted === 1 ? 0 : 0xff
   for (let at = first; at <= last;) {
@@ -66,7 +66,7 @@ async function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], conte
   if (text === null) return 0
   if (range.length === 1) return syntaxError()
   const bits = parseBitRange(text, range)
-  // Redis finds nothing between two places that are counted from the end in the wrong order, also if both are in front of the text.
+  // Redis returns 0 if both indexes are negative and start > end, even if both would be clamped to the start of the string.
   const [start = 0, end = 0] = range.slice(0, 2).map(integerOf)
   return start < 0 && end < 0 && start > end ? 0 : countOf(text, bits)
 }
@@ -78,7 +78,7 @@ async function bitpos(
   const wanted = integerOf(bit)
   if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
   const text = await getString(context, key)
-  // A missing key is zeros without an end, and so is what follows a text.
+  // Strings are treated as padded with infinite zeros, so a missing key is all zeros.
   if (text === null) return wanted === 0 ? 0 : -1
   const bits = parseBitRange(text, range)
   const found = findBit(text, wanted, bits)
@@ -126,7 +126,10 @@ async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Bu
   return strings
 }
 
-/** Shorter texts end with zeros. Each text costs only its own length, so that many short ones beside a long one are quick. */
+/**
+ * Combines the strings as if shorter strings were zero-padded. Each string costs only its own length, so many short strings stay cheap next
+ * to a long string.
+ */
 async function combined(
   { client }: Context,
   strings: readonly Buffer[],

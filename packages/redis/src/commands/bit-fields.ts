@@ -1,4 +1,4 @@
-// BITFIELD: numbers of some bits each, packed into one text.
+// BITFIELD, which operates on integers of arbitrary width packed into a string.
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import type { Commands, Context } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
@@ -7,13 +7,13 @@ import { BITS_MAX } from './bits.ts'
 import { notInteger, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** The node does nothing else during one command, and the widest field takes some microseconds. */
+/** Limits how long one BITFIELD can block the event loop. An operation on the widest field takes a few microseconds. */
 const OPERATIONS_MAX = 50_000
 
 interface Field {
   readonly isSigned: boolean
   readonly bits: number
-  /** Place of its first bit. */
+  /** The offset of the field's first bit. */
   readonly at: number
 }
 
@@ -66,14 +66,14 @@ function parseOperations(args: readonly Buffer[]): Operation[] {
   return operations
 }
 
-/** Numbers of 64 bits are longer than those that the cluster counts with. */
+/** Parses into a bigint, because 64-bit fields exceed the safe integers that the cluster's counters use. */
 function parseInt64(given: Buffer | undefined): bigint {
   const text = (given ?? '').toString('latin1')
   const isInt64 = /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
   return isInt64 ? BigInt(text) : notInteger()
 }
 
-/** Returns the whole bytes that hold a field as one number, and how many bits of them follow the field. */
+/** Returns the bytes that contain the field as one bigint, and the number of trailing bits after the field. */
 function bytesAround(text: Buffer, { bits, at }: Field): { readonly bytes: bigint; readonly after: bigint } {
   const end = (at + bits + 7) >> 3
   let bytes = 0n
@@ -98,7 +98,7 @@ function write(text: Buffer, field: Field, value: bigint): void {
   }
 }
 
-/** Returns the value as its field can hold it; null if it does not fit and is to fail then. */
+/** Wraps or saturates the value to fit the field. Returns null if it does not fit and the mode is FAIL. */
 function applyOverflow(value: bigint, { isSigned, bits }: Field, overflow: Overflow): bigint | null {
   const width = BigInt(bits)
   const [min, max] = isSigned ? [-(1n << (width - 1n)), (1n << (width - 1n)) - 1n] : [0n, (1n << width) - 1n]
@@ -108,11 +108,11 @@ function applyOverflow(value: bigint, { isSigned, bits }: Field, overflow: Overf
   return isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value)
 }
 
-/** Changes the text. Returns the answer of one operation. */
+/** Applies one operation to `text` in place, and returns its reply. */
 function applyOperation(text: Buffer, { name, field, by, overflow }: Operation): bigint | null {
   const before = read(text, field)
   if (name === 'GET') return before
-  // Redis takes a negative number for a large one where the field has no sign.
+  // When setting an unsigned field, Redis reinterprets a negative value as an unsigned 64-bit integer.
   const wanted = name === 'INCRBY' ? before + by : field.isSigned ? by : BigInt.asUintN(64, by)
   const next = applyOverflow(wanted, field, overflow)
   if (next === null) return null

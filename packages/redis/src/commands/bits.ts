@@ -1,4 +1,4 @@
-// Commands about the bits of a text. Bit 0 is the highest of the first byte.
+// GETBIT and SETBIT. Bit 0 is the most significant bit of the first byte.
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type Commands, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
@@ -6,14 +6,14 @@ import { parseInteger, toRedisString } from '../keyspace/values.ts'
 import { CommandError } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** Bits of the longest value here, and of the longest one in Redis. */
+/** The maximum length of a value in bits, in Quorate and in Redis respectively. */
 export const BITS_MAX: number = 8 * 1_048_576
 const REDIS_BITS_MAX = 2 ** 32
 
-/** Returns 0 behind the end of the text. */
+/** Returns 0 for offsets past the end of the string. */
 export const bitAt = (text: Buffer, at: number): number => ((text[at >>> 3] ?? 0) >> (7 - (at & 7))) & 1
 
-/** Changes one bit. The text has to be long enough. */
+/** Sets or clears one bit. The buffer must already be long enough. */
 function writeBit(text: Buffer, at: number, isSet: boolean): void {
   const mask = 0x80 >> (at & 7)
   const { [at >>> 3]: byte = 0 } = text

@@ -1,4 +1,4 @@
-// Tells clients in cluster mode which node to ask for which slots.
+// The CLUSTER command, which reports to cluster-mode clients which node serves which slots.
 import { limits, slotOf } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { type Topology, slotsIn } from '../cluster/topology.ts'
@@ -12,7 +12,7 @@ const slots = ({ endpoints }: Topology): Reply =>
     )
     .toSorted(([one], [other]) => one - other)
 
-/** One shard for each node: clients see no others. */
+/** Reports one shard per node. Redis clients never see Quorate's real shards. */
 const shards = ({ endpoints }: Topology): Reply =>
   endpoints.map(({ id, host, port, isAway, ranges }) => {
     const node: readonly (readonly [Reply, Reply])[] = [
@@ -54,8 +54,8 @@ const info = ({ endpoints }: Topology): string => {
 }
 
 /**
- * StackExchange.Redis asks every server, and takes any answer for a cluster, in which it refuses databases and MGET. It names itself in the
- * name of its library; older versions do so in the name of the client.
+ * StackExchange.Redis sends CLUSTER to every server. On any successful reply it switches to cluster mode, where it refuses databases and
+ * MGET. It identifies itself in the library name, or in the client name in older versions.
  */
 const STACKEXCHANGE_REDIS = /\bSE\.Redis/i
 
@@ -89,7 +89,7 @@ function cluster(
 
 export const clusterCommands: Commands = {
   cluster: { arguments: [1, Infinity], run: cluster },
-  // Reads are linearizable wherever they are asked for.
+  // READONLY and READWRITE are no-ops, because reads are linearizable on every node.
   readonly: { arguments: [0, 0], run: () => OK },
   readwrite: { arguments: [0, 0], run: () => OK },
 }

@@ -1,4 +1,4 @@
-// CONFIG. Clients can read and change one setting, `notify-keyspace-events`; all others are flags of the node.
+// CONFIG. Clients can read and change only `notify-keyspace-events`. All other settings are startup flags of the node.
 import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'

@@ -1,4 +1,4 @@
-// Commands about the connection and the server. Clients send some of them before anything else, and some only look whether they fail.
+// Connection and server commands. Client libraries send some of them when they connect, often just to see whether they succeed.
 import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
 import type { ListedClient } from '../server/server-info.ts'
@@ -13,7 +13,7 @@ import {
   keywordOf,
 } from './arguments.ts'
 
-/** Other programs read names in lists, where they end with a space. */
+/** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
 function parseClientName(given: Buffer | undefined): string {
   const name = (given ?? syntaxError()).toString()
   if (/[^!-~\u0080-\uFFFF]/.test(name))
@@ -27,7 +27,7 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
     if (wanted !== '2' && wanted !== '3') throw new CommandError('NOPROTO unsupported protocol version')
     for (let at = 0; at < rest.length; at += 1) {
       const option = keywordOf(rest[at])
-      // The door has read the token in front of this.
+      // Skip the credentials, because the dispatcher has already handled them.
       if (option === 'AUTH' && at + 2 < rest.length) at += 2
       else if (option === 'SETNAME' && at + 1 < rest.length) client.name = parseClientName(rest[(at += 1)])
       else syntaxError()
@@ -45,7 +45,7 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
   ])
 }
 
-/** Libraries want every field. Those that mean nothing here are 0. */
+/** Client libraries expect every CLIENT LIST field, so the fields that do not apply to Quorate get fixed values, mostly 0. */
 const CONSTANT_CLIENT_FIELDS =
   'multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client user=default redir=-1'
 
@@ -61,7 +61,9 @@ function lineOf(client: ListedClient, now: number): string {
   return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${CONSTANT_CLIENT_FIELDS} resp=${version} lib-name=${library}\n`
 }
 
-/** The old form names an address and ends any client; the new one has conditions, and spares the client that asks. */
+/**
+ * CLIENT KILL. The old form takes an address and can close any client. The new form takes filters, and skips the calling client by default.
+ */
 function kill(args: readonly Buffer[], { client, server }: Context): Reply {
   const [address] = args
   if (address !== undefined && args.length === 1) {
@@ -88,7 +90,7 @@ function kill(args: readonly Buffer[], { client, server }: Context): Reply {
 function reply(given: Buffer | undefined, client: Context['client']): Reply {
   const wanted = keywordOf(given).toLowerCase()
   if (wanted !== 'on' && wanted !== 'off' && wanted !== 'skip') return syntaxError()
-  // A client that has turned answers off gets none to a SKIP either, and none after it.
+  // SKIP is ignored while replies are off, so that they stay off afterwards.
   if (wanted !== 'skip' || client.replies === 'on') client.replies = wanted
   return OK
 }
@@ -141,7 +143,7 @@ export const connectionCommands: Commands = {
   },
   echo: { arguments: [1, 1], run: ([text = null]) => text },
   hello: { arguments: [0, Infinity], run: hello },
-  // The door has changed the token; a wrong one ends here.
+  // The dispatcher has already verified the token and switched to it. A wrong token never reaches this handler.
   auth: { arguments: [1, 2], run: () => OK },
   select: {
     arguments: [1, 1],

@@ -1,4 +1,4 @@
-// Commands that count. What Quorate keeps as a number is counted in one step.
+// Counter commands. A value that is stored as an integer is incremented in a single operation.
 import { QuorateError } from '@quorate/client'
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
@@ -19,7 +19,7 @@ async function add(context: Context, name: Buffer, by: number): Promise<Reply> {
     if (error.code === 'OVERFLOW') throw new CommandError(overflow)
     if (error.code !== 'NOT_A_NUMBER') throw error
   }
-  // A client of Quorate may have written the digits as a string.
+  // The value may still be a string of digits that a native Quorate client wrote.
   return readModifyWrite<Reply>(context, name, (current) => {
     const sum = (current === null ? 0 : (parseInteger(current.text) ?? notInteger())) + by
     if (!Number.isSafeInteger(sum)) throw new CommandError(overflow)

@@ -1,8 +1,8 @@
-// Numbers with a point, added as people write them: 0.1 and 0.2 are 0.3. Redis keeps 17 digits behind the point, too.
+// Exact decimal arithmetic, so that 0.1 + 0.2 is 0.3. Like Redis, it keeps 17 decimal places.
 import { CommandError } from './arguments.ts'
 
 const PLACES = 17
-/** Digits in front of the point that Redis's largest number has not. */
+/** The maximum number of digits before the decimal point, based on the largest number that Redis supports. */
 const DIGITS_MAX = 4_932
 const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,5}))?$/i
 const INFINITE = /^[+-]?inf(?:inity)?$/i
@@ -11,7 +11,10 @@ const tooLarge = (): never => {
   throw new CommandError('ERR increment would produce NaN or Infinity')
 }
 
-/** Returns the number in units of its last place. @throws Refused */
+/**
+ * Returns the number as a fixed-point integer, scaled by 10^PLACES.
+ * @throws CommandError
+ */
 export function parseDecimal(text: Buffer): bigint {
   const digits = text.toString('latin1')
   const [, sign, whole = '', part = '', exponent = '0'] = NUMBER.exec(digits) ?? []
@@ -24,13 +27,13 @@ export function parseDecimal(text: Buffer): bigint {
   return sign === '-' ? -units : units
 }
 
-/** Returns the number in the first `count` digits. Only the next digit decides the rounding, so a million more cost nothing. */
+/** Returns the first `count` digits as a rounded integer. Rounding inspects only the next digit, so very long inputs cost nothing extra. */
 function rounded(digits: string, count: number): bigint {
   if (count < 0) return 0n
   return BigInt(digits.slice(0, count).padEnd(count, '0')) + (digits.charAt(count) >= '5' ? 1n : 0n)
 }
 
-/** Writes all digits, without zeros at the end. */
+/** Formats a fixed-point number in plain notation, without trailing zeros. */
 export function formatDecimal(units: bigint): string {
   const digits = String(units < 0n ? -units : units).padStart(PLACES + 1, '0')
   const part = digits.slice(-PLACES).replace(/0+$/, '')

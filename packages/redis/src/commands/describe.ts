@@ -1,19 +1,19 @@
-// COMMAND: libraries in cluster mode ask for it to find the keys of a command, and so the node for it.
+// COMMAND. Cluster-mode libraries use it to find the keys of a command, so that they can route it to the right node.
 import type { Command, Commands } from '../context.ts'
 import { MapReply, type Reply, StatusReply } from '../protocol/reply.ts'
 import { unsupported, CommandError } from './arguments.ts'
 
-/** A description has a dozen values, and a name may be repeated. */
+/** Limits the reply size of COMMAND INFO: each description has about a dozen values, and names may be repeated. */
 const NAMES_MAX = 1_000
 
-/** All others may write, and go to the node that leads. */
+/** The read-only commands. Other commands may write, so libraries route them to the primary. */
 const reads = new Set(
   'get mget strlen getrange substr getbit bitcount bitpos exists type ttl pttl expiretime pexpiretime keys scan dbsize randomkey'.split(
     ' ',
   ),
 )
 
-/** First, last and step of the keys, as Redis counts them: the name is 0, and -1 the last argument. */
+/** Returns the first key position, last key position and step, in Redis's convention: 0 is the command name and -1 is the last argument. */
 function keyPositionsOf({ keyAt, keys }: Command): readonly [first: number, last: number, step: number] {
   if (keys === 'all') return [1, -1, 1]
   if (keys === 'all but the first') return [2, -1, 1]
@@ -25,7 +25,7 @@ function keyPositionsOf({ keyAt, keys }: Command): readonly [first: number, last
 function describeCommand(name: string, command: Command): Reply {
   const [min, max] = command.arguments
   const keyPositions = keyPositionsOf(command)
-  // The keys of scripts stand behind their number.
+  // Scripts get `movablekeys` because their key positions depend on the numkeys argument.
   const flags = [
     command.pubsub === undefined ? (reads.has(name) ? 'readonly' : 'write') : 'pubsub',
     ...(/^(?:eval|fcall)/.test(name) ? ['movablekeys'] : []),

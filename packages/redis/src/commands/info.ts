@@ -1,19 +1,19 @@
-// The text of INFO, in which tools and libraries look for single lines. Lines without a meaning here are left out, or 0 if tools need a
-// number.
+// Builds the INFO reply, which tools and libraries search for specific fields. Fields that do not apply to Quorate are omitted, or set to 0
+// if tools need a number.
 import process from 'node:process'
 import type { Context } from '../context.ts'
 import type { ServerInfo } from '../server/server-info.ts'
 import { ownSlotFraction } from '../cluster/own-slots.ts'
 import { CommandError } from './arguments.ts'
 
-/** The version of Redis whose commands these are: clients look at it to know what they may ask for. */
+/** The Redis version that this server reports. Clients use it to decide which commands are available. */
 export const REDIS_VERSION = '7.0.15'
 
 type Lines = Readonly<Record<string, string | number>>
 
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
-/** Sections as Redis has them, in its order. */
+/** The INFO sections, with the same names and order as in Redis. */
 const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   Server: ({ server }) => ({
     redis_version: REDIS_VERSION,
@@ -38,7 +38,7 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     return { expired_keys: expiries, evicted_keys: evictions, keyspace_hits: hits, keyspace_misses: misses }
   },
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
-  // Any port tells clients of the slots.
+  // Always 1, because every port reports the slot map through CLUSTER.
   Cluster: () => ({ cluster_enabled: 1 }),
   Keyspace: (context) => {
     const keys = Math.round(context.server.numbers().keys * ownSlotFraction(context))
@@ -46,12 +46,12 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   },
 }
 
-/** A million names would block the node for over a second. */
+/** The maximum number of section names in one INFO. A million names would block the node for over a second. */
 const NAMES_MAX = 1_000
 
 const ALL = new Set(['all', 'default', 'everything'])
 
-/** Returns the sections with these names, in any letter case; all of them without a name. */
+/** Returns the named sections (case-insensitive), or all sections if no name is given. */
 export function info(args: readonly Buffer[], context: Context): string {
   if (args.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
   const wanted = new Set(args.map((name) => name.toString('latin1').toLowerCase()))

@@ -1,16 +1,16 @@
-// Commands that tell how a key is kept, and how well. Tools and libraries ask, and mostly only look whether there is an answer.
+// OBJECT, MEMORY and WAIT, which report how data is stored and replicated. Most tools and libraries only check that these commands succeed.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { parseInteger, toRedisString } from '../keyspace/values.ts'
 import { integerOf, unsupported, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** Bytes that an entry takes in a node besides its key and its value. */
+/** The memory overhead of an entry, excluding its key and value. */
 const ENTRY_BYTES = 100
-/** Longer texts are kept apart from their object in Redis. */
+/** Redis uses the `embstr` encoding for strings up to this length, and `raw` for longer strings. */
 const EMBEDDED_BYTES_MAX = 44
 
-/** Returns a command that has parts, each about one key: the first argument behind the name. */
+/** Builds the handler for a command whose subcommands each take a key as their first argument. */
 const keySubcommands =
   (
     command: string,
@@ -28,7 +28,7 @@ const keySubcommands =
     return value === undefined ? null : handler(toRedisString(value), key)
   }
 
-/** Returns how many other nodes have each write on disk when it is answered: every write waits for a majority. */
+/** Returns how many followers have a write on disk when it is acknowledged. This is constant, because every write waits for a majority. */
 function copiesOf({ cache }: Context): number {
   const copies = (cache.shardMap?.().groups ?? []).map(({ replicas }) => replicas.length)
   return Math.floor(Math.min(...copies) / 2)
@@ -42,7 +42,7 @@ export const inspectingCommands: Commands = {
       ENCODING: (text) =>
         parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int',
       REFCOUNT: () => 1,
-      // Nobody notes when a key was read: it counts as just used, so that no tool deletes it for that.
+      // Access times are not recorded. Report every key as just used, so that no tool deletes it for being idle.
       IDLETIME: () => 0,
     }),
   },

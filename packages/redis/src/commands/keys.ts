@@ -1,4 +1,4 @@
-// Commands about keys and their times to live.
+// Generic key commands, including expiry.
 import { QuorateError } from '@quorate/client'
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { ALWAYS, type Command, type Commands, type Context, keyOf } from '../context.ts'
@@ -10,7 +10,7 @@ import { parseOptions, CommandError } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
 
-/** A key that is named twice counts twice. */
+/** Returns how many of the keys exist. A key that is listed twice is counted twice. */
 async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
   let count = 0
   await readMany(
@@ -88,7 +88,7 @@ const expireCommand = (unit: Unit, command: string): Command => ({
   run: expire(unit, command),
 })
 
-/** Returns a command that tells when a key expires: -2 without a key, -1 for never. */
+/** Builds a handler that reports when a key expires. It replies -2 if the key is missing, and -1 if it never expires. */
 const ttlCommand =
   (convert: (ttl: number, now: number) => number) =>
   async ([key = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> => {

@@ -17,7 +17,7 @@ interface Pair {
   readonly text: Buffer
 }
 
-/** The newest one of a key that comes twice. */
+/** Parses the key-value pairs. If a key is repeated, its last value wins. */
 function pairsOf(args: readonly Buffer[], context: Context, command: string): Pair[] {
   if (args.length % 2 !== 0) throw new CommandError(`ERR wrong number of arguments for '${command}' command`)
   const pairs = new Map<string, Pair>()
@@ -28,7 +28,7 @@ function pairsOf(args: readonly Buffer[], context: Context, command: string): Pa
   return [...pairs.values()]
 }
 
-/** Keys of one slot change at one moment. Those of others follow at another one. */
+/** MSET is atomic within each slot, but not across slots. */
 async function mset(args: readonly Buffer[], context: Context): Promise<Reply> {
   const pairs = pairsOf(args, context, 'mset')
   const write = (some: readonly Pair[]): Promise<Reply> =>
@@ -62,7 +62,7 @@ const msetnx = (args: readonly Buffer[], context: Context): Promise<Reply> => {
   })
 }
 
-/** Returns a command that writes what one key has under another one, with its time to live. */
+/** Builds a handler that copies a key's value and ttl to another key. */
 const copyCommand =
   (specOf: (rest: readonly Buffer[]) => CopySpec) =>
   (
@@ -96,7 +96,7 @@ interface CopySpec {
   readonly keepsTarget: boolean
   readonly requiresSource: boolean
   readonly refusesSame: boolean
-  /** The prefix of keys in the database of the copy, if that is another one. */
+  /** The key prefix of the destination database, if the command specifies a database. */
   readonly database?: Buffer
 }
 

@@ -16,19 +16,25 @@ import { unsupported, CommandError, keywordOf } from './arguments.ts'
 const EMPTY_BUFFER = Buffer.alloc(0)
 const NAMES_PER_STEP = 500
 
-/** Returns true if a command of pub/sub may take several steps. The commands after it have to wait, or its counts would be off. */
+/**
+ * Returns true if a pub/sub command may be split into several steps. Later commands must wait for it, or the subscription counts in its
+ * replies would be wrong.
+ */
 export const mayTakeSteps = (command: readonly Buffer[]): boolean =>
   command.length === 1 || command.length > NAMES_PER_STEP
 
-/** Redis counts channels and patterns together, and sharded channels apart. */
+/**
+ * Returns the number of subscriptions of other kinds to include in a confirmation. Redis reports channels and patterns as one total, and
+ * sharded channels separately.
+ */
 function othersOf(kind: TopicKind, { subscriber }: Context): number {
   if (kind === 'sharded') return 0
   return subscriber.count(kind === 'channel' ? 'pattern' : 'channel')
 }
 
 /**
- * Changes subscriptions, and returns the confirmations. A library that reconnects names all its channels in one command, and heartbeats
- * must not wait for that: the names are taken in steps, with a turn of the node in between.
+ * Changes subscriptions and returns the confirmations. A reconnecting library resubscribes to all its channels in one command, which must
+ * not delay heartbeats, so the names are processed in batches that yield to the event loop.
  */
 async function changeSubscriptions(
   word: string,
@@ -48,7 +54,7 @@ async function changeSubscriptions(
       await subscriber.client.settled()
     } catch (error) {
       if (parts.length === 0 || !(error instanceof QuorateError)) throw error
-      // The client has to hear of the subscriptions that it has got.
+      // Append the error instead of throwing it, because the client must still get the confirmations of the earlier batches.
       parts.push(encodeReply(failureOf(error), client.version))
       break
     }
@@ -90,8 +96,8 @@ const publish = (kind: ChannelMessage['kind']): Command => ({
 })
 
 /**
- * Clients in cluster mode add up the answers of all nodes. On their port a node therefore counts only its own subscribers, and for sharded
- * channels all subscribers of the channels in its slots.
+ * Cluster-mode clients add up the replies of all nodes. On the cluster port, a node therefore reports only its own subscribers. For sharded
+ * channels it reports subscribers cluster-wide, but only for the channels in its slots.
  */
 const scopeOf = (kind: TopicKind, { server }: Context): TopicScope =>
   server.isCluster && kind !== 'sharded' ? 'node' : 'cluster'

@@ -1,4 +1,4 @@
-// Commands about all keys of a database.
+// Commands that operate on all keys of a database.
 import { type OperationEvent, QuorateError } from '@quorate/client'
 import { isPlaceholder, limits, slotOf, startsWith } from '@quorate/protocol'
 import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
@@ -11,19 +11,22 @@ import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
 import { integerOf, parseOptions, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** Keys that are deleted together where everything goes. */
+/** The number of keys that FLUSHDB and FLUSHALL delete per batch. */
 const BATCH = 1_000
 const COUNT = 10
-/** Names beyond what a client wants that are sent all the same, as they are in the same slots. */
+/** A SCAN page may exceed COUNT by this many keys, so that it can end at a slot boundary. */
 const PAGE_MAX = 10_000
-/** RANDOMKEY draws one of so many, from a random slot on: nobody knows how many there are. */
+/** The total number of keys is unknown, so RANDOMKEY picks from a sample of this many keys, starting at a random slot. */
 const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
 
-/** A longer beginning would be no key, in front of which a database may stand. */
+/** Reserves space for the database prefix within the maximum key length. */
 const PREFIX_BYTES_MAX = limits.keyBytes - 8
 
-/** Returns what every name that matches begins with: a token may give rights to no other keys. */
+/**
+ * Returns the pattern's prefix before its first wildcard. Scans are restricted to this prefix, because the token may have no access to
+ * other keys.
+ */
 const literalPrefixOf = (pattern: Buffer): Buffer => {
   const end = pattern.findIndex((byte) => '*?[\\'.includes(String.fromCodePoint(byte)))
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
@@ -33,7 +36,7 @@ const literalPrefixOf = (pattern: Buffer): Buffer => {
 const isInDatabase = ({ client: { prefix } }: Context, key: Buffer): boolean =>
   prefix.length === 0 ? !hasPrefix(key) : startsWith(key, prefix)
 
-/** Goes through the keys of the client's database, as the client knows them. */
+/** Iterates over the keys of the client's database, without the database prefix. */
 async function* namesOf(
   context: Context,
   literalPrefix: Buffer = EMPTY_BUFFER,
@@ -54,7 +57,7 @@ async function* namesOf(
       yield key.subarray(prefix.length)
 }
 
-/** Resolves with those of the stored keys that a command about all keys would list. */
+/** Resolves with the subset of `keys` that KEYS or SCAN would list. */
 async function listedAmong(keys: readonly Buffer[], _: unknown, { cache }: Context): Promise<Buffer[]> {
   const found = [...(await cache.getMany(keys))]
   return found.filter(([key, value]) => !belongsToNativeLock({ key, value })).map(([key]) => key)
@@ -72,7 +75,7 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
   return [page.cursor, isText ? await matching(context, page.names, matches) : []]
 }
 
-/** A long pattern may take a millisecond for each long key. */
+/** Filters the keys, yielding to the event loop regularly, because a long pattern can take a millisecond per long key. */
 async function matching(
   { client }: Context,
   names: AsyncIterable<Buffer> | Iterable<Buffer>,
@@ -94,8 +97,8 @@ interface NamePage {
 }
 
 /**
- * Reads one page. A cursor is the slot at which the next page begins, so any node can go on from there at any time. Only within a slot of
- * very many keys the cursor is the number of a scan that this node keeps.
+ * Reads one page. A cursor is normally the slot at which the next page starts, so any node can resume the scan at any time. Only when a
+ * page ends inside a very large slot does the cursor identify an open scan that this node keeps in memory.
  */
 async function pageFrom(
   context: Context,
@@ -153,8 +156,8 @@ async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: numb
 const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))
 
 /**
- * Deletes the keys of all slots, also on the port for cluster clients. A client may know too few nodes after one of them has restarted, and
- * must not hear OK while keys stay.
+ * Deletes the keys of all slots, even on the cluster port. A client may not know every node after a restart, and must not get OK while keys
+ * remain.
  */
 async function flush(args: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
   if (!args.every(isFlushMode)) return syntaxError()
@@ -190,8 +193,8 @@ const flushCommand = (isAll: boolean): Command => ({
 })
 
 /**
- * Goes through the keys of one database, or of all, as the cluster has them. Keys that somebody is loading belong to them, though scans
- * leave those out: otherwise a value loaded before the command would come back.
+ * Iterates over the stored keys (with their database prefix) of one or all databases. Unlike a normal scan, it includes keys that
+ * `getOrSet` is loading. Otherwise a value loaded before the flush could be stored after it.
  */
 async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): AsyncGenerator<Buffer> {
   const found: Buffer[] = []

@@ -1,5 +1,6 @@
-// EVAL, SCRIPT and FUNCTION. Short scripts about keys are carried out as one transaction. The rest of Lua is missing. Some packages send
-// scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
+// EVAL, SCRIPT and FUNCTION. Only a subset of Lua is supported: short scripts that operate on keys, each run as one transaction. Some
+// libraries send scripts that need more, so the server recognizes those scripts by their SHA1 and implements each natively as one update of
+// one key.
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { AllowanceExceeded, fail } from '../lua/budget.ts'
@@ -20,7 +21,10 @@ const EMPTY_BUFFER = Buffer.alloc(0)
 
 const countIn = (text: Buffer): number => parseInteger(text) ?? notInteger()
 
-/** Counts in a window that the first one begins. Answers with the sum, and the ms until the window ends. */
+/**
+ * Increments a fixed-window counter, whose window starts with the first increment. Replies with the total and the time left in the window,
+ * in ms.
+ */
 const countInWindow = (
   context: Context,
   key: Buffer,
@@ -29,7 +33,7 @@ const countInWindow = (
   readModifyWrite<Reply>(context, key, (current) => {
     const sum = (current === null ? 0 : countIn(current.text)) + by
     const text = Buffer.from(String(sum))
-    // The window goes on by the clock of the cluster.
+    // An existing window keeps its original deadline on the cluster's clock.
     return current?.ttl === undefined
       ? { next: { text, ttl: windowMs }, result: [sum, windowMs] }
       : { next: { text }, result: [sum, current.ttl] }
@@ -65,7 +69,7 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
   // rate-limit-redis 6: increment, get.
   '895b92e1712734e1b464999be23953485475357b': (key, [window], context) =>
     readModifyWrite<Reply>(context, key, (current) => {
-      // A count that never ends begins anew.
+      // Start a new window if the counter is missing or has no ttl.
       if (current?.ttl === undefined) {
         const ttl = futureTtlOf('PX', window, context.now(), 'set')
         return { next: { text: Buffer.from('1'), ttl }, result: [1, ttl] }
@@ -79,10 +83,16 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
     })),
 }
 
-/** 1 MiB for a script beside the others of its pipeline, which may be 256. A script that needs more begins again after the earlier ones. */
+/**
+ * 1 MiB: the memory allowance for a pipelined script, since up to 256 may run concurrently. A script that needs more is restarted once the
+ * earlier commands have finished.
+ */
 const PIPELINED_BYTES = 1_048_576
 
-/** 1 GiB of values for the commands of one run, which takes some seconds. SETBIT is short, but copies its whole value. */
+/**
+ * 1 GiB: the limit on the value bytes that one script run may read and write, which takes a few seconds. Even a short command like SETBIT
+ * copies its whole value.
+ */
 const HANDLED_BYTES_MAX = 1_073_741_824
 
 const handledBytesOf = ({ cache }: Context): number =>
@@ -116,7 +126,7 @@ class Scripts {
     if (script === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
     const run = (allowanceBytes?: number): Promise<Reply> =>
       atomically<Reply>(context, (own) => {
-        // A SELECT in a script is about that run alone.
+        // Copy the client state, so that a SELECT in the script affects only this run.
         const inside = { ...own, client: { ...own.client }, isInScript: true } as const
         const before = handledBytesOf(own)
         const call = (command: readonly Buffer[]): Promise<Reply> =>
@@ -132,7 +142,7 @@ class Scripts {
     if (earlierAnswered === undefined) return runLocked()
     return runLocked(PIPELINED_BYTES).catch(async (error: unknown) => {
       if (!(error instanceof AllowanceExceeded)) throw error
-      // The script has given up the turn of its key, for which an earlier command may be waiting.
+      // The key's mutex has been released by now, so this wait cannot block an earlier command that needs it.
       await earlierAnswered()
       return runLocked()
     })
@@ -144,7 +154,7 @@ class Scripts {
     if (!hasKeys && !keyless.has(name))
       throw new CommandError('ERR scripts on this server can only call commands that take keys')
     const reply = await this.#executor.run(command, context)
-    // Libraries recognise this error by its code, which the error of a script would hide.
+    // Rethrow CROSSSLOT unchanged. Libraries recognise it by its code, which wrapping it in a script error would hide.
     if (reply === crossSlot) throw new CommandError(crossSlot)
     return reply
   }
@@ -152,7 +162,10 @@ class Scripts {
 
 export const scriptCommands = (executor: CommandExecutor): Commands => {
   const scripts = new Scripts(executor)
-  /** Makes a script known to an EVALSHA later in the same MULTI. The command that brings the script reports its errors. */
+  /**
+   * Caches the script, so that a later EVALSHA in the same MULTI finds it. Errors are ignored because the EVAL or SCRIPT LOAD reports them
+   * when it runs.
+   */
   const prepare = (text: Buffer): void => {
     try {
       scripts.cache.add(text)
@@ -177,7 +190,7 @@ export const scriptCommands = (executor: CommandExecutor): Commands => {
       arguments: [1, Infinity],
       run: ([subcommand = EMPTY_BUFFER]) => {
         const wanted = keywordOf(subcommand)
-        // There never are any.
+        // Functions cannot be loaded, so there is never anything to flush or list.
         if (wanted === 'FLUSH') return OK
         if (wanted === 'LIST') return []
         return unsupported('ERR this server does not support functions')

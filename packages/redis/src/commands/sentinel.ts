@@ -1,11 +1,12 @@
-// Answers clients that ask Redis Sentinel where the server is. Each node names itself, as it answers for all keys; a client that has lost
-// its node asks the next one. Only names that the operator gave are known, as some libraries take any answer for a sentinel.
+// Emulates Redis Sentinel for clients that use it for discovery. Each node reports itself as the master, since it can serve every key, and
+// a client that loses its node queries the next. Only master names that the operator configured are recognized, because some libraries
+// treat any server that responds as a sentinel.
 import type { Commands, Context } from '../context.ts'
 import type { NodeEndpoint } from '../cluster/topology.ts'
 import { MapReply, type Reply } from '../protocol/reply.ts'
 import { unsupported, CommandError } from './arguments.ts'
 
-/** `others` counts the nodes that are away too, as Sentinel counts all sentinels that it knows. */
+/** `others` includes unreachable nodes, just as Redis Sentinel includes every sentinel that it knows. */
 const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): MapReply =>
   new MapReply([
     ['name', name],

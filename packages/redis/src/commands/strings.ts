@@ -1,4 +1,4 @@
-// Commands that read and write texts.
+// Commands that read and write strings.
 import {
   readModifyWrite,
   type Decision,
@@ -60,7 +60,7 @@ async function set(
     unit === null || unit === 'KEEPTTL' || given === true
       ? undefined
       : futureTtlOf(unit, given, context.now(), 'set')
-  // The moment has passed: Redis writes the value, and it is gone at once.
+  // If the expiry time is in the past, Redis accepts the write and the key expires immediately.
   const isExpired = ttl !== undefined && ttl <= 0
   if (!options.has('GET') && unit !== 'KEEPTTL' && !isExpired) {
     const expiry = ttl === undefined ? {} : { ttl }
@@ -93,7 +93,7 @@ const plainSet = (text: Buffer, ttl: number): Direct => ({
   ttl,
 })
 
-/** Covers a SET without options, and one with nothing but a time to live. */
+/** The fast path for a SET with no options, or with only an expiry. */
 function directSet(args: readonly Buffer[], now: () => number): Direct | null {
   const text = args[1] ?? EMPTY_BUFFER
   if (args.length === 2) return plainSet(text, 0)
@@ -106,13 +106,13 @@ function directSet(args: readonly Buffer[], now: () => number): Direct | null {
 interface SetIfAbsentOptions {
   readonly text: Buffer
   readonly ttl?: number
-  /** The answers if the key was missing, and if it was not. */
+  /** The replies for when the key was missing and for when it already existed. */
   readonly answers: readonly [done: Reply, refused: Reply]
 }
 
 /**
- * Writes a key that reads do not find. There may be an entry all the same: the mark of a client that watches the key, or that loads it for
- * the cluster. The mark gives way.
+ * Sets a key if reads see it as missing. The key may still hold a placeholder from WATCH or from a `getOrSet` load, which is then
+ * overwritten.
  */
 async function setIfAbsent(
   context: Context,
@@ -133,7 +133,7 @@ async function setIfAbsent(
   )
 }
 
-/** Returns a command that writes a text made of the one that is there, which keeps its time to live, and answers with its length. */
+/** Builds a handler that edits the current string, keeps its ttl, and replies with the new length. */
 const editCommand =
   (edit: (text: Buffer, args: readonly Buffer[]) => Buffer) =>
   ([key = EMPTY_BUFFER, ...args]: readonly Buffer[], context: Context): Promise<Reply> =>
@@ -155,7 +155,7 @@ function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[
   return next
 }
 
-/** Both ends belong to the range; what is below 0 counts from the end. */
+/** The range is inclusive, and negative indexes are relative to the end of the string. */
 function rangeOf(text: Buffer, [start, end]: readonly Buffer[]): Buffer {
   const [first, last] = [integerOf(start), integerOf(end)]
   if (first < 0 && last < 0 && first > last) return EMPTY_BUFFER
@@ -170,7 +170,7 @@ const getex = ([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Contex
   if (unit === null) return get(context, key)
   const given = options.get(unit)
   return readModifyWrite<Reply>(context, key, (current): Decision<Reply> => {
-    // Redis looks for the key first, and only then at the time.
+    // Redis checks that the key exists before it validates the expiry time.
     if (current === null) return { result: null }
     const ttl =
       unit === 'PERSIST' || given === true ? undefined : futureTtlOf(unit, given, context.now(), 'getex')
@@ -178,7 +178,7 @@ const getex = ([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Contex
   })
 }
 
-/** Deletes a key if it has this text, or if it has another one. */
+/** Deletes the key if its value equals `text` or, when `isEqual` is false, if it differs. */
 const deleteIf = (context: Context, key: Buffer, text: Buffer, isEqual = true): Promise<Reply> =>
   readModifyWrite<Reply>(context, key, (current) =>
     current !== null && current.text.equals(text) === isEqual ? { next: null, result: 1 } : { result: 0 },
@@ -243,7 +243,7 @@ export const stringCommands: Commands = {
   psetex: setWith('PX', 'psetex'),
   getset: { keyAt: 0, arguments: [2, 2], run: swapCommand(([text = EMPTY_BUFFER]) => ({ text, ttl: null })) },
   getdel: { keyAt: 0, arguments: [1, 1], run: swapCommand(() => null) },
-  // Redis has DELEX since 8.4, and Valkey has DELIFEQ since 9.
+  // DELEX was added in Redis 8.4, and DELIFEQ in Valkey 9.
   delex: { keyAt: 0, arguments: [1, 3], run: delex },
   delifeq: {
     keyAt: 0,

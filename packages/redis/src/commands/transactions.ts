@@ -1,4 +1,4 @@
-// MULTI, EXEC and WATCH: commands are kept, and then carried out together.
+// MULTI, EXEC and WATCH. Commands are queued, and then executed together.
 import { VACANT } from '@quorate/protocol'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { readKey, nameOf } from '../keyspace/key-read.ts'
@@ -10,9 +10,9 @@ import { CommandError } from './arguments.ts'
 
 const noWatchedKeys: Watched = new Map()
 
-/** A missing key can be watched for so long. After that the transaction does not take place. */
+/** How long a missing key can be watched. After this time its placeholder expires and the transaction aborts. */
 const PLACEHOLDER_TTL_MS = 60_000
-/** All of them are read at once, and each missing one is written twice. */
+/** The maximum number of watched keys per connection. They are all read concurrently, and each missing key costs two writes. */
 const WATCHED_MAX = 10_000
 
 async function watch(names: readonly Buffer[], context: Context): Promise<Reply> {
@@ -20,7 +20,7 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   if (client.queue !== null) throw new CommandError('ERR WATCH inside MULTI is not allowed')
   const { watched } = client
   const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
-  // A key is watched from the first time on.
+  // A key that is already watched keeps the version from its first WATCH.
   const added = [...keys].filter(([name]) => !watched.has(name))
   if (watched.size + added.length > WATCHED_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
@@ -32,8 +32,8 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
 }
 
 /**
- * Returns a key with its version. A missing key has none by which anybody could tell that it has come and gone since, so it gets one, with
- * an entry that reads do not see.
+ * Returns the key with its current version. A missing key has no version that could reveal a later create and delete, so this writes a
+ * placeholder, which has a version but is invisible to reads.
  */
 async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
   const { version } = await readKey(cache, key)
@@ -42,7 +42,7 @@ async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
   return { key, version: mark.version, hasPlaceholder: mark.applied }
 }
 
-/** Marks go after the answer: whatever becomes of them, they end by themselves. */
+/** Placeholders are deleted in the background. Failures are ignored, because placeholders expire anyway. */
 function unwatch({ cache, client }: Context): void {
   for (const { key, version, hasPlaceholder } of client.watched.values())
     if (hasPlaceholder) void deletePlaceholder(cache, key, version).catch(() => undefined)
@@ -51,7 +51,7 @@ function unwatch({ cache, client }: Context): void {
 
 async function deletePlaceholder(cache: Store, key: Buffer, ifVersion: number): Promise<void> {
   if ((await cache.del(key, { ifVersion })).applied) return
-  // EXPIRE may have given the mark another version, and years to live.
+  // An EXPIRE may have changed the placeholder's version and extended its ttl by years, so retry with the current version.
   const { entry, version } = await readKey(cache, key)
   if (entry === undefined && version > 0) await cache.del(key, { ifVersion: version })
 }
@@ -60,7 +60,7 @@ async function exec(context: Context, executor: CommandExecutor): Promise<Reply>
   const { queue } = context.client
   if (queue === null) throw new CommandError('ERR EXEC without MULTI')
   context.client.queue = null
-  // Messages leave after the last slot has committed.
+  // Published messages are sent only after the last slot has committed.
   const publishes = new PendingPublishes()
   try {
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')

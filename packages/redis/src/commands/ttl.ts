@@ -1,9 +1,9 @@
-// Times to live, as the options and the commands of Redis give them.
+// Parses the expiry arguments of Redis commands.
 import { notInteger, CommandError } from './arguments.ts'
 
-/** Ten years, the longest that an entry lives without living for ever. */
+/** Ten years, the longest ttl that an entry can have. */
 const TTL_MS_MAX = 315_360_000_000n
-/** Redis counts with 64 bits. */
+/** Redis uses signed 64-bit integers for times. */
 const MAX = 2n ** 63n - 1n
 
 export type Unit = 'EX' | 'PX' | 'EXAT' | 'PXAT'
@@ -19,7 +19,10 @@ function parseInt64(given: Buffer | undefined): bigint {
   return count > MAX || count < -MAX - 1n ? notInteger() : count
 }
 
-/** Returns the time to live in ms; 0 or less for a moment that has passed. @throws Refused */
+/**
+ * Returns the ttl in ms, which is 0 or negative if the time is in the past.
+ * @throws CommandError
+ */
 export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
   const count = parseInt64(given)
   const ms = unit.startsWith('E') ? count * 1_000n : count
@@ -30,7 +33,7 @@ export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, comman
   return ttl > TTL_MS_MAX ? invalid(command) : Number(ttl)
 }
 
-/** Does the same for values that are written with a time to live: a moment that has passed makes no sense there, and is refused. */
+/** Like `ttlOf`, but rejects a zero or negative argument, which makes no sense when writing a value. */
 export function futureTtlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
   return parseInt64(given) <= 0n ? invalid(command) : ttlOf(unit, given, now, command)
 }

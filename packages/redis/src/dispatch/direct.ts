@@ -1,5 +1,5 @@
-// Carries out the commands that are one operation of the cluster, such as GET, SET and INCR. Those that wait for the same key leave
-// together: reads as one read, and writes as one series, which shares a commit (docs/internals/redis-port.md, "Order").
+// Executes *direct* commands, which map to a single cluster operation, such as GET, SET and INCR. Commands queued for the same key are
+// batched: reads become one read, and writes become one *series* that commits together (docs/internals/redis-port.md, "Order").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
@@ -12,27 +12,33 @@ import type { Job } from './pipeline.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { replyOfStored } from '../keyspace/values.ts'
 
-/** A series has to fit one section, and takes its place in a session's window of 1,024 commands at once. */
+/**
+ * Limits on a series of batched writes. It must fit in one section, and all its commands occupy the session's window of 1,024 commands at
+ * the same time.
+ */
 const SERIES_COMMANDS_MAX = 128
 const SERIES_BYTES_MAX = 262_144
 
 export interface DirectOwner {
   finish(job: Job, reply: Reply): void
-  /** Carries a job out with the `run` of its command. */
+  /** Executes a job on the slow path, through its command's `run` handler. */
   run(job: Job, context: Context): void
-  /** Returns the reply for an error that no command should throw. */
+  /** Returns the reply for an unexpected error. */
   errorReply(error: unknown): Reply
-  /** Called after jobs have finished in a later turn than they started. */
+  /** Called after jobs have finished asynchronously, so that the connection can continue. */
   proceed(): void
 }
 
-/** Starts a job with one key, and the jobs behind it that may leave with it. Returns false if the job needs the `run` of its command. */
+/**
+ * Starts a single-key job, together with any later jobs on that key that can be batched with it. Returns false if the job must use its
+ * command's `run` handler instead.
+ */
 export function startDirect(job: Job, context: Context, cache: RawClient, owner: DirectOwner): boolean {
   if (context.client.replies !== 'on' || context.subscriber.isInSubscriberMode) return false
   const direct = directOf(job, context)
   const [name] = job.request.keys
   if (direct === null || name === undefined) return false
-  // The jobs behind it have the same slot, so none of them is redirected unless this one is.
+  // The later jobs in the batch have the same slot, so only the first needs the redirect check.
   const moved = redirection(job.request, context)
   if (moved !== null) owner.finish(job, moved)
   else if (direct === 'read') read(job, keyOf(context, name), context, cache, owner)
@@ -57,7 +63,7 @@ function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | nul
   }
 }
 
-/** All these reads have arrived before the one read begins, so its answer is linearizable for each. */
+/** Serves consecutive GETs of a key with one read. They all arrived before the read starts, so its result is linearizable for each. */
 function read(first: Job, key: Buffer, context: Context, cache: RawClient, owner: DirectOwner): void {
   const jobs = [first]
   for (let job = first.nextOfKey; job !== null && directOf(job, context) === 'read'; job = job.nextOfKey) {
@@ -101,8 +107,9 @@ function seriesOf(
 }
 
 /**
- * An INCR that finds a string has to start over, as the string may be digits. Nothing behind it may have taken effect by then, and further
- * INCRs find the same string. Deletions stay apart from other writes, because a full disk refuses only the others.
+ * Returns whether `next` may join the same batch. An INCR that finds a string is retried on the slow path, since the string may be numeric,
+ * and no later write may take effect first. Only INCRs can follow safely, because they fail on the same string. Deletes are batched
+ * separately because they are still accepted when the disk is full.
  */
 const mayFollow = (last: CommandBody, next: CommandBody): boolean =>
   last.op === 'incr' ? next.op === 'incr' : (last.op === 'del') === (next.op === 'del')
@@ -142,7 +149,7 @@ function failed(jobs: readonly Job[], error: unknown, { client }: Context, owner
   if (error instanceof QuorateError) {
     if (error.outcome === 'unknown') client.hasIndeterminateWrite = true
     const failure = failureOf(error)
-    // DEL words its error alike for one key and for several.
+    // Build DEL's error through `failureOfSome`, so that the message is the same for one key as for several.
     for (const job of jobs)
       owner.finish(job, job.request.definition?.split === undefined ? failure : failureOfSome([failure], 1))
   } else {

@@ -17,13 +17,13 @@ export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | '
   readonly clientPool: ClientPool
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
-  /** Returns what a client with this token may know of the port and its node. */
+  /** Returns the server information that a client with this token is allowed to see. */
   readonly serverInfoFor: (token: string | null) => ServerInfo
   /** Returns false while clients need a token. */
   readonly allowsAnonymous: () => boolean
-  /** Called with the name of a command, or of a part of one, that is not there. */
+  /** Called with the name of an unsupported command or subcommand. */
   readonly missing: (command: string) => void
-  /** Called with errors that no command should throw. */
+  /** Called when a command throws an unexpected error. */
   readonly failed: (error: unknown) => void
 }
 
@@ -31,28 +31,28 @@ export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed'>
   readonly client: ClientState
   readonly subscriber: Subscriber
   tokenChanged(token: string | null): void
-  /** Resolves when the commands in front of the job are answered, and the client has read the answers. */
+  /** Resolves when all commands before the job have been answered and the client has read the replies. */
   earlierAnswered(job: Job): Promise<void>
 }
 
 interface AcquiredClient {
-  /** Every client that `connect` returns is a `RawClient`. Its type does not say so, because users must not depend on it. */
+  /** Every client that `connect` returns is also a `RawClient`. The public type hides this, because users must not depend on it. */
   readonly cache: Cache & RawClient
   readonly context: Context
 }
 
 const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
-/** The first arguments of a HELLO, among which AUTH and the token are. */
+/** The number of HELLO arguments to search for AUTH and its token. */
 const HELLO_ARGUMENTS = 7
 
 const EMPTY_BUFFER = Buffer.alloc(0)
-/** Bytes that are shown of the name of a command that is not there. */
+/** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
-/** Other arguments than the name of a part may be secrets. */
+/** Only these commands are logged with their first argument, the subcommand. Any other argument could be a secret. */
 const HAS_SUBCOMMANDS =
   /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
 
-/** Returns the name in a form that is fit for a log, whatever was sent. */
+/** Returns the command name, sanitized so that it is safe to log. */
 function unsupportedCommandName([name = EMPTY_BUFFER, subcommand = EMPTY_BUFFER]: readonly Buffer[]): string {
   const command = sanitize(name)
   return HAS_SUBCOMMANDS.test(command) ? `${command} ${sanitize(subcommand)}` : command
@@ -69,11 +69,11 @@ export class Dispatcher implements DirectOwner {
   readonly #owner: DispatcherOwner
   #token: string | null = null
   #hasAcquired = false
-  /** Commands share it, as most connections use one cache from their beginning to their end. */
+  /** The pooled client and its context. They are reused across commands, because most connections never switch clients. */
   #acquired: AcquiredClient | null = null
-  /** True if `#acquired` belongs to the token. */
+  /** True if `#acquired` belongs to the current token. */
   #isCurrent = false
-  /** Jobs that wait for the cache. While there are any, later jobs wait too, or they would overtake them. */
+  /** The number of jobs that are waiting for the pooled client. While it is non-zero, later jobs wait too, to preserve their order. */
   #acquiring = 0
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner) {
@@ -81,7 +81,7 @@ export class Dispatcher implements DirectOwner {
     this.#owner = owner
   }
 
-  /** Null before the client gave one. */
+  /** Null until the client has sent a token. */
   get token(): string | null {
     return this.#token
   }
@@ -99,7 +99,7 @@ export class Dispatcher implements DirectOwner {
     const token =
       job.key !== null || this.#owner.subscriber.isInSubscriberMode ? undefined : tokenIn(job.request)
     if (token !== undefined) this.release(token)
-    // Clients send some commands of their own first, and would wait a second for each if the node were asked whether it knows them now.
+    // Refuse without consulting the node. Libraries send a few setup commands first, and checking each with the node would take a second.
     if (this.isUnauthenticated) return this.finish(job, NO_TOKEN)
     const acquired = this.#isCurrent && this.#acquiring === 0 ? this.#acquired : null
     if (acquired === null) void this.#acquire(job, token, before)
@@ -143,7 +143,7 @@ export class Dispatcher implements DirectOwner {
     return new ErrorReply('ERR internal error; see the node log for details')
   }
 
-  /** Gives the cache back. The next command enters with this token. */
+  /** Returns the client to the pool. The next command acquires a client for the token `next`. */
   release(next: string | null = this.#token): void {
     if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
     this.#hasAcquired = false
@@ -152,12 +152,12 @@ export class Dispatcher implements DirectOwner {
     this.#owner.tokenChanged(next)
   }
 
-  /** `token` is the one that the job brings, and `before` the one that the connection had until then. */
+  /** `token` is the new token if the job authenticates, and `before` is the connection's previous token. */
   async #acquire(job: Job, token: string | undefined, before: string | null): Promise<void> {
     this.#acquiring += 1
     try {
       const connecting = this.#deps.clientPool.acquire(this.#token)
-      // Entered once for the whole connection.
+      // The connection holds only one reference to the pooled client, so drop the extra reference.
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
       const cache = (await connecting) as AcquiredClient['cache']
@@ -175,7 +175,7 @@ export class Dispatcher implements DirectOwner {
   #refusal(error: unknown, before: string | null): Reply {
     if (!(error instanceof QuorateError)) return this.errorReply(error)
     const isAnonymous = this.#token === null
-    // A wrong token does not take the place of a right one.
+    // Restore the previous token, so that a failed AUTH does not replace valid credentials.
     this.release(before)
     if (error.code !== 'NOT_ALLOWED') return failureOf(error)
     return isAnonymous
@@ -204,7 +204,7 @@ export class Dispatcher implements DirectOwner {
   }
 }
 
-/** Returns the token that a command brings: the password of AUTH, or of HELLO with AUTH. The name of the user does not matter. */
+/** Returns the token in an AUTH or HELLO ... AUTH command. The token is the password, and the username is ignored. */
 function tokenIn({ name, args: all }: Request): string | undefined {
   if (name !== 'auth' && name !== 'hello') return undefined
   const args = all.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))

@@ -1,4 +1,4 @@
-// Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
+// Looks up a command by name and executes it. Errors use the same messages as Redis where possible.
 import { QuorateError } from '@quorate/client'
 import { limits, slotOf } from '@quorate/protocol'
 import type { CommandExecutor, Command, Commands, Context, Request } from '../context.ts'
@@ -62,7 +62,7 @@ export const commands: Commands = {
   ...scanCommands,
   ...scriptCommands(executor),
 }
-/** The kind of data that a family of missing commands needs, so that an error in the log of a library explains itself. */
+/** Maps unsupported commands to the data type that they need, so that the error message can explain why they fail. */
 const unsupportedTypes = new Map(
   Object.entries({
     hashes: 'hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hscan hset hsetnx hvals',
@@ -73,17 +73,20 @@ const unsupportedTypes = new Map(
   }).flatMap(([family, names]) => names.split(' ').map((name) => [name, family] as const)),
 )
 
-/** Bytes that are shown of an unknown command, and of its arguments. */
+/** The unknown-command error truncates the name and the arguments to this length. */
 const SHOWN_BYTES = 128
 
-/** The commands by the two spellings that libraries use, so that their names need no conversion. */
+/** Commands indexed by both their lower-case and upper-case names, so that the usual lookup needs no case conversion. */
 const spellings = new Map(
   Object.entries(commands).flatMap(([name, definition]) =>
     [name, name.toUpperCase()].map((spelling) => [spelling, { name, definition }] as const),
   ),
 )
 
-/** The most common names, such as GET and INCR, fit one small integer. Finding them by it spares each command a string. */
+/**
+ * The most common names, such as GET and INCR, fit in one small integer. Looking them up by that integer avoids allocating a string per
+ * command.
+ */
 const SHORT_NAME_BYTES = 4
 const shortSpellings = new Map(
   [...spellings]
@@ -131,9 +134,9 @@ function keysIn({ keyAt, keys }: Partial<Command> = {}, args: readonly Buffer[])
   return key === undefined ? [] : [key]
 }
 
-/** Bytes of all commands between MULTI and EXEC. */
+/** The maximum total size of the commands queued between MULTI and EXEC. */
 const QUEUED_BYTES_MAX = 16 * COMMAND_BYTES_MAX
-/** Bytes that an argument takes in memory besides its text. */
+/** The memory overhead of an argument, excluding its content. */
 const ARGUMENT_BYTES = 100
 const tooLarge = new ErrorReply(`ERR a value must not exceed ${STRING_BYTES_MAX} bytes`)
 const wrongKey = new ErrorReply(`ERR a key must be 1 to ${limits.keyBytes} bytes long`)
@@ -141,13 +144,13 @@ const tooLong = new ErrorReply(`ERR a transaction must not exceed ${QUEUED_BYTES
 
 const notInTransaction = new ErrorReply('ERR Command not allowed inside a transaction')
 
-/** Besides the commands that change subscriptions, a subscriber of RESP2 may send these. */
+/** The commands that a RESP2 subscriber may send, in addition to subscribing and unsubscribing. */
 const allowedInSubscriberMode = new Set(['ping', 'reset'])
 
-/** These commands are carried out at once also between MULTI and EXEC. */
+/** These commands run immediately, even between MULTI and EXEC. */
 const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
 
-/** Answers a command, unless its client wants no answer. */
+/** Executes a command and returns its reply, or `NO_REPLY` if CLIENT REPLY has suppressed it. */
 export async function executeCommand(request: Request, context: Context): Promise<Reply> {
   const { client } = context
   const isSkipped = client.replies === 'skip'
@@ -160,7 +163,10 @@ export async function executeCommand(request: Request, context: Context): Promis
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
 }
 
-/** Returns MOVED for a client with outdated slots. The client must see the reply, and must be free to repeat the command at another node. */
+/**
+ * Returns MOVED if the client's slot map is outdated. There is no redirect while replies are off or during MULTI or WATCH, because the
+ * client could not retry the command at another node.
+ */
 export function redirection(
   { keys }: Request,
   { client, clusterClient, topology, now }: Context,
@@ -172,7 +178,7 @@ export function redirection(
   return clusterClient.redirect(slotOf(key), topology(), now())
 }
 
-/** Carries a command out, or keeps it for the transaction that its client has begun. */
+/** Executes a command, or queues it if the client is inside MULTI. */
 function executeOrQueue(request: Request, context: Context): Promise<Reply> | Reply {
   const { queue } = context.client
   const { name, argv, bytes } = request
@@ -201,13 +207,13 @@ function executeOrQueue(request: Request, context: Context): Promise<Reply> | Re
   return new StatusReply('QUEUED')
 }
 
-/** Returns the error for a command that is not there, or whose arguments are outside the limits. */
+/** Returns an error if the command is unknown or its arguments exceed the limits. */
 export function validateRequest(request: Request): ErrorReply | null {
   const { name, definition, args, keys, bytes } = request
   if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
   if (args.length < definition.arguments[0] || args.length > definition.arguments[1])
     return new ErrorReply(`ERR wrong number of arguments for '${name}' command`)
-  // The node checks the size of a message, which may be larger than a value.
+  // Published messages may be larger than values, so the node checks their size instead.
   if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge)) return tooLarge
   return keys.every(isKey) ? null : wrongKey
 }
@@ -222,7 +228,7 @@ async function runCommand(request: Request, context: Context): Promise<Reply> {
     return (await request.definition?.run(request.args, context)) ?? null
   } catch (error) {
     if (error instanceof CommandError) return error.failure
-    // A failed read ends the whole transaction.
+    // Inside a transaction, rethrow so that a failed read aborts the whole transaction.
     if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
     return failureOf(error)
   }

@@ -1,4 +1,4 @@
-// Tells Redis clients of operations that failed.
+// Converts failed operations into Redis error replies.
 import type { QuorateError } from '@quorate/client'
 import { ErrorReply, type Reply } from '../protocol/reply.ts'
 
@@ -8,7 +8,7 @@ const suffixes = {
   partial: 'a part may have been done',
 } as const
 
-/** Says what is known of the outcome: a client that asks again after `unknown` may do twice what it wanted once. */
+/** An error reply that includes the outcome, because retrying after `unknown` may execute the command twice. */
 class OperationFailure extends ErrorReply {
   readonly reason: string
   readonly outcome: keyof typeof suffixes
@@ -27,7 +27,7 @@ export const failureOf = (error: QuorateError): ErrorReply =>
 export const isIndeterminate = (reply: Reply): boolean =>
   reply instanceof OperationFailure && reply.outcome !== 'not-done'
 
-/** Returns the failure of a command that has other parts, which may have taken effect. */
+/** Rewords a failure for a command that was split into several operations, some of which may have taken effect. */
 export const partialFailure = (failure: ErrorReply): ErrorReply =>
   new OperationFailure(
     failure instanceof OperationFailure
@@ -36,7 +36,7 @@ export const partialFailure = (failure: ErrorReply): ErrorReply =>
     'partial',
   )
 
-/** Returns the failure of a command that writes in `all` parts, of which some have `failed`; null if none has. */
+/** Combines the failures of a command that was split into `all` writes into one error. Returns null if no write failed. */
 export function failureOfSome(failed: readonly ErrorReply[], all: number): ErrorReply | null {
   const [first] = failed
   if (first === undefined) return null

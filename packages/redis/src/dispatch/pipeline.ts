@@ -1,34 +1,34 @@
-// The commands that one client has sent and not seen answered (docs/internals/redis-port.md, "Order"). Commands about one key are carried
-// out in their order, and commands about different keys at the same time, as if the client had used a connection for each. A command about
-// more than one key waits for all in front of it. Commands of pub/sub do so too, except that a series of one kind, for example of PUBLISH,
-// runs in a lane without waiting.
+// Tracks and orders the unanswered commands of one connection (docs/internals/redis-port.md, "Order"). Commands on the same key run in
+// order. Commands on different keys run concurrently, as if each key had its own connection. A multi-key command waits for all earlier
+// commands. So does a pub/sub command, except that consecutive commands of one kind, such as PUBLISH, form a *lane* and do not wait for
+// each other.
 import type { Request } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 
-/** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
+/** The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. */
 const IN_FLIGHT_INITIAL = 16
 const IN_FLIGHT_MAX = 256
-/** Bytes that the answers to these commands may take together, judged by the last one. */
+/** The budget for the replies to all commands in flight, estimated from the size of the last reply. */
 const ANSWERS_BYTES = 16 * 1_048_576
 
-/** Bytes of the commands in one lane that may be under way. */
+/** The maximum bytes in flight in one lane (a run of pub/sub commands of the same kind). */
 const LANE_BYTES = 4_194_304
 
 export interface Lane {
   readonly name: string
-  /** The size of this command in its lane. */
+  /** The size that this command adds to its lane. */
   readonly bytes: number
 }
 
-/** A command on its way through a pipeline. With neither a key nor a lane it runs alone. */
+/** A command in the pipeline. A job with neither a key nor a lane runs exclusively. */
 export class Job {
   readonly request: Request
-  /** Its only key, a character for each byte. */
+  /** The command's only key, as a string with one character per byte. */
   readonly key: string | null
   readonly lane: Lane | null
-  /** Counts the commands of the connection from 1. */
+  /** The command's sequence number on its connection, starting at 1. */
   number = 0
-  /** The pipeline sets this when it starts the job. `startDirect` sets it for the later jobs of the key that leave in the same call. */
+  /** The pipeline sets this when it starts the job. `startDirect` sets it for later jobs on the same key that it batches into one call. */
   isStarted = false
   /** False once the command is known to need more than one operation. */
   mayBeDirect = true
@@ -36,7 +36,7 @@ export class Job {
   reply: Reply | undefined = undefined
   next: Job | null = null
   nextOfKey: Job | null = null
-  /** What the job counts in the share of its connection; 0 if it does not count. */
+  /** The job's cost in the fair queue, or 0 if the job is not charged. */
   cost = 0
   period = 0
 
@@ -48,30 +48,30 @@ export class Job {
 }
 
 export interface PipelineOwner {
-  /** Carries a job out. `finish` has to follow, now or later. */
+  /** Executes a job. The owner must call `finish` for it, synchronously or later. */
   start(job: Job): void
-  /** Gets the replies in the order of their commands, and returns the bytes of each. */
+  /** Sends a reply and returns its size in bytes. Called in command order. */
   send(reply: Reply): number
 }
 
-/** Calls its owner only from `advance`, so that the commands of one chunk are all known before the first one starts. */
+/** The pipeline calls its owner only from `advance`, so that all commands in a received chunk are queued before any of them starts. */
 export class Pipeline {
   /** While this is true no job starts. */
   isPaused = false
   readonly #owner: PipelineOwner
-  /** The newest job of each key, until it has finished. */
+  /** The most recent unfinished job for each key. */
   readonly #byKey = new Map<string, Job>()
-  /** The jobs that wait for no other job and have not started. */
+  /** The jobs that are ready to start. */
   #ready: Job[] = []
-  /** The ends of the list of unanswered jobs. */
+  /** The head and tail of the linked list of unanswered jobs. */
   #first: Job | null = null
   #last: Job | null = null
   #added = 0
   #answered = 0
   #inFlightMax = IN_FLIGHT_INITIAL
-  /** The next command has to wait until all are answered. */
+  /** True if the next command must wait until all earlier commands are answered. */
   #isClosed = false
-  /** The lane of the newest commands, with their bytes since it was last empty; null after any other command. */
+  /** The current run of pub/sub commands of the same kind, with their total size. Any other command resets it to null. */
   #lane: { readonly name: string; bytes: number } | null = null
   readonly #waiters = new Map<number, (() => void)[]>()
 
@@ -79,7 +79,7 @@ export class Pipeline {
     this.#owner = owner
   }
 
-  /** Commands that wait for their answer. */
+  /** The number of unanswered commands. */
   get inFlight(): number {
     return this.#added - this.#answered
   }
@@ -88,17 +88,20 @@ export class Pipeline {
     return this.#answered
   }
 
-  /** False while the next command must not even be parsed: the command in front of it may change who the client is. */
+  /** While this is false, the next command must not even be parsed, because the previous command may change the client's identity. */
   get hasCapacity(): boolean {
     return !this.#isClosed && this.inFlight < this.#inFlightMax
   }
 
-  /** A command of pub/sub waits for earlier commands outside its lane, because a subscriber may read what the publisher has written. */
+  /**
+   * A pub/sub command waits for earlier commands outside its lane, because a subscriber may read the keys that the publisher has just
+   * written.
+   */
   admits({ key, lane }: Job): boolean {
     return key !== null || this.#first === null || (lane !== null && lane.name === this.#lane?.name)
   }
 
-  /** Takes a job for which there is room, and which it admits. */
+  /** Adds a job. The caller must check `hasCapacity` and `admits` first. */
   add(job: Job): void {
     this.#added += 1
     job.number = this.#added
@@ -122,18 +125,18 @@ export class Pipeline {
     return true
   }
 
-  /** The jobs of one key have to finish in their order. */
+  /** Jobs on the same key must finish in order. */
   finish(job: Job, reply: Reply): void {
     job.reply = reply
     const { key, nextOfKey } = job
     if (nextOfKey === null) {
       if (key !== null) this.#byKey.delete(key)
     } else if (!nextOfKey.isStarted) this.#ready.push(nextOfKey)
-    // A job that lives on in old space would keep its whole chain alive.
+    // Unlink the job. If it was promoted to V8's old space, it would otherwise keep all later jobs in its chain alive.
     job.nextOfKey = null
   }
 
-  /** Starts the jobs that may start, and sends the replies that may leave. */
+  /** Starts all ready jobs, and sends the finished replies in command order. */
   advance(): void {
     while (this.#ready.length > 0 && !this.isPaused) {
       const jobs = this.#ready
@@ -161,7 +164,7 @@ export class Pipeline {
     this.#waiters.delete(job.number)
   }
 
-  /** Resolves when the commands up to this number are answered; by default all that were added. */
+  /** Resolves when all commands up to `number` are answered. The default is the last command added. */
   async whenAnswered(number: number = this.#added): Promise<void> {
     if (number <= this.#answered) return
     await new Promise<void>((resolve) => {

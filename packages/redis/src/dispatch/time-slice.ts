@@ -1,12 +1,13 @@
-// Keeps one connection from holding the event loop. Scripts, the commands of a transaction and commands without keys wait for no I/O, so
-// their promises alone would run to the end while heartbeats and other clients wait (docs/correctness.md, rule 20).
+// Prevents one connection from blocking the event loop. Scripts, commands inside a transaction and keyless commands may do no I/O, so
+// without explicit yields their promise chains would run to completion and starve heartbeats and other clients (docs/correctness.md, rule
+// 20).
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
 const SLICE_MS = 10
 const ITEMS_PER_CHECK = 1_024
 
 export class TimeSlice {
-  /** Null until the connection has worked in this turn of the event loop. */
+  /** The end of the current time slice, or null if the connection has done no work in this turn of the event loop. */
   #endsAt: number | null = null
 
   /** Resolves at once, unless the connection has used up its time in this turn of the event loop. */
@@ -14,7 +15,9 @@ export class TimeSlice {
     while (this.isOver()) await nextTurn()
   }
 
-  /** Returns true if the connection has used up its time in this turn of the event loop. The first call in a turn begins that time. */
+  /**
+   * Returns true if the connection has used up its time slice in this turn of the event loop. The first call in a turn starts the slice.
+   */
   isOver(): boolean {
     if (this.#endsAt !== null) return performance.now() >= this.#endsAt
     this.#endsAt = performance.now() + SLICE_MS
@@ -24,7 +27,7 @@ export class TimeSlice {
     return false
   }
 
-  /** Visits the arguments of a command, of which there may be a million. */
+  /** Visits the items, yielding to the event loop as needed, because a command may have a million arguments. */
   async forEach<Item>(items: readonly Item[], visit: (item: Item) => unknown): Promise<void> {
     for (const [at, item] of items.entries()) {
       if ((at + 1) % ITEMS_PER_CHECK === 0) await this.yieldIfOver()

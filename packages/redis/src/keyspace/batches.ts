@@ -1,10 +1,10 @@
-// Splits commands about very many keys into parts. All keys at once would keep the node from its other work, and the last ones would wait
-// until their deadline.
+// Splits commands with very many keys into batches. Processing all keys at once would starve the node's other work, and the last keys would
+// time out.
 
-/** Keys that are asked for, or changed, at a time. */
+/** The number of keys that are read or written per batch. */
 const BATCH = 1_000
 
-/** Runs `run` for one part after the other. Resolves with all its results, in their order. */
+/** Calls `run` on one batch at a time. Resolves with all results, in order. */
 export async function inBatches<One, Result>(
   all: readonly One[],
   run: (some: readonly One[]) => Promise<readonly Result[]>,
@@ -15,7 +15,7 @@ export async function inBatches<One, Result>(
   return results
 }
 
-/** Runs `run` for each group, and for as many at a time as have about `itemsMax` items together. */
+/** Calls `run` for each group. Groups run concurrently, up to a total of about `itemsMax` items at a time. */
 export async function forEachGroup<Group extends readonly unknown[]>(
   groups: Iterable<Group>,
   itemsMax: number,

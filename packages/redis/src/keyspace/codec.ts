@@ -1,14 +1,14 @@
-// The values of other clients as Redis clients see them.
+// The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
 
 const msgpack = resolveCodec('msgpack')
 
-/** Bytes that a client with another codec has written: JSON, or whatever it likes. They are written again as they are. */
+/** Bytes that a client wrote with another codec, such as JSON. They are written back unchanged. */
 class OpaqueBytes extends Uint8Array {}
 
 /**
- * Writes MessagePack, as clients do by default. Bytes that are no MessagePack stay bytes. JSON text never is: its first byte would be a
- * small number, with further bytes behind it.
+ * Encodes values as MessagePack, like native clients by default. Bytes that are not valid MessagePack are passed through. JSON text is not
+ * mistaken for MessagePack, because it would parse as a small integer with trailing bytes.
  */
 export const redisCodec: Codec = {
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),

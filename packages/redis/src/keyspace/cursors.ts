@@ -1,7 +1,7 @@
-// Keeps scans between two calls of SCAN. Clients may leave one at any time, so the oldest are forgotten.
+// Stores open scans between SCAN calls. Clients may abandon a scan at any time, so the oldest scans are evicted.
 import type { Cursors } from '../context.ts'
 
-/** Scans that may wait for their clients. */
+/** The maximum number of open scans. */
 const CURSORS_MAX = 1_000
 
 interface Kept {

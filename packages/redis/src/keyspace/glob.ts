@@ -2,10 +2,10 @@
 import { Glob } from '@quorate/protocol'
 import { CommandError } from '../commands/arguments.ts'
 
-/** No key is longer than 1 KiB, and each of its bytes may have a set in brackets. */
+/** Large enough for a bracketed set for each byte of the longest key (1 KiB). */
 const PATTERN_BYTES_MAX = 16_384
 
-/** Returns a test for keys, as bytes. */
+/** Compiles the pattern into a predicate on the bytes of a key. */
 export function matcherOf(pattern: Buffer): (key: Buffer) => boolean {
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)

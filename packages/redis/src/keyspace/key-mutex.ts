@@ -1,4 +1,4 @@
-// Lets changes of the same key wait for each other: on the way to the cluster they would only meet, and all but one begin again.
+// Serializes updates to the same key. If they ran concurrently, they would conflict in the cluster and all but one would have to retry.
 
 export class KeyMutex {
   readonly #last = new Map<string, Promise<unknown>>()

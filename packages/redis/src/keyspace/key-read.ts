@@ -1,4 +1,5 @@
-// Reads a key as conditions see it: one that somebody is loading (`getOrSet`) is a miss for reads, and an entry for conditions.
+// Reads keys together with the versions that conditional writes compare against. A key that `getOrSet` is loading is a miss for reads, but
+// still has a version.
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -8,17 +9,17 @@ import type { Store } from './store.ts'
 
 export interface KeyRead {
   readonly entry: Entry | undefined
-  /** 0: nothing is there. */
+  /** 0 if the key has no entry, not even a placeholder. */
   readonly version: number
-  /** Log-clock ms at which the entry expires; 0 = never. */
+  /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
   /** Size of the stored value. */
   readonly bytes: number
-  /** How far the shard had counted its changes, and its time, when it answered. Null for a read that asked no shard. */
+  /** The shard's version counter and log clock at the time of the read. Null if the read did not reach a shard. */
   readonly seenAt: Position | null
 }
 
-/** By the key, a character for each byte. */
+/** Indexed by the key, as a string with one character per byte. */
 export type KeyReads = ReadonlyMap<string, KeyRead>
 
 export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
@@ -34,15 +35,15 @@ export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Prom
 }
 
 export interface KeyReadOptions {
-  /** Looks from an attempt that has failed. They show which keys others keep changing. */
+  /** The reads of a previous, failed attempt. They reveal which keys other clients keep changing. */
   readonly earlier?: KeyReads | undefined
-  /** False leaves the values out of the entries, so that their size does not matter. Default true. */
+  /** If false, values are omitted from the entries and the size limit does not apply. Default true. */
   readonly withValues?: boolean
-  /** Returns true if the looks need not be repeated. Default: `isConsistentSnapshot`. */
+  /** Returns true if the reads need not be repeated. Default: `isConsistentSnapshot`. */
   readonly isSufficient?: (reads: readonly KeyRead[]) => boolean
 }
 
-/** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
+/** The maximum number of reads in flight. The Quorate client refuses more than 100,000, and is shared with other connections. */
 const CONCURRENT_READS_MAX = 10_000
 
 export const valuesTooLarge: ErrorReply = new ErrorReply(
@@ -50,9 +51,9 @@ export const valuesTooLarge: ErrorReply = new ErrorReply(
 )
 
 /**
- * Looks at distinct keys of one slot, and tries to show one moment; `isConsistentSnapshot` tells whether that has succeeded. A shard answers one
- * request at one moment, but a request has room for only 1,000 keys and 4 MiB of values.
- * @throws Refused
+ * Reads distinct keys of one slot, and tries to get a point-in-time snapshot. Use `isConsistentSnapshot` to check whether it succeeded. A
+ * shard answers each request atomically, but one request holds only 1,000 keys and 4 MiB of values.
+ * @throws CommandError
  */
 export async function readSnapshot(
   store: Pick<Store, 'getEntry'>,
@@ -73,7 +74,8 @@ export async function readSnapshot(
   }
   await readAll(keys)
   if (isSufficient([...reads.values()])) return reads
-  // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
+  // Only missing keys and frequently changing keys must be read in the same request. Stable keys can be read afterwards, because their
+  // versions prove that they have not changed since.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
   for (const key of keys) {
     const version = reads.get(nameOf(key))?.version
@@ -81,7 +83,7 @@ export async function readSnapshot(
     else if (version === 0) missing.push(key)
     else stable.push(key)
   }
-  // The reads of other connections leave first. They would otherwise take up a part of that request.
+  // Let the pending reads of other connections flush first, so that they do not take up space in this request.
   await nextTurn()
   await readAll([...changing, ...missing])
   await readAll(stable)
@@ -91,9 +93,9 @@ export async function readSnapshot(
 export const nameOf = (key: Buffer): string => key.toString('latin1')
 
 /**
- * Returns true if all these looks, at keys of one slot, show the same moment. An entry has been there since the change that gave it its
- * version, up to the look. Of a missing key only the moment of the look is known: others may have written and deleted it before and since.
- * Looks at several missing keys show one moment only if their shard has changed nothing between them.
+ * Returns true if these reads, all in one slot, were valid at a single point in time. An existing entry was valid from the write that set
+ * its version until the read. A missing key is only known to be missing at the time of its read, because other clients may have created and
+ * deleted it before or after. Several missing keys are therefore consistent only if the shard changed nothing between their reads.
  */
 export function isConsistentSnapshot(reads: readonly KeyRead[]): boolean {
   if (reads.length === 0) return true

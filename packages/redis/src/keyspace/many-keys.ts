@@ -1,4 +1,4 @@
-// Reads and deletes many keys, so that the keys of each slot show one moment. A key that is alone in its slot needs no check for that.
+// Reads and deletes many keys, atomically within each slot. A key that is the only one in its slot needs no consistency check.
 import { type Change, QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { forEachGroup } from './batches.ts'
@@ -16,15 +16,15 @@ import { CONFLICT, retryOnConflict } from './retry.ts'
 import { groupBySlot } from '../cluster/slots.ts'
 import type { Store } from './store.ts'
 
-/** Keys that are read or deleted at a time, unless one slot has more. */
+/** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
 const READ_BATCH_SIZE = 256
 const DELETE_BATCH_SIZE = 1_000
-/** After so many conflicts DEL deletes without conditions: to remove the keys matters more than to count them exactly. */
+/** After this many conflicts, DEL deletes unconditionally, because removing the keys matters more than an exact count. */
 const DELETE_CONFLICTS_MAX = 16
 
 /**
  * Calls `found` for each key that exists, with its index in `keys`.
- * @throws Refused
+ * @throws CommandError
  */
 export async function readMany(
   context: Context,
@@ -71,7 +71,10 @@ function readConsistently(
   })
 }
 
-/** On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read. */
+/**
+ * On a busy shard, keys can be proven missing at the same time only within one request. If too many are missing for that, skip them in the
+ * check; otherwise large reads of a cold cache would always fail.
+ */
 function areConsistent(reads: readonly KeyRead[]): boolean {
   const present = reads.filter(({ version }) => version > 0)
   return isConsistentSnapshot(reads.length - present.length > limits.sectionCommands ? present : reads)
@@ -83,7 +86,7 @@ export async function deleteMany({ cache }: Context, args: readonly Buffer[]): P
   if (keys.length === 1 || cache instanceof PendingTransaction) return deleteEach(cache, keys)
   const results: unknown[][] = []
   await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
-    // A transaction has no room for more keys. To refuse them would break programs that clear a hash tag with one DEL.
+    // Split the keys to fit the transaction limit. Refusing instead would break programs that delete all keys of a hash tag with one DEL.
     for (let at = 0; at < group.length; at += limits.sectionCommands) {
       const some = group.slice(at, at + limits.sectionCommands)
       results.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
@@ -96,7 +99,10 @@ const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknow
   ...(await cache.delMany(keys)).values(),
 ]
 
-/** A transaction does not tell how many keys it has deleted, so it states which keys exist. Others may overwrite them without a conflict. */
+/**
+ * A transaction does not report how many keys it deleted, so this first reads which keys exist and makes the transaction conditional on
+ * that. Concurrent overwrites cause no conflict.
+ */
 async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
   try {
     for (let conflicts = 0; ; conflicts += 1) {
@@ -111,7 +117,7 @@ async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknow
     }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
-    // A node with a full disk accepts only plain deletions, and those are the way to free it.
+    // A node with a full disk refuses transactions. Fall back to plain deletes, which users need to free space.
     return error.code === 'DISK_FULL' ? deleteEach(cache, keys) : keys.map(() => error)
   }
 }
@@ -122,7 +128,7 @@ async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<boolea
     return keys.map((key) => reads.get(nameOf(key))?.version !== 0)
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
-    // A token that may write but not read can still check conditions.
+    // A write-only token cannot read, but it can test for existence with conditions.
     const checks = keys.map((key) => cache.transact([{ op: 'check', key, ifPresent: true }]))
     return (await Promise.all(checks)).map(({ applied }) => applied)
   }

@@ -1,11 +1,11 @@
-// Recognises the entries of Quorate's own locks. They are not cached data, so commands about all keys leave them out: if a deployment
-// cleared a held lock with FLUSHDB, or with SCAN and DEL, the next waiter would begin while the holder still works.
+// Recognises the entries of Quorate's native locks. They are not cached data, so database-wide commands skip them. Otherwise FLUSHDB, or
+// SCAN with DEL, could delete a held lock, and the next waiter would start while the holder is still working.
 import type { Scanned } from '@quorate/client'
 import { isDecodedLock } from '@quorate/protocol'
 
 const ONCE = ':once'
 
-/** Returns true for a held lock, and for the record with which `quorate lock --once` keeps other hosts from repeating a job. */
+/** Returns true for a held lock, and for the record that `quorate lock --once` writes to stop other hosts from repeating a job. */
 export function belongsToNativeLock({
   key,
   value,

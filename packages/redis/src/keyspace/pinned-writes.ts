@@ -1,23 +1,26 @@
-// Locks are never evicted, and so may fill only a part of a cluster. The cluster would try a write beyond this part until its deadline, and
-// then only say that it is busy.
+// Writes pinned (never evicted) entries such as locks, which may use only a fraction of the cluster's capacity. When that quota is full,
+// this module fails early with a clear error. Otherwise the write would be retried until its deadline and then report a generic overload.
 import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
 import { CommandError } from '../commands/arguments.ts'
 import type { Store } from './store.ts'
 
-/** Longer texts belong to caches: Django's `cache.add` is a SET with NX, too. */
+/** Longer values are assumed to be cached data rather than locks. For example, Django's `cache.add` also uses SET with NX. */
 const LOCK_BYTES_MAX = 128
-/** Part of `maxBytes` that entries with `evict: false` may take. */
+/** The fraction of `maxBytes` that entries with `evict: false` may use. */
 const PINNED_FRACTION = 0.1
-/** Bytes that an entry may take besides its key and value. */
+/** An upper estimate of an entry's overhead, excluding its key and value. */
 const ENTRY_BYTES = 1_024
-/** Most writes have their answer by then. Those that wait longer look again after as long. */
+/** How often a pending write checks whether the quota is full. Most writes finish before the first check. */
 const POLL_MS = 500
 
-/** Returns what lets a text stay that was written on a condition. */
+/** Returns options that exempt a conditionally written value from eviction, if it is small enough to be a lock. */
 export const pinIfSmall = (text: Buffer): { readonly evict?: false } =>
   text.length <= LOCK_BYTES_MAX ? { evict: false } : {}
 
-/** Carries out a write of an entry that is to stay. @throws Refused if there is no room for it. */
+/**
+ * Writes an entry that must not be evicted.
+ * @throws CommandError if the quota for such entries is full.
+ */
 export async function writePinned<Result>(
   store: Store,
   key: Uint8Array,
@@ -31,7 +34,7 @@ export async function writePinned<Result>(
   try {
     return await write({ signal: full.signal })
   } catch (error) {
-    // The shard may be full because of this very write, whose answer is late.
+    // Report OOM only if the write was refused, because this very write may have succeeded and filled the quota.
     const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
     if (!full.signal.aborted || !isRefused) throw error
     throw new CommandError(
@@ -46,11 +49,11 @@ interface ShardStatus {
   readonly group: number
   readonly role: string
   readonly pinnedBytes: number
-  /** 0: there is no limit. */
+  /** 0 means no limit. */
   readonly bytesMax: number
 }
 
-/** The newest answers of the nodes, kept for a moment: if one lock has no room, mostly many wait. */
+/** Caches the shard status briefly, because many writes tend to poll at once when the quota is full. */
 const statusCache = new WeakMap<Store, Promise<readonly ShardStatus[]>>()
 
 async function shardsOf(store: Store): Promise<readonly ShardStatus[]> {

@@ -1,4 +1,4 @@
-// Commands that read a value and write another one: the write holds only if nobody else has written meanwhile.
+// Optimistic read-modify-write for commands: the write applies only if the key has not changed since the read.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Change, Entry, OperationOptions, Transacted } from '@quorate/client'
 import { type Context, keyOf } from '../context.ts'
@@ -10,20 +10,20 @@ import { toRedisString, valueOf } from './values.ts'
 
 export interface CurrentValue {
   readonly text: Buffer
-  /** Ms that it has left to live; undefined for ever. */
+  /** The remaining ttl in ms, or undefined if the key never expires. */
   readonly ttl: number | undefined
 }
 
-/** The next state of a key. Fields that are left out stay as they are; a `ttl` of null is for ever. */
+/** The new state of a key. Omitted fields stay unchanged, and a `ttl` of null removes the expiry. */
 export interface NextValue {
   readonly text?: Buffer
   readonly ttl?: number | null
-  /** The new text stays when memory runs short. */
+  /** If false, the new value is exempt from eviction. */
   readonly evict?: false
 }
 
 export interface Decision<Result> {
-  /** Null deletes the key, undefined leaves it as it is. */
+  /** Null deletes the key, and undefined keeps it unchanged. */
   readonly next?: NextValue | null
   readonly result: Result
 }
@@ -31,14 +31,14 @@ export interface Decision<Result> {
 const TIMEOUT_MS = 5_000
 const PAUSE_MS_MAX = 32
 
-/** `decide` may be called several times, and should only compute. Resolves with the result of the decision that was carried out. */
+/** `decide` may be called several times, so it should have no side effects. Resolves with the result of the decision that was applied. */
 export function readModifyWrite<Result>(
   context: Context,
   name: Buffer,
   decide: (current: CurrentValue | null) => Decision<Result>,
 ): Promise<Result | ErrorReply> {
   const key = keyOf(context, name)
-  // Nobody else changes a pending transaction, and that transaction may have the turn of this key.
+  // Skip the mutex inside a transaction: its state is private, and it may already hold this key's mutex.
   if (context.cache instanceof PendingTransaction) return compareAndSwapLoop(context, key, decide)
   return context.keyMutex.runExclusive(key, () => compareAndSwapLoop(context, key, decide))
 }
@@ -69,7 +69,7 @@ function changeOf(key: Buffer, next: NextValue | null, entry: Entry | undefined)
   const { text, ttl, evict } = next
   if (text === undefined) return typeof ttl === 'number' ? { op: 'touch', key, ttl } : { op: 'persist', key }
   const value = valueOf(text)
-  // An entry without an end that gets none may have been a lock, and then stays one.
+  // If the entry has no ttl before or after, use `replace`. The entry may be a lock, and `replace` keeps it exempt from eviction.
   const keepsTtl = ttl === undefined || (ttl === null && entry?.ttl === undefined && evict === undefined)
   if (entry !== undefined && keepsTtl) return { op: 'replace', key, value }
   return {

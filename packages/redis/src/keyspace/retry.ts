@@ -1,18 +1,18 @@
-// Repeats an attempt that other clients have disturbed by writing its keys.
+// Retries an attempt that conflicted with other clients' writes.
 import { CommandError } from '../commands/arguments.ts'
 import { ErrorReply } from '../protocol/reply.ts'
 
 const TIMEOUT_MS = 5_000
 
-/** The result of an attempt that has changed nothing, and has to be repeated. */
+/** Returned by an attempt that changed nothing and must be retried. */
 export const CONFLICT: unique symbol = Symbol('conflict')
 
 export const tryAgain: ErrorReply = new ErrorReply('TRYAGAIN too many conflicting writes to the keys')
 
 /**
- * Resolves with the first result that is no conflict. The time counts from the first conflict, because the first attempt may read many keys
- * one by one.
- * @throws Refused
+ * Resolves with the first result other than `CONFLICT`. The timeout starts at the first conflict, because the first attempt may be slow if
+ * it reads many keys one by one.
+ * @throws CommandError
  */
 export async function retryOnConflict<Result>(
   now: () => number,

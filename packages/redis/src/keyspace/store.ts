@@ -1,9 +1,9 @@
-// The interface that commands work with: a client of Quorate, or a pending transaction.
+// The storage interface that commands use. Both the Quorate client and a pending transaction implement it.
 import type { Cache, ConditionalResult, Entry, OperationOptions } from '@quorate/client'
 
 export interface StoreOptions {
   readonly ttl?: number
-  /** The entry stays when memory runs short. */
+  /** If false, the entry is exempt from eviction. */
   readonly evict?: false
   readonly signal?: AbortSignal
   readonly ifAbsent?: boolean
@@ -11,7 +11,7 @@ export interface StoreOptions {
   readonly ifVersion?: number
 }
 
-/** The part of a client of Quorate with which commands work. */
+/** The subset of the Quorate client that commands use. */
 export interface Store extends Pick<Cache, 'scan' | 'transact'>, Partial<Pick<Cache, 'shardMap' | 'status'>> {
   get(key: Buffer): Promise<unknown>
   getEntry(key: Buffer, options?: Pick<OperationOptions, 'observer'>): Promise<Entry | undefined>
@@ -25,11 +25,11 @@ export interface Store extends Pick<Cache, 'scan' | 'transact'>, Partial<Pick<Ca
   incr(key: Buffer, by: number): Promise<number>
 }
 
-/** A key with the version that somebody depends on. */
+/** A key with the version that it had at WATCH. */
 export interface WatchedKey {
   readonly key: Buffer
   readonly version: number
-  /** The key was missing, and was given this version for the watch alone. */
+  /** True if the key was missing, and WATCH wrote a placeholder to give it a version. */
   readonly hasPlaceholder: boolean
 }
 

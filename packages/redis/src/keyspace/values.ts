@@ -1,18 +1,18 @@
-// Translates values between clients of Redis, which know texts of any bytes, and clients of Quorate, which know numbers and strings.
+// Converts between Redis's binary-safe strings and the typed values (numbers, strings) of native Quorate clients.
 import { isUtf8 } from 'node:buffer'
 import { limits, type Value } from '@quorate/protocol'
 import { redisCodec } from './codec.ts'
 import { encodeBulk, EncodedReply, type Reply } from '../protocol/reply.ts'
 
-/** Bytes of the longest text: the cluster keeps it in a frame of up to 5 bytes. */
+/** The maximum length of a Redis string. Its stored form adds a MessagePack header of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5
 
-/** Types of MessagePack. The two types after `STR_8` and `BIN_8` have lengths of 16 and 32 bits. */
+/** MessagePack type codes. The two codes after each of `STR_8` and `BIN_8` are the variants with 16-bit and 32-bit lengths. */
 const [FIXSTR, STR_8, BIN_8] = [0xa0, 0xd9, 0xc4]
 
 const INTEGER = /^(?:0|-?[1-9]\d{0,15})$/
 
-/** Returns the integer that this text is, written as Redis writes it; null for any other text. */
+/** Parses a safe integer in Redis's canonical decimal form. Returns null for any other string. */
 export function parseInteger(text: Buffer): number | null {
   if (text.length > 17) return null
   const digits = text.toString('latin1')
@@ -20,11 +20,11 @@ export function parseInteger(text: Buffer): number | null {
   return Number.isSafeInteger(integer) ? integer : null
 }
 
-/** Returns the value that the cluster keeps for a text: `toRedisString` returns the same bytes of it again. */
+/** Converts a Redis string to the value to store. `toRedisString` converts it back to the same bytes. */
 export const valueOf = (text: Buffer): unknown =>
   parseInteger(text) ?? (isUtf8(text) ? text.toString() : new Uint8Array(text))
 
-/** Returns the same value as the cluster stores it, in MessagePack, without making a string of the text first. */
+/** Like `valueOf`, but returns the encoded (MessagePack) form directly, without creating a JavaScript string. */
 export function storedValueOf(text: Buffer): Value {
   const integer = parseInteger(text)
   if (integer !== null) return { type: 'integer', integer }
@@ -41,21 +41,25 @@ export function storedValueOf(text: Buffer): Value {
   return { type: 'bytes', bytes }
 }
 
-/** Returns the reply that shows a stored value. A string or bytes are copied straight into it: decoding would take longer than the read. */
+/**
+ * Builds the GET reply for a stored value. Strings and binary values are copied directly, because decoding them would take longer than the
+ * read itself.
+ */
 export function replyOfStored(value: Value): Reply {
   if (value.type === 'integer') return toRedisString(value.integer)
   const { bytes } = value
   const start = headerBytesOf(bytes)
   if (start > 0) {
     const reply = encodeBulk(bytes, start)
-    // The decoder replaces invalid UTF-8 in a string, and GET must show the same as all other commands.
+    // Strings with invalid UTF-8 take the slow path. The decoder replaces invalid bytes, and GET must return the same value as other
+    // commands.
     if (bytes[0] === BIN_8 || bytes[0] === BIN_8 + 1 || isUtf8(reply)) return new EncodedReply(reply)
   }
   const decoded = redisCodec.decode(bytes)
   return decoded === undefined ? null : toRedisString(decoded)
 }
 
-/** Returns the length of the header if the bytes are exactly one string or binary of less than 64 KiB, and otherwise 0. */
+/** Returns the header length if the bytes are exactly one MessagePack string or binary value under 64 KiB, and 0 otherwise. */
 function headerBytesOf(bytes: Uint8Array): number {
   const { length } = bytes
   const type = bytes[0]

@@ -1,18 +1,24 @@
-// Counts the work and the memory of one run of a script, and ends the run at a limit (docs/operations/limits.md, "Sizes and counts").
+// Tracks the work and memory of one script run, and aborts the run when it exceeds a limit (docs/operations/limits.md, "Sizes and counts").
 import { CommandError } from '../commands/arguments.ts'
 
-/** Statements and turns of loops. A transaction has up to 1,000 keys. */
+/** The maximum number of statements and loop iterations. For comparison, a transaction has at most 1,000 keys. */
 const STEPS_MAX = 10_000
-/** Operators and operands that are evaluated. One statement may have thousands. */
+/** The maximum number of operators and operands evaluated. This is limited separately because one statement may have thousands. */
 const OPERATIONS_MAX = 500_000
-/** 128 MiB of tables, and of strings that a run compares, converts, exchanges with commands or returns: twice the longest reply. */
+/**
+ * 128 MiB, twice the longest reply. This covers a run's tables, and the strings that it compares, converts, exchanges with commands or
+ * returns.
+ */
 const SCRIPT_DATA_BYTES_MAX = 134_217_728
 
 export const fail = (reason: string): never => {
   throw new CommandError(`ERR the script failed and nothing was done: ${reason}`)
 }
 
-/** A run needs more than its allowance, which was less than the limit. It has changed nothing, and may begin again with more. */
+/**
+ * Thrown when a run exceeds a reduced memory allowance, but not the hard limit. The run has changed nothing, and can be retried with a
+ * larger allowance.
+ */
 export class AllowanceExceeded extends Error {}
 
 export class ScriptBudget {
@@ -37,7 +43,7 @@ export class ScriptBudget {
     return this.#operations
   }
 
-  /** Call it before the bytes are read or allocated. */
+  /** Charges bytes to the budget. Call this before reading or allocating them. */
   use(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes > SCRIPT_DATA_BYTES_MAX) fail(`it handles more than ${SCRIPT_DATA_BYTES_MAX} bytes`)

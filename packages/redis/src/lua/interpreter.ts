@@ -1,4 +1,4 @@
-// Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
+// Executes a parsed Lua script. Lua strings are represented with one character per byte, and a nil reply from Redis becomes false.
 import { ErrorReply, NULL_ARRAY, type Reply, REPLY_BYTES_MAX, StatusReply } from '../protocol/reply.ts'
 import type { TimeSlice } from '../dispatch/time-slice.ts'
 import { ScriptBudget, fail } from './budget.ts'
@@ -7,33 +7,42 @@ import type { Block, Callable, Expression, Script, Statement } from './parser.ts
 type Value = string | number | boolean | null | StatusReply | List
 interface List {
   readonly parts: readonly Value[]
-  /** The number of parts before the first nil. */
+  /** The number of elements before the first nil. */
   readonly length: number
 }
 
 export interface ScriptInvocation {
   readonly keys: readonly Buffer[]
   readonly args: readonly Buffer[]
-  /** Carries out a command of the script. */
+  /** Executes a Redis command that the script calls. */
   readonly call: (command: readonly Buffer[]) => Promise<Reply>
   readonly slice: TimeSlice
-  /** Bytes after which the run throws `AllowanceExceeded`. Default: only the limit ends it. */
+  /** The run throws `AllowanceExceeded` after using this many bytes. By default only the hard limit applies. */
   readonly allowanceBytes?: number | undefined
 }
 
-/** Values in the reply, and tables within each other there. A table may hold another one twice, so 30 steps can make a billion values. */
+/**
+ * The maximum number of values and nesting depth of a reply. A table can contain another table twice, so 30 statements could produce a
+ * billion values.
+ */
 const REPLY_VALUES_MAX = 100_000
 const REPLY_DEPTH_MAX = 128
-/** The memory of a value besides its text. */
+/** The memory overhead of a value, excluding its string content. */
 const VALUE_BYTES = 32
-/** A run awaits its time slice after this many operations. That also unwinds the stack, which `1 + 1 + ...` would overflow. */
+/**
+ * A run checks its time slice after this many operations. The await also unwinds the stack, which a long `1 + 1 + ...` would otherwise
+ * overflow.
+ */
 const OPERATIONS_PER_CHECK = 256
-/** From here on Lua writes a number as a text with an exponent. */
+/** Lua formats numbers of at least this magnitude in exponent notation. */
 const TEXT_MAX = 1e14
-/** Matches the texts that Lua reads as numbers, except for digits to the base 16, which scripts about keys do not have. */
+/** Matches the strings that Lua converts to numbers, except hexadecimal, which the supported scripts do not need. */
 const NUMBER = /^[ \t-\r]*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]*$/
 
-/** Resolves with the answer of the script. @throws Refused */
+/**
+ * Resolves with the script's reply.
+ * @throws CommandError
+ */
 export async function runScript(script: Script, run: ScriptInvocation): Promise<Reply> {
   await run.slice.yieldIfOver()
   const budget = new ScriptBudget(run.allowanceBytes)
@@ -57,7 +66,7 @@ class LuaInterpreter {
     this.#budget = budget
   }
 
-  /** Resolves with what was returned; with undefined if the block came to its end. */
+  /** Resolves with the value of a `return` statement, or with undefined if the block ends without returning. */
   async run(block: Block): Promise<Value | undefined> {
     for (const step of block) {
       this.#budget.step()
@@ -116,7 +125,7 @@ class LuaInterpreter {
   ): Promise<Value | undefined> {
     for (let count = from; count <= to; count += 1) {
       this.#variables[slot] = count
-      // The body may have no steps of its own.
+      // Charge a step per iteration, because the body may be empty.
       this.#budget.step()
       const returned = await this.run(body)
       if (returned !== undefined) return returned
@@ -165,13 +174,13 @@ class LuaInterpreter {
     }
   }
 
-  /** Counts the bytes of a string that is about to be read. */
+  /** Charges the budget for a string that is about to be read. */
   #read(value: Value): Value {
     if (typeof value === 'string') this.#budget.use(value.length)
     return value
   }
 
-  /** The engine copies joined strings only when they are read, so their bytes count then. */
+  /** V8 flattens concatenated strings lazily, so their bytes are charged only when they are read. */
   #concat(left: Value, right: Value): string {
     const [one, other] = [textIn(left), textIn(right)]
     this.#budget.use(VALUE_BYTES)
@@ -188,7 +197,7 @@ class LuaInterpreter {
       return typeof value === 'string' && NUMBER.test(value) ? Number(value) : null
     }
     const reply = await this.#call(args.map((one) => Buffer.from(textIn(this.#read(one)), 'latin1')))
-    // Redis would go on after a `pcall`. What was done so far would stay then, and nobody would hear of the error.
+    // Unlike in Redis, an error aborts the script even in `pcall`. Continuing would commit the earlier writes and hide the error.
     if (reply instanceof ErrorReply) return fail(reply.text)
     return this.#valueOf(reply)
   }
@@ -230,7 +239,7 @@ function numberIn(value: Value): number {
   return typeof value === 'string' && NUMBER.test(value) ? Number(value) : fail('expected a number')
 }
 
-/** Returns the text that a number becomes. Those with a point are refused: Lua rounds them differently here and there. */
+/** Converts a value to a string. Fractional numbers are refused, because Lua does not round them the same way everywhere. */
 function textIn(value: Value): string {
   if (typeof value === 'string') return value
   if (
@@ -248,7 +257,7 @@ function unary(operator: string, value: Value): Value {
   if (operator === '-') return -numberIn(value)
   if (typeof value === 'string') return value.length
   const { parts, length } = listIn(value)
-  // Lua does not say where a list with gaps ends.
+  // In Lua, the length of a table with holes is undefined.
   return length < parts.length ? fail('cannot get the length of a table that contains nil') : length
 }
 
@@ -256,7 +265,7 @@ function binary(operator: string, left: Value, right: Value): Value {
   if (operator === '==') return left === right
   if (operator === '~=') return left !== right
   if (['<', '>', '<=', '>='].includes(operator)) {
-    // The order of texts depends on the language of the server.
+    // Strings are refused because their order in Lua depends on the server's locale.
     if (typeof left !== 'number' || typeof right !== 'number')
       return fail('only numbers can be compared with <, <=, > or >=')
     return operator.startsWith('<')
@@ -270,7 +279,7 @@ function binary(operator: string, left: Value, right: Value): Value {
   return operator === '/' ? one / other : one - Math.floor(one / other) * other
 }
 
-/** Returns the memory that the reply will take. Refuses a reply beyond the limits before any of it is built. */
+/** Estimates the memory that the reply needs, and fails before building it if it exceeds the limits. */
 function replyBytesOf(returned: Value): number {
   let [values, bytes] = [0, 0]
   const visit = (value: Value, depth: number): void => {
@@ -286,7 +295,7 @@ function replyBytesOf(returned: Value): number {
   return bytes + values * VALUE_BYTES
 }
 
-/** A number loses what is behind its point, and a list ends in front of the first thing that is missing. */
+/** Converts a Lua value to a reply. Numbers are truncated to integers, and a list ends at its first nil. */
 function replyOf(value: Value): Reply {
   if (value === null || value === false) return null
   if (value === true) return 1

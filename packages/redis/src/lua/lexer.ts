@@ -1,10 +1,10 @@
-// Splits a script into words, as Lua 5.1 does. Each character stands for one byte.
+// Tokenizes a script by the rules of Lua 5.1. Each character of the input represents one byte.
 import { unsupportedLua } from './unsupported.ts'
 
 export interface Token {
-  /** `sign`: also the words that are no names, as `if`. `end`: the script is over. */
+  /** `sign` covers operators, punctuation and keywords such as `if`. `end` marks the end of the script. */
   readonly type: 'name' | 'sign' | 'number' | 'text' | 'end'
-  /** A text comes without its quotes. */
+  /** For a string literal, this excludes the quotes. */
   readonly text: string
   readonly line: number
 }
@@ -15,9 +15,14 @@ const KEYWORDS = new Set(
   ),
 )
 
-/** Space is what it is in C, without the other characters that JavaScript counts to it. A comment ends at either end of a line. */
+/**
+ * Matches whitespace and comments. Whitespace is defined as in C, without JavaScript's extra characters. A line comment ends at CR or LF.
+ */
 const SPACE = /(?:[ \t-\r]+|--\[(=*)\[[^]*?\]\1\]|--(?!\[=*\[)[^\r\n]*)*/y
-/** `--` begins a comment without an end here. Refusing it at once keeps `SPACE` from searching the rest of the script again and again. */
+/**
+ * This deliberately does not match `--`, which at this point can only start an unterminated comment. Failing immediately prevents `SPACE`
+ * from rescanning the rest of the script repeatedly.
+ */
 const TOKEN =
   /([A-Za-z_]\w*)|(\d+(?:\.\d*)?(?:[eE][-+]?\d+)?(?![\w.]))|("(?:\\[^]|[^"\\\r\n])*"|'(?:\\[^]|[^'\\\r\n])*')|(\.\.(?!\.)|\.(?!\.)|[=~<>]=|-(?!-)|[+*/%<>=(){}[\],;#])/y
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -29,7 +34,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "'": "'",
 }
 
-/** @throws Refused */
+/** @throws CommandError */
 export function tokenize(script: string): Token[] {
   const tokens: Token[] = []
   let [at, line] = [0, 1]

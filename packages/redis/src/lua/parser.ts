@@ -1,4 +1,4 @@
-// Understands the part of Lua that locks and counters are written in. A script that has anything else is refused as a whole.
+// Parses the subset of Lua that typical lock and counter scripts use. A script that uses anything else is rejected entirely.
 import { unsupportedLua } from './unsupported.ts'
 import { type Token, tokenize } from './lexer.ts'
 
@@ -28,7 +28,7 @@ export type Statement =
       readonly whenTrue: Block
       readonly otherwise: Block
     }
-  /** `at` and `one` are the variables of each place of the list. */
+  /** An `ipairs` loop. `at` and `one` are the variable slots for the index and the element. */
   | {
       readonly type: 'each'
       readonly at: number
@@ -48,19 +48,19 @@ export type Statement =
 
 export type Block = readonly Statement[]
 
-/** A script that is understood. */
+/** A parsed script. */
 export interface Script {
   readonly body: Block
-  /** How many variables it has. */
+  /** The number of local variables in the script. */
   readonly slots: number
 }
 
-/** Longer ones belong to programs that need more than this. */
+/** Longer scripts would need more of Lua than this subset anyway. */
 const SCRIPT_BYTES_MAX = 16_384
-/** Expressions and blocks within each other. */
+/** The maximum nesting depth of expressions and blocks. */
 const DEPTH_MAX = 64
 
-/** Operators that bind more strongly have the higher number. */
+/** A higher number binds more tightly. */
 const PRECEDENCE: Readonly<Record<string, number>> = Object.fromEntries(
   [['or'], ['and'], ['<', '>', '<=', '>=', '~=', '=='], ['..'], ['+', '-'], ['*', '/', '%']].flatMap(
     (operators, index) => operators.map((operator) => [operator, index + 1] as const),
@@ -70,7 +70,7 @@ const UNARY_PRECEDENCE = 7
 const CONSTANTS: Readonly<Record<string, boolean | null>> = { nil: null, true: true, false: false }
 const nil: Expression = { type: 'constant', value: null }
 
-/** @throws Refused */
+/** @throws CommandError */
 export function parseScript(text: Buffer): Script {
   if (text.length > SCRIPT_BYTES_MAX) return unsupportedLua(`script longer than ${SCRIPT_BYTES_MAX} bytes`, 1)
   return new LuaParser(tokenize(text.toString('latin1'))).script()
@@ -79,7 +79,7 @@ export function parseScript(text: Buffer): Script {
 class LuaParser {
   readonly #tokens: readonly Token[]
   #at = 0
-  /** The variables that are known here, the newest last. */
+  /** The variables in scope, with the most recently declared last. */
   #variables: { readonly name: string; readonly slot: number }[] = []
   #slots = 0
   #depth = 0
@@ -102,7 +102,7 @@ class LuaParser {
     return unsupportedLua(this.#next.text, this.#next.line)
   }
 
-  /** Goes past this sign if it comes next. */
+  /** Consumes the next token if it is this operator or keyword. */
   #accept(operator: string): boolean {
     const { type, text } = this.#next
     if (type !== 'sign' || text !== operator) return false
@@ -136,7 +136,7 @@ class LuaParser {
     return slot
   }
 
-  /** Reads statements up to a word that ends a block, with variables that are known only there. */
+  /** Parses statements in a new variable scope, up to the keyword that ends the block. */
   #block(declare: () => void = () => undefined): Block {
     return this.#nested(() => {
       const outer = this.#variables
@@ -147,7 +147,7 @@ class LuaParser {
         const statement = this.#statement()
         statements.push(statement)
         this.#accept(';')
-        // Nothing follows a return.
+        // `return` must be the last statement in its block.
         if (statement.type === 'return' && !this.#endsBlock) this.#refuse()
       }
       this.#variables = outer
@@ -183,7 +183,7 @@ class LuaParser {
     while (this.#accept(',')) names.push(this.#name())
     const values = this.#accept('=') ? this.#expressions() : []
     if (values.length > names.length) this.#refuse()
-    // The right side does not know the new variables yet.
+    // Declare the variables only now, because they are not in scope in their own initializers.
     return { type: 'set', slots: names.map((name) => this.#declare(name)), values }
   }
 
@@ -231,7 +231,7 @@ class LuaParser {
     return all
   }
 
-  /** Reads as far as signs bind more strongly than `precedence`. */
+  /** Parses an expression, consuming only operators that bind more tightly than `precedence`. */
   #expression(precedence = 0): Expression {
     return this.#nested(() => {
       let left = this.#operand()
@@ -240,7 +240,7 @@ class LuaParser {
         const own = type === 'sign' && Object.hasOwn(PRECEDENCE, operator) ? (PRECEDENCE[operator] ?? 0) : 0
         if (own <= precedence) return left
         this.#at += 1
-        // `..` joins from the right, all others from the left.
+        // `..` is right-associative; all other operators are left-associative.
         left = { type: 'binary', operator, left, right: this.#expression(operator === '..' ? own - 1 : own) }
       }
     })
@@ -267,7 +267,7 @@ class LuaParser {
   #list(): Expression {
     const items: Expression[] = []
     while (!this.#accept('}')) {
-      // `{ name = value }` has no place in an answer.
+      // `{ name = value }` is not supported, because a reply cannot represent named fields.
       if (this.#next.type === 'name' && this.#tokens[this.#at + 1]?.text === '=') this.#refuse()
       items.push(this.#expression())
       if (!this.#accept(',')) {
@@ -282,7 +282,7 @@ class LuaParser {
     return this.#variables.some((one) => one.name === name)
   }
 
-  /** Reads what begins with a name: a variable hides what Redis gives under that name. */
+  /** Parses an expression that starts with a name. Local variables shadow built-ins such as KEYS and `redis`. */
   #prefixed(name: string): Expression {
     const slot = this.#variables.findLast((one) => one.name === name)?.slot
     if (slot !== undefined) return this.#indexSuffixes({ type: 'variable', slot })
@@ -299,7 +299,7 @@ class LuaParser {
   #call(name: Callable): Expression {
     this.#expect('(')
     const args = this.#next.text === ')' && this.#next.type === 'sign' ? [] : this.#expressions()
-    // With a second argument `tonumber` reads other digits.
+    // The optional base argument of `tonumber` is not supported.
     if (!name.startsWith('redis.') && args.length !== 1) this.#refuse()
     this.#expect(')')
     return this.#indexSuffixes({ type: 'call', name, args })

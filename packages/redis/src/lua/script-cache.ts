@@ -1,17 +1,19 @@
-// The scripts that clients may call by their SHA1. As in Valkey, scripts from EVAL make room only for each other: a client that has sent
-// SCRIPT LOAD uses EVALSHA also inside MULTI, where it cannot repeat the command after NOSCRIPT.
+// Caches the scripts that clients can call by SHA1. As in Valkey, scripts from EVAL never evict scripts from SCRIPT LOAD, because a client
+// that has loaded a script may use EVALSHA inside MULTI, where it cannot retry after NOSCRIPT.
 import { createHash } from 'node:crypto'
 import { type Script, parseScript } from './parser.ts'
 
 const EVALUATED_MAX = 1_000
-/** 32 MiB for the scripts from SCRIPT LOAD, where each counts 256 bytes extra. Beyond that the least recently used ones are forgotten. */
+/** 32 MiB for scripts from SCRIPT LOAD, including 256 bytes of overhead each. Beyond that, the least recently used scripts are evicted. */
 const LOADED_BYTES_MAX = 33_554_432
-/** Syntax trees are kept for 2 MiB of scripts, counted in the same way. A tree may take fifty times as much memory as its text. */
+/**
+ * Syntax trees are cached for up to 2 MiB of source, including the same overhead. A tree can take fifty times as much memory as its source.
+ */
 const PARSED_BYTES_MAX = 2_097_152
 const SCRIPT_BYTES = 256
 
 export class ScriptCache {
-  /** The texts from EVAL and from SCRIPT LOAD, a character for each byte. */
+  /** The source code from EVAL and from SCRIPT LOAD, with one character per byte. */
   readonly #evaluated = new ScriptLru<string>(EVALUATED_MAX)
   readonly #loaded = new ScriptLru<string>(LOADED_BYTES_MAX)
   readonly #parsed = new ScriptLru<Script>(PARSED_BYTES_MAX)
@@ -26,14 +28,20 @@ export class ScriptCache {
     return this.#parsed.get(hash) ?? this.#parse(hash, Buffer.from(text, 'latin1'))
   }
 
-  /** Keeps a script from EVAL, and returns its SHA1. @throws Refused */
+  /**
+   * Caches a script from EVAL, and returns its SHA1.
+   * @throws CommandError
+   */
   add(text: Buffer): string {
     const hash = this.#check(text)
     if (!this.#evaluated.has(hash)) this.#evaluated.add(hash, text.toString('latin1'), 1)
     return hash
   }
 
-  /** Keeps a script from SCRIPT LOAD, and returns its SHA1. @throws Refused */
+  /**
+   * Caches a script from SCRIPT LOAD, and returns its SHA1.
+   * @throws CommandError
+   */
   load(text: Buffer): string {
     const hash = this.#check(text)
     if (this.#loaded.get(hash) === undefined)
@@ -45,7 +53,10 @@ export class ScriptCache {
     for (const scripts of [this.#evaluated, this.#loaded, this.#parsed]) scripts.clear()
   }
 
-  /** Returns the SHA1 of a script that can be parsed. @throws Refused */
+  /**
+   * Checks that the script parses, and returns its SHA1.
+   * @throws CommandError
+   */
   #check(text: Buffer): string {
     const hash = createHash('sha1').update(text).digest('hex')
     if (!this.#parsed.has(hash)) this.#parse(hash, text)
@@ -59,7 +70,7 @@ export class ScriptCache {
   }
 }
 
-/** Forgets the least recently used values while their sizes add up to more than `sizeMax`. */
+/** Evicts the least recently used values when the total size exceeds `sizeMax`. */
 class ScriptLru<Value> {
   readonly #sizeMax: number
   /** In the order of use, the most recent last. */
@@ -82,7 +93,7 @@ class ScriptLru<Value> {
     return entry.value
   }
 
-  /** The key must be new. */
+  /** The key must not be in the cache yet. */
   add(key: string, value: Value, size: number): void {
     this.#entries.set(key, { value, size })
     this.#size += size

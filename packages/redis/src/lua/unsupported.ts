@@ -1,7 +1,7 @@
-// The refusal of scripts that need more of Lua than this server has.
+// The error for scripts that use Lua features which this server does not support.
 import { unsupported } from '../commands/arguments.ts'
 
-/** Refuses a script before any of it is carried out. */
+/** Rejects a script before any of it runs. */
 export function unsupportedLua(what: string, line: number): never {
   return unsupported(
     `ERR unsupported Lua: ${what} in line ${line}. ` +

@@ -1,4 +1,4 @@
-// Runs commands as one transaction of the cluster, and runs them again if others have written their keys meanwhile (decision 32).
+// Runs commands as one optimistic cluster transaction, and retries them if other clients have written their keys meanwhile (decision 32).
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
 import { setTimeout as pause } from 'node:timers/promises'
 import { CommandError } from '../commands/arguments.ts'
@@ -18,15 +18,15 @@ const noReads: KeyReads = new Map()
 
 export interface TransactionOptions {
   readonly watched?: Watched
-  /** The slot of all keys. Default: the slot of the first key that the commands use. */
+  /** The slot that all keys must be in. Defaults to the slot of the first key that the commands use. */
   readonly slot?: number | undefined
 }
 
 /**
- * Calls `run`, perhaps several times, so `run` must act only through the cache and the messages of its context. Resolves with the result of
- * the run that has committed, or with null if a watched key has changed. If `run` throws `CommandError`, none of its writes and messages take
- * effect, also within an outer transaction.
- * @throws Refused, only if nothing was done.
+ * Calls `run` in a transaction. It may be retried, so it must have no side effects except through the context's `cache` and `publishes`.
+ * Resolves with the result of the attempt that committed, or with null if a watched key has changed. If `run` throws `CommandError`, none
+ * of its writes and messages take effect, even inside an outer transaction.
+ * @throws CommandError, only if nothing was done.
  */
 export async function atomically<Result>(
   context: Context,
@@ -44,15 +44,15 @@ export async function atomically<Result>(
     const changes = pending.changes(watched)
     if (changes === null) return null
     const read = changes.filter(isConditional).map(({ key }) => key as Buffer)
-    // A refusal is a result like any other: reads from different moments may have caused it. Reads alone are checked without the log, so
-    // that a token needs no right to write for them.
+    // An error must be validated like any other result, because inconsistent reads may have caused it. Read-only attempts are validated
+    // without a log write, so that they work with read-only tokens.
     if (changes.every(({ op }) => op === 'check')) {
       if (pending.sawConsistentSnapshot(read)) return finish(end)
     } else {
       if (await commit(cache, changes)) return finish(end)
       await pause(Math.random() * Math.min(2 ** conflicts, PAUSE_MS_MAX))
     }
-    // The next run finds its values there. A transaction that only reads therefore ends, however often others write.
+    // The next attempt reads from this snapshot, so a read-only transaction finishes no matter how often other clients write.
     reads = await readSnapshot(cache, read, { earlier: pending.reads })
     return CONFLICT
   }).finally(() => memory.release())
@@ -83,7 +83,7 @@ async function finish<Result>(end: Attempt<Result>): Promise<Result> {
   return end.result
 }
 
-/** Resolves with false if a condition did not hold. After an error nobody may try again, because the outcome may be unknown. */
+/** Resolves with false if a condition failed. The caller must not retry after an error, because the outcome may be unknown. */
 async function commit(cache: Store, changes: readonly Change[]): Promise<boolean> {
   const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
   const lock = changes.find((one) => one.op === 'set' && one.evict === false)

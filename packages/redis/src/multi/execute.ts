@@ -1,4 +1,4 @@
-// Runs the commands of a MULTI by their plan, and puts the replies together. Each slot commits at most once (docs/correctness.md, rule 32).
+// Executes the plan for a MULTI and assembles the replies. Each slot commits at most once (docs/correctness.md, rule 32).
 import { QuorateError } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { inBatches } from '../keyspace/batches.ts'
@@ -21,13 +21,16 @@ import { checkSlots } from '../cluster/slots.ts'
 import { atomically } from './atomically.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
 
-/** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */
+/** The maximum number of array elements across all replies. Even an empty element takes memory and time to encode. */
 const VALUES_MAX = 1_048_576
 
 const tooManyBytes = new ErrorReply(`ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`)
 const tooManyValues = new ErrorReply(`ERR the replies exceed ${VALUES_MAX} values in total`)
 
-/** Resolves with the reply of EXEC. @throws Refused, QuorateError if the MULTI is one transaction, and that fails. */
+/**
+ * Resolves with the reply to EXEC.
+ * @throws CommandError or QuorateError if the MULTI runs as a single transaction and that transaction fails.
+ */
 export async function executeMulti(
   commands: readonly (readonly Buffer[])[],
   context: Context,
@@ -55,10 +58,10 @@ interface PartReply {
 class Execution {
   readonly #context: Context
   readonly #executor: CommandExecutor
-  /** By the place of the command. */
+  /** Indexed by the command's position in the MULTI. */
   readonly #replies = new Map<number, PartReply[]>()
   readonly #overlays = new Map<Part, Map<string, Buffer | null>>()
-  /** Bytes of the replies so far, also of those whose transactions have not committed yet. */
+  /** The total size of the replies so far, including replies from transactions that have not committed yet. */
   #bytes = 0
   #values = 0
 
@@ -96,7 +99,10 @@ class Execution {
     return true
   }
 
-  /** Commits the only transaction of a MULTI. Its failure is the failure of EXEC, except that each command reports a TRYAGAIN. */
+  /**
+   * Commits a MULTI that consists of a single transaction. A failure fails the whole EXEC, except for TRYAGAIN, which becomes each
+   * command's reply.
+   */
   async #commitWhole(transaction: Transaction, slot: number | undefined): Promise<boolean> {
     try {
       return await this.#commit(transaction, slot)
@@ -107,11 +113,11 @@ class Execution {
     }
   }
 
-  /** Commits one of several transactions. Its failure is the reply of its commands. */
+  /** Commits one of several transactions. If it fails, the error becomes the reply to each of its commands. */
   async #commitOne(transaction: Transaction): Promise<void> {
     const [first] = transaction.parts
     try {
-      // The part of a DEL is atomic by itself, and others who write its keys do not disturb it.
+      // A lone per-slot piece of a DEL or MSET is already atomic. Running it directly avoids conflicts with concurrent writers.
       if (
         transaction.parts.length === 1 &&
         first?.positions !== undefined &&
@@ -169,12 +175,13 @@ class Execution {
 
   async #runAlone(part: Part, context: Context): Promise<void> {
     const reply = await this.#executor.run(part.command, context)
-    // A write answers with a number, a status or an error. That reply has to stay, because the write has happened.
+    // Writes reply with a number, a status or an error. Such replies are exempt from the size limit, because the write has already
+    // happened.
     const isShort = typeof reply === 'number' || reply instanceof StatusReply || reply instanceof ErrorReply
     this.#record({ part, reply: isShort ? reply : (this.#count(bytesOf(reply), valuesOf(reply)) ?? reply) })
   }
 
-  /** Adds a reply to the counts. If it does not fit, returns the error and adds nothing. */
+  /** Adds a reply to the running totals. If that would exceed a limit, returns the error and adds nothing. */
   #count(bytes: number, values: number): ErrorReply | null {
     if (this.#bytes + bytes > REPLY_BYTES_MAX) return tooManyBytes
     if (this.#values + values > VALUES_MAX) return tooManyValues
@@ -183,7 +190,10 @@ class Execution {
     return null
   }
 
-  /** Notes which keys of a transaction existed at the place of a command about all keys. The store shows a later state of these keys. */
+  /**
+   * Records which of a transaction's keys existed at the position of a database-wide command. By the time that command runs, the store
+   * already has a later state of these keys.
+   */
   #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
     const overlay = this.#overlays.get(part) ?? new Map<string, Buffer | null>()
     for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), null)
@@ -222,14 +232,14 @@ const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) =>
 const ownKeysOf = (transaction: Transaction): Buffer[] =>
   keysOf(transaction).filter((key) => slotOf(key) === transaction.slot)
 
-/** A script that is alone may use any one slot, as it may outside MULTI. */
+/** A transaction with a single command is not bound to a slot, so that a lone script can use any one slot, as it can outside MULTI. */
 const boundSlotOf = ({ slot, parts }: Transaction): number | undefined =>
   parts.length > 1 ? slot : undefined
 
 const inDatabase = (context: Context, { prefix }: Part): Context =>
   prefix === context.client.prefix ? context : { ...context, client: { ...context.client, prefix } }
 
-/** Returns the reply of a command from the replies of its parts. */
+/** Merges the per-slot replies of a split command into one reply. */
 function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): Reply {
   const split = definition?.split
   if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null

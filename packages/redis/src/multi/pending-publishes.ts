@@ -1,19 +1,20 @@
-// The messages of a transaction or a script. They leave after it has committed: it may run several times, and a subscriber may read its keys.
+// Buffers the messages that a transaction or script publishes. They are sent only after the commit, because the transaction may be retried,
+// and subscribers may read the keys that it writes.
 import type { PreparedMessage } from '@quorate/protocol'
 import { CommandError } from '../commands/arguments.ts'
 
-/** 16 MiB for the messages of one transaction, where each message counts 128 bytes extra. */
+/** 16 MiB for the messages of one transaction, including 128 bytes of overhead each. */
 const BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
 
 export class PendingPublishes {
-  /** The place in MULTI of the command that runs now. Slots commit in any order, but messages leave in the order of their commands. */
+  /** The position of the current command in the MULTI. Slots commit in any order, but messages are sent in command order. */
   commandIndex: number
   readonly #outer: PendingPublishes | undefined
   readonly #messages: { readonly message: PreparedMessage; readonly commandIndex: number }[] = []
   #bytes = 0
 
-  /** `outer` belongs to the MULTI or the script of which this transaction is one part. */
+  /** `outer` is the buffer of the enclosing MULTI or script. */
   constructor(outer?: PendingPublishes) {
     this.#outer = outer
     this.commandIndex = outer?.commandIndex ?? 0
@@ -23,7 +24,7 @@ export class PendingPublishes {
     return this.#bytes + (this.#outer === undefined ? 0 : this.#outer.#allBytes)
   }
 
-  /** @throws Refused */
+  /** @throws CommandError */
   add(message: PreparedMessage, bytes: number): void {
     if (this.#allBytes + bytes + MESSAGE_BYTES > BYTES_MAX)
       throw new CommandError(`ERR a transaction can publish at most ${BYTES_MAX} bytes`)
@@ -39,7 +40,7 @@ export class PendingPublishes {
       this.#outer.#bytes += this.#bytes
       return
     }
-    // A node that stops loses messages, but the client still has to learn that its transaction has committed.
+    // Ignore send failures. A stopping node may drop messages, but the client must still learn that its transaction committed.
     if (messages.length > 0) await Promise.allSettled(messages.map(({ message }) => message.send()))
   }
 }

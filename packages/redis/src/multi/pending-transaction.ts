@@ -1,5 +1,5 @@
-// The keys of a transaction as its commands see and change them before any of it happens. A transaction depends on each key that it reads:
-// it takes place only if the key is still the same.
+// A transaction's private view of its keys, which buffers writes until the commit. Each read becomes a condition: the transaction commits
+// only if the key is still unchanged.
 import {
   type Change,
   type ConditionalResult,
@@ -23,7 +23,7 @@ import { crossSlot } from '../cluster/slots.ts'
 import type { Store, StoreOptions, Watched } from '../keyspace/store.ts'
 import type { TransactionMemory } from './transaction-memory.ts'
 
-/** Ms to live from a moment on; `ttl` undefined for ever. */
+/** A ttl in ms, measured from `since`. `ttl` is undefined if the key never expires. */
 interface Expiry {
   readonly ttl: number | undefined
   readonly since: number
@@ -31,9 +31,9 @@ interface Expiry {
 
 interface PendingValue {
   readonly value: unknown
-  /** The value is that which was read. */
+  /** True if `value` is still the value that was read from the cluster. */
   readonly isUnchanged: boolean
-  /** The transaction's own value is to stay when memory runs short. */
+  /** If false, the value that the transaction wrote is exempt from eviction. */
   readonly evict?: false | undefined
   readonly expiry: Expiry
 }
@@ -42,14 +42,14 @@ type ReadOptions = Pick<OperationOptions, 'observer'>
 
 interface KeyState {
   readonly key: Buffer
-  /** Version of what was read, 0 for nothing; null if nobody has looked. */
+  /** The version that was read: 0 if the key was missing, and null if it has not been read. */
   readonly seen: number | null
-  /** The entry that was read. Its value and its life stay as they are in the cluster until others stand here. */
+  /** The entry that was read. The commit rewrites its value or expiry only if `held` differs from it. */
   readonly read: PendingValue | null
   readonly held: PendingValue | null
-  /** The version of `seen`, or one of the transaction's own. */
+  /** Equals `seen` until the transaction writes the key, and is a transaction-local version afterwards. */
   readonly version: number
-  /** Somebody wants it gone, also if nothing but a load was seen there, which then ends for nothing. */
+  /** True if a command deleted the key. This also removes a `getOrSet` placeholder, so that the result of its load is discarded. */
   readonly isDeleted: boolean
 }
 
@@ -58,17 +58,17 @@ export class PendingTransaction implements Store {
   readonly #now: () => number
   readonly #memory: TransactionMemory
   readonly #states = new Map<string, KeyState>()
-  /** The newest looks at the cluster. */
+  /** The latest read of each key from the cluster. */
   readonly #reads: Map<string, KeyRead>
-  /** Versions that the transaction gives: the cluster gives none below 1. */
+  /** Transaction-local versions are negative, so they cannot collide with the cluster's versions, which start at 1. */
   #lastVersion = 0
   #handledBytes = 0
   /** Invariant: all keys of `#states` are in this slot. */
   #slot: number | undefined
-  /** The places as they were before the innermost `withRollback` changed them; undefined for a key that had none. */
+  /** The key states from before the innermost `withRollback` changed them; undefined for a key that had no state. */
   #undo = new Map<string, KeyState | undefined>()
 
-  /** `reads`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
+  /** `reads` are earlier reads to reuse instead of fetching those keys again. `slot` defaults to the slot of the first key used. */
   constructor(store: Store, now: () => number, memory: TransactionMemory, reads: KeyReads, slot?: number) {
     this.#memory = memory
     this.#slot = slot
@@ -77,7 +77,7 @@ export class PendingTransaction implements Store {
     this.#reads = new Map(reads)
   }
 
-  /** Bytes of values that commands have read or written so far, each time anew. The time of the commands grows with them. */
+  /** The total value bytes that commands have read or written, including repeated accesses. It is a proxy for their running time. */
   get handledBytes(): number {
     return this.#handledBytes
   }
@@ -86,7 +86,7 @@ export class PendingTransaction implements Store {
     return this.#reads
   }
 
-  /** Takes back the writes of `run` if it throws. Its reads stay conditions of the transaction, because its error depends on them. */
+  /** Rolls back the writes of `run` if it throws. Its reads remain conditions of the transaction, because the error depends on them. */
   async withRollback<Result>(run: () => Promise<Result>): Promise<Result> {
     const outer = this.#undo
     const own = new Map<string, KeyState | undefined>()
@@ -105,7 +105,7 @@ export class PendingTransaction implements Store {
     }
   }
 
-  /** Returns the changes that make the cluster what the transaction has; null if a watched key has changed. */
+  /** Returns the conditional changes that commit the transaction, or null if a watched key has changed. */
   changes(watched: Watched): Change[] | null {
     const changes: Change[] = []
     for (const [name, { key, version }] of watched) {
@@ -119,7 +119,7 @@ export class PendingTransaction implements Store {
     return changes
   }
 
-  /** Returns true if all these keys were seen, and had what was seen there at the same moment. */
+  /** Returns true if all these keys have been read, and the reads were valid at a single point in time. */
   sawConsistentSnapshot(keys: readonly Buffer[]): boolean {
     const reads = keys.flatMap((key) => this.#reads.get(nameOf(key)) ?? [])
     return reads.length === keys.length && isConsistentSnapshot(reads)
@@ -134,7 +134,7 @@ export class PendingTransaction implements Store {
   async getEntry(key: Buffer, { observer }: ReadOptions = {}): Promise<Entry | undefined> {
     const { held, version } = await this.#load(key)
     if (held === null) {
-      // A client tells this of a key that somebody is loading.
+      // The key holds a placeholder. Report its version to the observer, as the real client does during a `getOrSet` load.
       if (version > 0)
         observer?.({ result: { type: 'entry', version, value: { type: 'integer' } } } as OperationEvent)
       return undefined
@@ -204,7 +204,7 @@ export class PendingTransaction implements Store {
     throw new CommandError('ERR database-wide commands are not supported in this transaction')
   }
 
-  /** Nobody else changes the transaction: what a command has just read is still so. */
+  /** Conditions are not checked, because the transaction's state is private and cannot have changed since the command read it. */
   async transact(changes: Iterable<Change>): Promise<Transacted> {
     for (const change of changes) {
       const state = await this.#load(change.key as Buffer)
@@ -227,20 +227,20 @@ export class PendingTransaction implements Store {
     return { applied: true, version: this.#lastVersion }
   }
 
-  /** @throws Refused */
+  /** @throws CommandError */
   #checkSlot(key: Buffer): void {
     const slot = slotOf(key)
     this.#slot ??= slot
     if (slot !== this.#slot) throw new CommandError(crossSlot)
   }
 
-  /** Returns the place of a key without reading it. */
+  /** Returns the key's state without reading it from the cluster. */
   #stateOf(key: Buffer): KeyState {
     this.#checkSlot(key)
     return this.#states.get(nameOf(key)) ?? newKeyState(key, null, null)
   }
 
-  /** Reads the keys that are not known yet at once, instead of one by one. */
+  /** Fetches all keys that have not been read yet in one batch, instead of one by one. */
   async #prefetch(keys: readonly Buffer[]): Promise<void> {
     const unknown = new Map<string, Buffer>()
     for (const key of keys) {
@@ -309,8 +309,8 @@ const newKeyState = (key: Buffer, seen: number | null, read: PendingValue | null
 })
 
 /**
- * Returns a change that leaves alone everything that is as it was: the time to live of a value that others write goes on by the clock of
- * the cluster.
+ * Returns the smallest change that commits the key's state. In particular, an unchanged expiry is not rewritten, so the key keeps its
+ * deadline on the cluster's clock.
  */
 function changeOf({ key, seen, read, held, isDeleted }: KeyState): Change {
   if (held === null) return isDeleted && seen !== 0 ? { op: 'del', key } : { op: 'check', key }

@@ -1,4 +1,4 @@
-// Sorts the commands of a MULTI into one transaction for each slot (decision 32). It reads and writes nothing.
+// Groups the commands of a MULTI into one transaction per slot (decision 32). Planning does no reads or writes.
 import { slotOf } from '@quorate/protocol'
 import { parseDatabase, CommandError } from '../commands/arguments.ts'
 import { type CommandExecutor, type Command, prefixOf } from '../context.ts'
@@ -11,20 +11,20 @@ export interface Part {
   readonly command: readonly Buffer[]
   /** The prefix of the database that is selected at this position. */
   readonly prefix: Buffer
-  /** The stored keys that the part names. */
+  /** The keys that this part uses, including the database prefix. */
   readonly keys: readonly Buffer[]
   /** For a part of a split command: the positions of its keys among all keys of the command. */
   readonly positions?: readonly number[]
 }
 
-/** The parts that commit together, in the order of their commands. */
+/** The commands, or pieces of commands, that commit atomically, in command order. */
 export interface Transaction {
-  /** Undefined if no part names a key. */
+  /** Undefined if no command in the transaction has a key. */
   readonly slot: number | undefined
   readonly parts: Part[]
 }
 
-/** Transactions that run at the same time, and the command about all keys that waits for them. */
+/** Transactions that run concurrently, followed by an optional database-wide command (`wide`). */
 export interface Step {
   readonly transactions: Transaction[]
   wide: Part | null
@@ -33,16 +33,21 @@ export interface Step {
 export interface Plan {
   /** Invariant: each slot has one transaction, in the step of its first command. */
   readonly steps: readonly Step[]
-  /** Commands about the connection or the server. They run once, after the commits, because a transaction may run several times. */
+  /** Connection and server commands. They run after all commits, because a transaction may be retried and they must run only once. */
   readonly last: readonly Part[]
 }
 
-/** Commands about all keys that may stand between the commands on one slot. Each of them adds a part to the slot's transaction. */
+/**
+ * The maximum number of database-wide commands between commands on the same slot. Each of them adds a `Part` to that slot's transaction.
+ */
 const SPANNED_MAX = 16
 
 type Definitions = Pick<CommandExecutor, 'keysOf' | 'definitionOf'>
 
-/** `prefix` belongs to the database that is selected before the first command. @throws Refused */
+/**
+ * `prefix` is the key prefix of the database that is selected before the first command.
+ * @throws CommandError
+ */
 export function planOf(
   commands: readonly (readonly Buffer[])[],
   prefix: Buffer,
@@ -67,16 +72,19 @@ export function planOf(
 class MultiPlanner {
   #step: Step = { transactions: [], wide: null }
   readonly #steps: Step[] = [this.#step]
-  /** The transaction of each slot, with the index of the step of its newest part. */
+  /** The transaction of each slot, with the indexes of the first and latest steps that use it. */
   readonly #slots = new Map<
     number,
     { readonly transaction: Transaction; readonly firstStep: number; step: number }
   >()
-  /** Messages and scripts without keys join the first transaction that the current step uses, and wait here until there is one. */
+  /**
+   * PUBLISH commands and keyless scripts join `#host`, the first transaction that the current step uses. They wait in `#keyless` until it
+   * exists.
+   */
   #host: Transaction | null = null
   readonly #keyless: Part[] = []
 
-  /** A command that cannot be split goes to the slot of its first key, and fails there if it uses another slot. */
+  /** A command that cannot be split is assigned to the slot of its first key, and fails during execution if it uses another slot. */
   add(part: Part): void {
     const slot = slotOf(part.keys[0] ?? Buffer.alloc(0))
     const step = this.#steps.length - 1
@@ -141,13 +149,13 @@ function splitBySlot(part: Part, definition: Command | undefined): readonly Part
   }))
 }
 
-/** Returns what stands in front of keys after this command: SELECT changes it. */
+/** Returns the database prefix in effect after this command. Only SELECT changes it. */
 function prefixAfter([name, database]: readonly Buffer[], prefix: Buffer): Buffer {
   if (name?.toString('latin1').toLowerCase() !== 'select') return prefix
   try {
     return prefixOf(parseDatabase(database))
   } catch (error) {
-    // The answer to the SELECT itself tells the error.
+    // The SELECT reports the error itself when it runs.
     if (error instanceof CommandError) return prefix
     throw error
   }

@@ -1,16 +1,16 @@
-// Bounds the values that the open transactions of one connection hold. A SETRANGE of 40 bytes makes a value of 1 MiB, and a MULTI or a
-// script may have thousands of them, long before the cluster refuses the transaction for its size.
+// Limits the memory of the values held by one connection's open transactions. A 40-byte SETRANGE can create a 1 MiB value, and a MULTI or
+// script could run thousands of them before the cluster rejects the transaction as too large.
 import { CommandError } from '../commands/arguments.ts'
 
-/** 256 MiB, as for the operations of a client. */
+/** 256 MiB, the same as the native client's limit for its operations. */
 const HELD_BYTES_MAX = 268_435_456
 
-/** The count of one connection. */
+/** The bytes held by all open transactions of one connection. */
 export interface HeldBytes {
   total: number
 }
 
-/** The part that one attempt of a transaction has in that count. */
+/** Tracks the bytes that one transaction attempt contributes to its connection's `HeldBytes`. */
 export class TransactionMemory {
   readonly #held: HeldBytes
   /** The size of the longest value that each key has had. */
@@ -20,7 +20,10 @@ export class TransactionMemory {
     this.#held = held
   }
 
-  /** Call it before the value is kept. @throws Refused */
+  /**
+   * Reserves memory for a value. Call this before retaining the value.
+   * @throws CommandError
+   */
   hold(name: string, bytes: number): void {
     const more = bytes - (this.#sizes.get(name) ?? 0)
     if (more <= 0) return

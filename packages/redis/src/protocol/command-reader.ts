@@ -1,17 +1,20 @@
-// Reads the commands that Redis clients send: arrays of texts, as all clients write them, and lines, as people type them. Anything else
-// ends the connection, in Redis's own words.
+// Parses commands from Redis clients: arrays of bulk strings, which libraries send, and inline commands, which people type. Anything else
+// closes the connection with the same error message as in Redis.
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
-/** Bytes of all arguments of one command, with their frames. A command that is longer is refused when it says so, before it has come. */
+/**
+ * The maximum size of one command, including its framing. A longer command is refused based on its declared lengths, before the data
+ * arrives.
+ */
 export const COMMAND_BYTES_MAX = 4_194_304
-/** Arguments of one command, as Redis has it. */
+/** The maximum number of arguments per command, as in Redis. */
 export const ARGUMENTS_MAX = 1_048_576
-/** Limits of one command. */
+/** Size limits for a single command. */
 export interface CommandLimits {
   readonly arguments: number
-  /** Bytes of one argument. */
+  /** The maximum size of one argument. */
   readonly bytes: number
-  /** Begins the reason of a refusal. */
+  /** The first word of the error message when a limit is exceeded. */
   readonly errorPrefix: string
 }
 
@@ -27,23 +30,22 @@ export const unauthenticatedLimits: CommandLimits = {
   errorPrefix: 'unauthenticated',
 }
 
-/** Bytes of a line: a typed command, or a length. */
+/** The maximum length of an inline command or a length line. */
 const LINE_BYTES_MAX = 65_536
 const EMPTY_BUFFER = Buffer.alloc(0)
 
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
-/** Digits of the longest length within the limits. */
+/** The number of digits in the largest valid length. */
 const DIGITS_MAX = 7
-/** Up to this length a loop copies faster than a call of `Buffer.copy`. */
+/** Up to this length, a loop is faster than calling `Buffer.copy`. */
 const SHORT_BYTES = 48
 
 /**
- * The other side does not speak the protocol, or asks for too much. The message is the answer. Nothing that comes after it can be
- * understood.
+ * The client violated the protocol or exceeded a limit. The message is sent as the reply. No further input on the connection can be parsed.
  */
 export class RedisProtocolError extends Error {}
 
-/** The other side speaks HTTP. Nothing that it sent is a command, also if it looks like one. */
+/** The client sent an HTTP request. None of its input may be executed, even if it resembles a command. */
 export class WebRequestError extends RedisProtocolError {}
 
 const fail = (reason: string): never => {
@@ -51,30 +53,30 @@ const fail = (reason: string): never => {
 }
 
 export class CommandReader {
-  /** Bytes that have come and were not read yet lie between `#from` and `#to`. An idle connection keeps none. */
+  /** The input buffer. Unparsed bytes are between `#from` and `#to`. An idle connection holds no buffer. */
   #bytes: Buffer = EMPTY_BUFFER
-  /** False for the bytes of the newest chunk, which belong to whoever pushed it. */
+  /** False if `#bytes` is the caller's chunk from `push`, which must not be modified. */
   #isOwn = false
   #from = 0
   #to = 0
-  /** Up to where no end of a line was found. */
+  /** The offset at which to resume the search for a line ending. */
   #searched = 0
   /** Arguments of the command that is being read; null between two commands. */
   #arguments: Buffer[] | null = null
-  /** Arguments that are still to come. */
+  /** The number of arguments still to read. */
   #left = 0
-  /** Length of the next argument; null before it has come. */
+  /** The length of the next argument, or null if its length line has not arrived yet. */
   #length: number | null = null
   #commandBytes = 0
-  /** The length of the line that `#number` has read last. */
+  /** The length of the last line that `#number` read. */
   #lineBytes = 0
 
-  /** The bytes that have come and belong to no argument yet. */
+  /** The number of bytes received but not yet parsed. */
   get unreadBytes(): number {
     return this.#to - this.#from
   }
 
-  /** Takes bytes that nobody changes afterwards. */
+  /** Adds received bytes. The caller must not modify the chunk afterwards. */
   push(chunk: Buffer): void {
     if (this.#from === this.#to) {
       this.#bytes = chunk
@@ -89,8 +91,8 @@ export class CommandReader {
   }
 
   /**
-   * Returns the next command, its name first, in bytes of its own; null while it has not come to its end. Commands without a name are
-   * skipped, as Redis does.
+   * Returns the next command as copies of its name and arguments, or null if it is still incomplete. Empty commands are skipped, as in
+   * Redis.
    * @throws RedisProtocolError
    */
   next(limits: CommandLimits = defaultLimits): Buffer[] | null {
@@ -100,7 +102,7 @@ export class CommandReader {
     }
   }
 
-  /** Returns an empty command for one that has no name, or has only begun. */
+  /** Starts parsing a command. Returns an empty array if the command is empty, or if only its array header has been read. */
   #begin(limits: CommandLimits): Buffer[] | null {
     if (this.#from === this.#to) return null
     const first = this.#bytes[this.#from] ?? 0
@@ -147,7 +149,10 @@ export class CommandReader {
     return length
   }
 
-  /** Reads a line with a number behind its first byte; null before all of it has come. The usual line is read in place. */
+  /**
+   * Parses a line that consists of a type byte and a number. Returns null if the line is incomplete. The common case is parsed without
+   * allocating.
+   */
   #number(tooLong: string, invalid: string): number | null {
     const bytes = this.#bytes
     const first = this.#from + 1
@@ -172,7 +177,8 @@ export class CommandReader {
   }
 
   /**
-   * Returns the bytes before `end`, and goes on behind it and, after CR, behind the byte that follows; null before all of them have come.
+   * Consumes a line up to the terminator `end`, plus the following byte if `end` is CR. Returns the line without its terminator, or null if
+   * it is incomplete.
    */
   #line(end: number, tooLong: string): Buffer | null {
     const at = this.#bytes.subarray(0, this.#to).indexOf(end, Math.max(this.#from, this.#searched))
@@ -194,7 +200,10 @@ export class CommandReader {
     if (this.#from === this.#to) this.#bytes = EMPTY_BUFFER
   }
 
-  /** Moves what is left to the front, into more room if it needs that: twice as much each time, as a long value comes in many pieces. */
+  /**
+   * Moves the unread bytes to the front of the buffer, reallocating if necessary. The size doubles each time, because a long value arrives
+   * in many chunks.
+   */
   #ensureCapacity(count: number): void {
     const left = this.#to - this.#from
     if (this.#isOwn && this.#to + count <= this.#bytes.length) return
@@ -216,7 +225,7 @@ function copyOf(bytes: Buffer, from: number, length: number): Buffer {
   return copy
 }
 
-/** Returns the number behind the first byte; null for anything that Redis does not take for one. */
+/** Parses the number after the type byte. Returns null if Redis would not accept it as a number. */
 function numberIn(line: Buffer): number | null {
   const text = line.toString('latin1', 1)
   return /^(?:0|-?[1-9]\d{0,15})$/.test(text) ? Number(text) : null
@@ -227,13 +236,16 @@ const shown = (byte: number): string => (byte > 0x1f && byte < 0x7f ? String.fro
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\u0007' }
 
 const SPACES = /[ \t-\r]*/y
-/** One word of a typed command: it may end with a part in quotes, behind which comes a space. `"` knows escapes, `'` only its own. */
+/**
+ * Matches one argument of an inline command. It may end with a quoted section, which must be followed by whitespace or the end of the line.
+ * Double quotes support escapes; single quotes support only `\'`.
+ */
 const WORD =
   /([^ \t\n\r"']*)(?:(?:"((?:\\[^]|[^"\\])*)"|'((?:\\'|\\(?!')|[^'\\])*)')(?=[ \t-\r]|$)|(?=[ \t\n\r]|$))/y
 
-/** Splits a typed command as Redis does. */
+/** Splits an inline command into arguments, as Redis does. */
 function parseInlineCommand(line: Buffer): Buffer[] {
-  // Each byte is one character here, so that any byte can be typed but the one that ends a text in C.
+  // Latin-1 maps each byte to one character, so any byte is allowed except NUL, which ends the line as in a C string.
   const typed = line.toString('latin1')
   if (isHttpRequest(typed)) throw new WebRequestError('received an HTTP request')
   const [text = ''] = typed.split('\0', 1)

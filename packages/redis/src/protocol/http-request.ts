@@ -1,22 +1,25 @@
-// Tells a request of a browser from a command that a person types. A web page may make its visitor's browser send an HTTP request to any
-// port, with lines of the page's choice behind the first one. Read as commands, these lines would change the data.
+// Distinguishes HTTP requests from inline commands. A web page can make a visitor's browser send an HTTP request to any port, with
+// attacker-controlled lines after the first. If those lines were executed as commands, they could change data.
 
-/** `GET / HTTP/1.1`. The method may be any word, also that of a command: `SET /key HTTP/1.1`. */
+/** Matches a request line such as `GET / HTTP/1.1`. The method may be any word, even a command name: `SET /key HTTP/1.1`. */
 const REQUEST_LINE = /[ \t]HTTP\/\d(?:\.\d)?[ \t]*$/i
-/** `Host: 127.0.0.1:7450`: no command has a name with a colon at its end. */
+/** Matches a header such as `Host: 127.0.0.1:7450`. No command name ends with a colon. */
 const HEADER = /^[\w-]+:(?:[ \t]|$)/
 
-/** Returns whether a typed line is of an HTTP request. A command with such a text in it can be sent as an array, as all libraries do. */
+/**
+ * Returns whether an inline command appears to be a line of an HTTP request. A real command that contains such text can still be sent as an
+ * array, as all libraries do.
+ */
 export const isHttpRequest = (line: string): boolean => REQUEST_LINE.test(line) || HEADER.test(line)
 
 /**
- * Returns whether a request that begins with this byte is no text. A browser that is told to use TLS begins with 22, and one that is told
- * to use a relay for calls with 0. Lines that a web page has chosen may follow there, too.
+ * Returns whether this first byte indicates a binary protocol. A browser's TLS handshake starts with 22, and its request to a WebRTC relay
+ * starts with 0. Both can also carry lines that a web page controls.
  */
 export const isBinaryStart = (byte: number): boolean => byte < 0x20 && !(byte >= 0x09 && byte <= 0x0d)
 
 const TEXT = 'This port uses the Redis protocol, not HTTP.\n'
-/** The page that a person sees who opens the port in a browser. Other pages cannot read it. */
+/** The response shown to a user who opens the port in a browser. Other web pages cannot read it. */
 export const HTTP_RESPONSE: string = [
   'HTTP/1.1 400 Bad Request',
   'Connection: close',

@@ -1,9 +1,9 @@
-// Writes the answers to Redis clients, in the version of the protocol that each of them has asked for. RESP3 has more types; a client of
-// RESP2 gets the nearest of its own, as Redis does it.
+// Encodes replies in the protocol version that each client has selected. RESP3 has more types, so a RESP2 client gets the closest
+// equivalent, as in Redis.
 
 export type RespVersion = 2 | 3
 
-/** A Buffer is a text of any bytes, null stands for what is not there. */
+/** A Buffer is encoded as a binary-safe bulk string, and null as a nil reply. */
 export type Reply =
   | Buffer
   | string
@@ -22,7 +22,7 @@ export type Reply =
   | typeof NULL_ARRAY
   | typeof NO_REPLY
 
-/** A short word, as `OK`. */
+/** A simple string reply, such as `OK`. */
 export class StatusReply {
   readonly text: string
 
@@ -31,7 +31,7 @@ export class StatusReply {
   }
 }
 
-/** Begins with a code, as `ERR` or `WRONGTYPE`. */
+/** An error reply. Its text starts with a code such as `ERR` or `WRONGTYPE`. */
 export class ErrorReply {
   readonly text: string
 
@@ -40,10 +40,10 @@ export class ErrorReply {
   }
 }
 
-/** Refuses something that Redis has and this server has not: a command, a part of one, or what a script is made of. */
+/** The error for a command, subcommand or Lua feature that Redis supports but this server does not. */
 export class UnsupportedReply extends ErrorReply {}
 
-/** A map for a client of RESP3, and a list for another one. */
+/** Encoded as a map in RESP3, and as a flat array in RESP2. */
 export class MapReply {
   readonly entries: readonly (readonly [Reply, Reply])[]
 
@@ -52,7 +52,7 @@ export class MapReply {
   }
 }
 
-/** Messages, or confirmations of subscriptions: a push each for a client of RESP3, and a list each for another one. */
+/** Pub/sub messages or subscription confirmations. Each list is encoded as a push in RESP3, and as an array in RESP2. */
 export class PushReply {
   readonly lists: readonly (readonly Reply[])[]
 
@@ -61,7 +61,7 @@ export class PushReply {
   }
 }
 
-/** The answer to a command that changes subscriptions, encoded already. A client gets it even if it wants no answers. */
+/** The pre-encoded reply to a subscribe or unsubscribe command. It is sent even if the client has turned replies off. */
 export class Confirmations {
   readonly parts: readonly Buffer[]
 
@@ -79,14 +79,14 @@ export class EncodedReply {
   }
 }
 
-/** Returns a view of the bytes. */
+/** Wraps the bytes in a Buffer without copying them. */
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
-/** Stands in the place of a list that is not there. */
+/** The null array reply (`*-1` in RESP2). */
 export const NULL_ARRAY: unique symbol = Symbol('no list')
 
-/** The client wants no answer to its command. */
+/** Indicates that nothing is sent, because the client has suppressed the reply. */
 export const NO_REPLY: unique symbol = Symbol('no reply')
 
 export class DoubleReply {
@@ -97,10 +97,10 @@ export class DoubleReply {
   }
 }
 
-/** Bytes of one answer. */
+/** The maximum size of one reply. */
 export const REPLY_BYTES_MAX = 67_108_864
 
-/** Returns about how many bytes a reply takes. */
+/** Returns the approximate size of a reply, in bytes. */
 export function bytesOf(reply: Reply): number {
   if (typeof reply === 'string' || Buffer.isBuffer(reply)) return reply.length
   if (reply instanceof EncodedReply) return reply.bytes.length
@@ -114,7 +114,7 @@ export const OK: StatusReply = new StatusReply('OK')
 const ENCODED_OK = Buffer.from('+OK\r\n')
 const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
-/** Returns bytes that the caller must not change. */
+/** The returned buffer may be shared, so the caller must not modify it. */
 export function encodeReply(reply: Reply, version: RespVersion): Buffer {
   if (reply === OK) return ENCODED_OK
   if (reply instanceof EncodedReply) return reply.bytes
@@ -122,7 +122,10 @@ export function encodeReply(reply: Reply, version: RespVersion): Buffer {
   return Buffer.isBuffer(reply) ? encodeBulk(reply, 0) : encodePieces(reply, version)
 }
 
-/** Encodes the bytes from `start` on as a bulk string. `start` is at most 4: the bytes in front are copied too, and then overwritten. */
+/**
+ * Encodes the bytes from `start` on as a bulk string. `start` must be at most 4, because the skipped bytes are copied too and then
+ * overwritten by the header.
+ */
 export function encodeBulk(source: Uint8Array, start: number): Buffer {
   const length = source.length - start
   let digits = 1
@@ -138,14 +141,14 @@ export function encodeBulk(source: Uint8Array, start: number): Buffer {
   return bytes
 }
 
-/** Encodes a short ASCII text. A loop is faster here than a call of `Buffer.write`. */
+/** Encodes a short ASCII string. At this size, a loop is faster than calling `Buffer.write`. */
 function encodeShort(text: string): Buffer {
   const bytes = Buffer.allocUnsafe(text.length)
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.codePointAt(at) ?? 0
   return bytes
 }
 
-/** Writes the pieces straight into one buffer: a buffer for each would take seconds for a million values. */
+/** Writes all pieces directly into one buffer. Allocating a buffer per piece would take seconds for a million values. */
 function encodePieces(reply: Reply, version: RespVersion): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
@@ -178,7 +181,10 @@ function write(reply: Reply, version: RespVersion, pieces: (string | Buffer)[]):
   else writeList('*', reply, version, pieces)
 }
 
-/** A client's parser would fail on `:1e+21`, and end the connection. An error in its place keeps the other replies in order. */
+/**
+ * Encodes an integer reply, or an error if the value is not a 64-bit integer. Sending `:1e+21` would break the client's parser and close
+ * the connection, whereas an error keeps the other replies in order.
+ */
 function integerLine(value: number | bigint): string {
   if (Number.isSafeInteger(value)) return `:${value}\r\n`
   const exact = typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value) : null
@@ -212,5 +218,5 @@ function writeDecimal(value: number, version: RespVersion, pieces: (string | Buf
   else writeBulkString(Buffer.from(text), pieces)
 }
 
-/** A line ends the message: what a user typed may have some. */
+/** Replaces line breaks, which would end the reply early. The text may contain user input. */
 const oneLine = (text: string): string => text.replaceAll(/[\r\n]/g, ' ')

@@ -3,32 +3,40 @@ import type { Socket } from 'node:net'
 import type { ChannelMessage } from '@quorate/protocol'
 import { bufferOf, encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 
-/** A subscriber may leave 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. Beyond that, its connection is closed. */
+/** A subscriber is disconnected once it has more than 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. */
 const UNREAD_BYTES_MAX = 33_554_432
-/** 256 MiB of memory for the unread messages of all subscribers of a port. Beyond that, the subscribers furthest behind are closed. */
+/**
+ * 256 MiB of memory for the unread messages of all subscribers on a port. Beyond that, the subscribers with the largest backlog are
+ * disconnected.
+ */
 const PORT_BYTES_MAX = 268_435_456
-/** The memory that a message takes besides its bytes: once, and for each subscriber that has not read it. */
+/** The memory overhead per message, and per subscriber that has not read it yet. */
 const PUSH_BYTES = 256
 const HOLDER_BYTES = 64
-/** A write to a socket is a system call, and a message may have thousands of subscribers: the node gets its turn after this time. */
+/**
+ * Yield to the event loop after writing for this long. Each socket write is a system call, and a message may have thousands of subscribers.
+ */
 const SLICE_MS = 4
 
-/** An encoded message. Its subscribers share it, so a message for thousands of subscribers counts once. */
+/** An encoded message. All its subscribers share it, so its bytes are charged only once. */
 interface Push {
   readonly bytes: Uint8Array
-  /** The queues whose sockets have not yet handed the message to the kernel. */
+  /** The number of queues whose sockets have not yet flushed the message to the kernel. */
   refCount: number
 }
 
-/** Shared by the connections of a port: encodes each message once, counts its memory, and spreads the writes over several turns. */
+/**
+ * Shared by all connections of a port. It encodes each message once, tracks its memory, and spreads the socket writes over several event
+ * loop turns.
+ */
 export class PushWriter {
   readonly #bytesMax: number
-  /** The queues that have had a message and have not ended. */
+  /** The open queues that have received at least one message. */
   readonly #queues = new Set<PushQueue>()
   readonly #due = new Set<PushQueue>()
   #bytes = 0
   #isScheduled = false
-  /** The subscribers of a topic get a message one after the other, so the last encoding is the only one worth keeping. */
+  /** A message is delivered to all subscribers of a topic consecutively, so caching the last encoding is enough. */
   #last: {
     readonly message: ChannelMessage
     readonly pattern: Uint8Array | null
@@ -39,12 +47,12 @@ export class PushWriter {
     this.#bytesMax = bytesMax
   }
 
-  /** The memory of all unread messages. */
+  /** The memory used by all unread messages. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Returns the encoded message, and counts it until `release`. */
+  /** Returns the encoded message, and charges its memory until `release` is called. */
   hold(message: ChannelMessage, pattern: Uint8Array | null, version: RespVersion): Push {
     if (this.#last?.message !== message || this.#last.pattern !== pattern)
       this.#last = { message, pattern, pushes: {} }
@@ -62,7 +70,7 @@ export class PushWriter {
     this.#bytes -= costOf(push)
   }
 
-  /** Called after a queue has taken a message. May close that queue or others. */
+  /** Called after a message was added to a queue. If memory is over the limit, it may disconnect that queue or others. */
   added(queue: PushQueue): void {
     this.#queues.add(queue)
     this.#due.add(queue)
@@ -76,7 +84,7 @@ export class PushWriter {
     this.#due.delete(queue)
   }
 
-  /** Frees an eighth of the room, so that the next message does not have to sort the queues again. */
+  /** Frees an eighth of the memory limit, so that the next message does not trigger another sort of the queues. */
   #disconnectSlowest(): void {
     for (const queue of [...this.#queues].toSorted((one, other) => other.bytes - one.bytes)) {
       if (this.#bytes <= this.#bytesMax - this.#bytesMax / 8) return
@@ -96,11 +104,11 @@ export class PushWriter {
   }
 }
 
-/** Returns the memory that one more holder adds. The first holder pays for the message itself. */
+/** Returns the memory cost of one more reference to the message. The first reference also pays for the message itself. */
 const costOf = ({ bytes, refCount }: Push): number =>
   HOLDER_BYTES + (refCount === 0 ? PUSH_BYTES + bytes.length : 0)
 
-/** Node cuts short buffers from a pool. One unread message of 50 bytes would keep the pool's whole block in memory. */
+/** Copies a buffer out of Node's pool for small buffers. Otherwise one unread 50-byte message would keep a whole pool block in memory. */
 function unpooled(bytes: Buffer): Buffer {
   if (bytes.length === bytes.buffer.byteLength) return bytes
   const own = Buffer.allocUnsafeSlow(bytes.length)
@@ -114,7 +122,7 @@ function pushOf({ kind, channel, payload }: ChannelMessage, pattern: Uint8Array 
   return new PushReply([[...head, bufferOf(channel), bufferOf(payload)]])
 }
 
-/** A message with the number of the reply that has to precede it. */
+/** A queued message. `after` is the number of the reply that must be written before it. */
 interface Queued {
   readonly push: Push
   readonly after: number
@@ -126,7 +134,7 @@ export class PushQueue {
   readonly #writer: PushWriter
   readonly #fellBehind: () => void
   readonly #flushReplies: () => void
-  /** The messages that are not written yet. Invariant: `after` never falls. */
+  /** The messages that have not been written yet. Invariant: `after` never decreases. */
   readonly #waiting: Queued[] = []
   /** The batches of messages that the socket still buffers. */
   readonly #written = new Set<readonly Queued[]>()
@@ -148,12 +156,12 @@ export class PushQueue {
     return this.#bytes
   }
 
-  /** Keeps further messages back until this reply is written: a client must read the confirmation of a subscription first. */
+  /** Holds back later messages until this reply is written, because a client must see a subscription's confirmation before its messages. */
   holdUntil(reply: number): void {
     this.#after = reply
   }
 
-  /** Returns false if the queue has ended, which this message may have caused. */
+  /** Returns false if the queue is closed, possibly because this message exceeded a limit. */
   add(message: ChannelMessage, pattern: Uint8Array | null, version: RespVersion): boolean {
     if (this.#hasEnded) return false
     const push = this.#writer.hold(message, pattern, version)
@@ -170,7 +178,10 @@ export class PushQueue {
     this.write()
   }
 
-  /** Writes the messages that wait for no reply. Also called before each reply, so that no message follows its `unsubscribe`. */
+  /**
+   * Writes the messages that are not waiting for a reply. It is also called before each reply, so that no message arrives after its
+   * channel's `unsubscribe` confirmation.
+   */
   write(): void {
     if (this.#waiting.length === 0) return
     const held = this.#waiting.findIndex(({ after }) => after > this.#replies)
@@ -189,7 +200,7 @@ export class PushQueue {
     socket.uncork()
   }
 
-  /** Ends the queue and its connection. Dropping only some messages would leave a gap that the subscriber cannot see. */
+  /** Closes the queue and its connection. Dropping individual messages instead would create a gap that the subscriber cannot detect. */
   disconnect(): void {
     this.end()
     this.#fellBehind()

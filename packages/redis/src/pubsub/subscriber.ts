@@ -1,4 +1,4 @@
-// The pub/sub side of one connection: its client at the node, and the queue of messages for its socket.
+// The pub/sub state of one connection: its handle on the node's pub/sub, and the queue of messages for its socket.
 import type { Socket } from 'node:net'
 import {
   type ChannelMessage,
@@ -15,13 +15,16 @@ import { PushQueue, type PushWriter } from './pushes.ts'
 export interface SubscriberDeps {
   readonly openMessages: (token: string | undefined, listener: PubSubListener) => PubSubClient
   readonly pushWriter: PushWriter
-  /** Called with the address of a subscriber that is disconnected because it does not read. */
+  /** Called with the address of a subscriber that is being disconnected for reading too slowly. */
   readonly tooSlow: (address: string) => void
 }
 
 export class Subscriber implements PubSubListener {
   readonly pushes: PushQueue
-  /** On the port for cluster mode, returns this node's slots. Programs subscribe at every node there, and expect each notification once. */
+  /**
+   * On the cluster port, returns this node's slots, to filter keyspace notifications. Cluster clients subscribe at every node and expect
+   * each notification only once.
+   */
   ownRanges: (() => readonly SlotRange[]) | null = null
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
@@ -45,14 +48,14 @@ export class Subscriber implements PubSubListener {
     return (this.#client ??= this.#deps.openMessages(this.#token, this))
   }
 
-  /** True while a client of RESP2 has subscriptions. Such a client cannot tell a reply from a message, so most commands are refused. */
+  /** True while a RESP2 client has subscriptions. Such a client cannot distinguish replies from messages, so most commands are refused. */
   get isInSubscriberMode(): boolean {
     return (
       this.#client !== null && this.#state.version === 2 && topicKinds.some((kind) => this.count(kind) > 0)
     )
   }
 
-  /** True once the connection has ended. A subscription that began afterwards would never end. */
+  /** True once the connection has closed. Callers must not subscribe after that, because the subscription would leak. */
   get isGone(): boolean {
     return this.#socket.destroyed
   }
@@ -61,7 +64,7 @@ export class Subscriber implements PubSubListener {
     return this.#client?.count(kind) ?? 0
   }
 
-  /** Called when the node has accepted another token. */
+  /** Called when the connection has authenticated with a new token. */
   changeToken(token: string): void {
     this.#token = token
     this.#client?.changeToken(token)

@@ -1,10 +1,10 @@
-// The clients of Quorate behind the door: one for each token, shared by all who give it.
+// The pool of Quorate clients that the Redis server uses. There is one client per token, shared by all connections with that token.
 import { type Cache, QuorateError } from '@quorate/client'
 
 /** Connects with this token, or without one. */
 export type Connect = (token: string | null) => Promise<Cache>
 
-/** A client stays for so long without a user: many programs connect anew for each request. */
+/** An unused client is kept for this long, because many programs reconnect for each request. */
 const IDLE_TIMEOUT_MS = 60_000
 
 interface PooledClient {
@@ -22,7 +22,7 @@ export class ClientPool {
     this.#connect = connect
   }
 
-  /** Resolves with the client. `release` has to follow, also after a failure. */
+  /** Resolves with the client for this token. The caller must call `release` afterwards, even if the promise rejects. */
   acquire(token: string | null): Promise<Cache> {
     if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node is stopping'))
     const shared = this.#shared.get(token) ?? { cache: this.#connect(token), refCount: 0, idle: null }
@@ -38,7 +38,7 @@ export class ClientPool {
     if (shared === undefined) return
     shared.refCount -= 1
     if (shared.refCount > 0) return
-    // A client that could not connect is not kept: the next command tries again at once.
+    // Drop a client that failed to connect, so that the next command retries immediately.
     shared.cache.catch(() => this.#end(token, shared))
     shared.idle = setTimeout(() => void this.#end(token, shared), IDLE_TIMEOUT_MS).unref()
   }

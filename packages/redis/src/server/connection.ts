@@ -1,4 +1,4 @@
-// One connection: reads commands, and sends the answers in the same order (docs/internals/redis-port.md).
+// One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
 import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
 import { requestOf } from '../dispatch/execute-command.ts'
@@ -22,36 +22,36 @@ import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenFlow
-  /** Calls `run` after so many ms. */
+  /** Calls `run` after a delay of `ms`. */
   readonly after: (ms: number, run: () => void) => void
 }
 
-/** A client as operators see it. */
+/** A connected client, as reported to operators. */
 export interface ConnectionReport {
   readonly address: string
-  /** Wall clock, ms, of its connection. */
+  /** When the client connected, in wall-clock ms. */
   readonly since: number
-  /** Its secret, which must not be shown; null before it gave one. */
+  /** The client's secret token, which must never be displayed. Null until the client has sent a token. */
   readonly token: string | null
-  /** Commands that wait for their answer, and those that have it. */
+  /** The number of commands in flight. `done` is the number already answered. */
   readonly underWay: number
   readonly done: number
-  /** For how long its commands have waited because it asked for more than its share, ms. */
+  /** How long fair queuing has throttled this client's commands, in ms. */
   readonly heldMs: number
 }
 
 /** How long a client may take to notice that its connection has ended. */
 const LINGER_MS = 5_000
-/** How long one whose connection ends may read nothing of the answers that are still on their way. */
+/** A closing connection is destroyed if its client reads none of the remaining replies for this long. */
 const IDLE_MS = 60_000
-/** How long commands under way may take while the port closes. */
+/** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
 
 /** Added to the size of each argument of a pub/sub command, so that a pipeline begins at most a thousand subscriptions at a time. */
 const ARGUMENT_COST_BYTES = 4_096
-/** Beyond so many bytes of commands that cannot begin, the socket is paused: further commands wait in the client's machine. */
+/** The socket is paused once more than this many bytes of commands are waiting to start, which applies backpressure to the client. */
 const UNPARSED_BYTES_MAX = 65_536
-/** Commands with one key are cheap, so only one in so many looks at the clock. */
+/** Single-key commands are cheap, so the time slice is checked only once per this many commands. */
 const COMMANDS_PER_CHECK = 256
 
 export class Connection implements PipelineOwner, DispatcherOwner {
@@ -63,22 +63,22 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   readonly #pipeline = new Pipeline(this)
   readonly #dispatcher: Dispatcher
   readonly #replies: ReplyWriter
-  /** Null until a command counts and the node has started. */
+  /** This connection's flow in the fair queue. Null until the node has started and a command subject to fair queuing arrives. */
   #flow: CommandFlow | null = null
-  /** A command that is parsed and cannot begin yet. */
+  /** A command that has been parsed but cannot start yet. */
   #nextJob: Job | null = null
-  /** The bytes of the last reply, by which the next ones are judged. */
+  /** The size of the last reply, used to estimate the size of the next replies. */
   #replyBytes = 0
-  /** No command begins until `#resume` is called, by the share or in the next turn. */
+  /** While true, no command starts. `#resume` clears the flag, when called by the fair queue or in the next event loop turn. */
   #isSuspended = false
   #isSliceCheckDue = false
-  /** The reader has no whole command left. */
+  /** True if the reader has no complete command left. */
   #needsInput = true
   #isSocketPaused = false
-  /** Timers that keep the pipeline paused. */
+  /** The number of pending timers that keep the pipeline paused. */
   #pauses = 0
   #hasInputEnded = false
-  /** No further command begins, ever. */
+  /** Once true, the connection never starts another command. */
   #isClosing = false
   #hasQuit = false
 
@@ -118,7 +118,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     return { ...this.client, count: (kind) => this.subscriber.count(kind) }
   }
 
-  /** Null before it gave one. */
+  /** Null until the client has sent a token. */
   get token(): string | null {
     return this.#dispatcher.token
   }
@@ -129,7 +129,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     return { address, since, token: this.token, underWay: inFlight, done, heldMs: this.#flow?.heldMs ?? 0 }
   }
 
-  /** Does all that can be done without waiting. Every event of the connection leads here. */
+  /** Makes as much progress as possible without waiting. Every event on the connection ends up calling this method. */
   proceed(): void {
     if (this.client.hasIndeterminateWrite) this.#pauseForIndeterminateWrite()
     do this.#pipeline.advance()
@@ -144,16 +144,17 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     }
   }
 
-  /** Moves commands from the reader into the pipeline. Returns false if there was none that may begin. */
+  /** Moves commands from the reader into the pipeline. Returns false if no command was ready to start. */
   #addJobs(): boolean {
-    // One look at the socket is enough, because the loop starts no job and sends nothing.
+    // Checking the socket once is enough, because the loop below starts no job and sends nothing.
     if (this.#needsInput || this.#socket.destroyed || this.#replies.isFull) return false
     let hasAdded = false
     while (!this.#needsInput && this.#mayTakeCommand()) {
       const { isUnauthenticated } = this.#dispatcher
       const job = this.#nextJob ?? this.#parse(isUnauthenticated)
       if (job === null) break
-      // An unauthenticated connection only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
+      // Two cases bypass fair queuing. An unauthenticated connection only gets errors and must not be counted as a client, and pub/sub
+      // commands only wait for other nodes.
       const mayBegin =
         this.#pipeline.admits(job) && (isUnauthenticated || job.lane !== null || this.#admitToFlow(job))
       this.#nextJob = mayBegin ? null : job
@@ -198,7 +199,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   #jobOf(argv: readonly Buffer[]): Job {
     const request = requestOf(argv)
-    // Between MULTI and EXEC the order is that of the client.
+    // Between MULTI and EXEC, commands must be handled strictly in the order that the client sent them.
     if (this.client.queue !== null) return new Job(request, null, null)
     const { keys, definition } = request
     const name = definition?.pubsub
@@ -208,7 +209,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     return new Job(request, null, { name, bytes })
   }
 
-  /** Counts the job in the connection's share. Returns false if it has to wait for the share. */
+  /** Charges the job to this connection's flow in the fair queue. Returns false if the flow is throttled and the job must wait. */
   #admitToFlow(job: Job): boolean {
     if (this.#flow === null) {
       this.#flow = this.#deps.openShare(this.client.address, this.#resume)
@@ -249,7 +250,10 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     await this.#replies.drained()
   }
 
-  /** A write that has failed with an unknown outcome may still be applied for a moment. A command that began now could overtake it. */
+  /**
+   * Pauses the pipeline after a write has failed with an unknown outcome. The write may still be applied for a short time, so a command
+   * that started now could overtake it.
+   */
   #pauseForIndeterminateWrite(): void {
     this.client.hasIndeterminateWrite = false
     this.#pauses += 1
@@ -281,7 +285,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     try {
       return encodeReply(reply, this.client.version)
     } catch (error) {
-      // Without this answer the client would take the next one for it.
+      // Close the connection. Otherwise the client would mistake the next reply for the missing reply.
       this.#deps.failed(error)
       this.#socket.destroy()
       return Buffer.alloc(1)
@@ -304,7 +308,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.#socket.end()
   }
 
-  /** Reads what still comes, and forgets it: a connection that is closed in front of unread bytes loses also the answers on their way. */
+  /** Reads and discards any further input, because closing a socket with unread bytes also drops the replies that are still in transit. */
   #discard(): void {
     this.#socket
       .removeAllListeners('data')
@@ -318,7 +322,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     })
   }
 
-  /** Answers what is under way, and begins nothing more. */
+  /** Stops starting commands, answers the commands in flight, and closes the connection. */
   async stop(): Promise<void> {
     const limit = new Promise<void>((resolve) => void setTimeout(resolve, STOP_MS).unref())
     const ended = new Promise<void>((resolve) => void this.#socket.once('close', () => resolve()))

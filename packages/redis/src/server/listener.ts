@@ -1,11 +1,11 @@
-// Accepts connections: with TLS, without it, or both while a cluster changes over. The first byte tells what a client speaks.
+// Accepts TLS connections, plaintext connections, or both while a cluster is switching over. The first byte shows which a client uses.
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
 
 export interface ListenerTls {
-  /** Returns certificate and key: another object when they have changed. */
+  /** Returns the certificate and key. The result is a new object whenever they have changed. */
   readonly credentials: () => SecureContextOptions
-  /** Speaks with clients without TLS, too. */
+  /** If true, clients without TLS are accepted too. */
   readonly isOptional: boolean
   /** Called for each handshake that failed, with the address of the client. */
   readonly failed: (host: string, reason: string) => void
@@ -13,7 +13,7 @@ export interface ListenerTls {
 
 export interface RedisListener {
   readonly server: Server
-  /** Ends the connections that have not become clients yet. */
+  /** Destroys the connections that have not completed their handshake yet. */
   readonly close: () => void
 }
 
@@ -21,19 +21,19 @@ export interface RedisListener {
 const TLS_HANDSHAKE = 22
 const HANDSHAKE_MS = 5_000
 /**
- * How long a client may take to its first command. Pools of some libraries connect early, and ask within half a minute whether the
- * connection still lives.
+ * How long a client may take to send its first command. The connection pools of some libraries connect early, and send a health check
+ * within half a minute.
  */
 export const FIRST_COMMAND_MS = 60_000
-/** The other side may vanish without a word: the kernel checks that it is still there. */
+/** The TCP keep-alive delay. A client may disappear without closing its connection, so the kernel probes it. */
 const KEEP_ALIVE_MS = 30_000
 const NO_TLS = '-ERR this port requires TLS\r\n'
 
 export function createListener(tls: ListenerTls | null, accept: (socket: Socket) => void): RedisListener {
-  /** Connections that have not ended their handshake. */
+  /** Connections that have not completed their handshake. */
   const handshaking = new Set<Socket>()
   const options = { allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
-  // A client may say that it sends no more, and still read: `nc -N` does.
+  // `allowHalfOpen` is set because a client may close its sending side and keep reading, as `nc -N` does.
   const server = createServer(options, (socket) => {
     if (tls === null) return accept(socket)
     handshaking.add(socket)
@@ -77,7 +77,7 @@ function upgradeToTls(
   })
 }
 
-/** Ends the connection after this time, unless the timer is cleared. */
+/** Destroys the socket after `ms`, unless the returned timer is cleared. */
 function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
   const timer = setTimeout(() => socket.destroy(), ms).unref()
   socket.once('close', () => clearTimeout(timer))
@@ -86,7 +86,7 @@ function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
 
 const contexts = new WeakMap<SecureContextOptions, SecureContext>()
 
-/** Makes a context only once: it takes as long as some commands. */
+/** Caches the secure context, because creating it takes as long as executing several commands. */
 function contextOf(options: SecureContextOptions): SecureContext {
   const context = contexts.get(options) ?? createSecureContext(options)
   contexts.set(options, context)

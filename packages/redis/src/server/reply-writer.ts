@@ -1,7 +1,7 @@
-// Writes the replies of one turn of the event loop to a socket together: a system call takes longer than a whole command.
+// Batches the replies of one event loop turn into a single socket write, because a system call takes longer than an entire command.
 import type { Socket } from 'node:net'
 
-/** A connection with so many bytes of replies begins no further command in this turn. */
+/** Once a connection has produced this many bytes of replies, it starts no more commands in the current event loop turn. */
 const TURN_BYTES = 65_536
 
 /** The flush callbacks of all connections with replies in this turn. They share one `setImmediate`, which is cheaper than one each. */
@@ -40,7 +40,7 @@ export class ReplyWriter {
     if (pending.push(this.#endTurn) === 1) setImmediate(endTurn)
   }
 
-  /** Writes the replies now. Whoever else writes to the socket, or ends it, has to call this first. */
+  /** Writes the buffered replies now. Any other code that writes to the socket or ends it must call this method first. */
   flush(): void {
     const replies = this.#replies
     const [first] = replies
@@ -57,7 +57,7 @@ export class ReplyWriter {
     }
   }
 
-  /** Resolves when the client has read enough of the replies so far, or is gone. */
+  /** Resolves when the socket's write buffer has drained or the client has disconnected. */
   async drained(): Promise<void> {
     this.flush()
     const socket = this.#socket

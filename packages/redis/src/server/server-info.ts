@@ -1,13 +1,13 @@
-// Facts of a port for Redis clients and of its node, for the commands with which tools ask for them.
+// Information about a Redis port and its node, for the introspection commands that tools send.
 import type { TopicKind } from '@quorate/protocol'
 import type { RespVersion } from '../protocol/reply.ts'
 
-/** Numbers of the whole cluster, as far as this node knows it. */
+/** Statistics for the whole cluster, as far as this node knows them. */
 export interface KeyspaceStats {
   readonly keys: number
-  /** Bytes of all entries. */
+  /** The total size of all entries. */
   readonly bytes: number
-  /** Counted by this node since its start, as are the numbers below. */
+  /** This counter and the counters below cover only this node, since it started. */
   readonly hits: number
   readonly misses: number
   readonly evictions: number
@@ -23,20 +23,20 @@ export const emptyStats: KeyspaceStats = {
   expiries: 0,
 }
 
-/** A client as it has described itself, and its address. */
+/** A client's address and the details that the client has reported about itself. */
 export interface KnownClient {
   readonly id: number
-  /** `host:port` from which it came. */
+  /** The `host:port` that the client connected from. */
   readonly address: string
-  /** Wall clock, ms, of its connection. */
+  /** When the client connected, in wall-clock ms. */
   readonly since: number
   readonly version: RespVersion
   readonly name: string
-  /** The name of its library, if that tells it. */
+  /** The name of the client library, if the library reports it. */
   readonly library: string
-  /** Stands in front of its keys in the cluster: each database has its own keys. */
+  /** Prepended to the client's keys in the cluster, so that each Redis database has its own keyspace. */
   readonly prefix: Buffer
-  /** Ends its connection. */
+  /** Closes the client's connection. */
   readonly end: () => void
 }
 
@@ -46,14 +46,14 @@ export interface ListedClient extends KnownClient {
 }
 
 export interface ServerInfo {
-  /** True for a port whose clients ask each node for its own slots. */
+  /** True if this port serves cluster-mode clients, which send each node only the commands for that node's slots. */
   readonly isCluster: boolean
   readonly port: number
   readonly numbers: () => KeyspaceStats
-  /** The connected clients that gave the same token as the one that asks. */
+  /** Returns the connected clients that use the same token as the requesting client. */
   readonly clients: () => readonly ListedClient[]
-  /** All connected clients. */
+  /** Returns the total number of connected clients. */
   readonly connections: () => number
-  /** Names under which clients may ask this port for the address of a server, as they ask Redis Sentinel. */
+  /** The master names that clients may look up on this port to get a server address, as with Redis Sentinel. */
   readonly masters: readonly string[]
 }

@@ -12,11 +12,11 @@ import type { SubscriberDeps } from '../pubsub/subscriber.ts'
 import { KeyMutex } from '../keyspace/key-mutex.ts'
 
 export interface RedisServer {
-  /** The address as bound: with the real port after port 0. */
+  /** The bound address. If port 0 was requested, it contains the actual port. */
   readonly address: string
   /** Returns the clients that are connected now. */
   clients(): readonly ConnectionReport[]
-  /** Waits for the commands under way. May be called again. */
+  /** Closes the server, waiting for the commands in flight. Safe to call more than once. */
   close(): Promise<void>
 }
 
@@ -26,29 +26,31 @@ export interface RedisServerOptions
   readonly port: number
   readonly connect: Connect
   readonly openMessages: SubscriberDeps['openMessages']
-  /** Opens the share of a connection from this address. */
+  /** Opens a flow in the fair queue for a connection from the given address. */
   readonly openShare: ConnectionDeps['openShare']
   readonly tooSlow?: SubscriberDeps['tooSlow']
-  /** Returns false while clients need a token. Missing: they need none. */
+  /** Returns false while clients need a token. By default, no token is required. */
   readonly allowsAnonymous?: () => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
   readonly plainEndpointOf?: TopologyDeps['endpointOf']
-  /** For clients in cluster mode, who ask each node for its own slots. Default false: each node answers for all. */
+  /**
+   * Serves cluster-mode clients, which send each node only the commands for that node's slots. Default false: every node serves all slots.
+   */
   readonly isCluster?: boolean
   readonly numbers?: () => KeyspaceStats
-  /** Names under which clients may ask for a server, as they ask Redis Sentinel. Default: none. */
+  /** The master names that clients may look up to find a server, as with Redis Sentinel. Default: none. */
   readonly masters?: readonly string[]
-  /** For a door that speaks TLS. */
+  /** Enables TLS on this port. */
   readonly tls?: ListenerTls
-  /** Called with the server before it listens, to bound its connections. */
+  /** Called with the server before it starts listening, so that the caller can limit its connections. */
   readonly bound?: (server: Server) => void
-  /** Called each time when a client wants a command that is not there, with its name. */
+  /** Called with the command's name whenever a client sends an unsupported command. */
   readonly missing?: (command: string) => void
-  /** Called with faults of the door itself. */
+  /** Called with internal errors of the Redis server. */
   readonly failed: (error: unknown) => void
 }
 
-/** Rejects with the error of the network. */
+/** Starts the server. Rejects with the network error if listening fails. */
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
   const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
   const { allowsAnonymous = () => true, isAway = () => false } = options
@@ -97,7 +99,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject).listen(port, host, resolve)
   })
-  // Without this the process would end with a connection that cannot be accepted.
+  // Without this listener, a failure to accept a connection would crash the process.
   server.on('error', failed)
   const at = server.address() as AddressInfo
   return {

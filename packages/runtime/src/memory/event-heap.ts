@@ -1,4 +1,4 @@
-// A binary heap of events, ordered by time and then by sequence number: events of equal time run in the order of their making.
+// A binary heap of events, ordered by time and then by sequence number, so that simultaneous events run in the order they were created.
 
 export interface HeapEvent {
   readonly timeMs: number

@@ -1,8 +1,8 @@
-// The names of the memory disk: as the process sees them, and as a power loss would leave them.
+// The directory entries of the in-memory disk, in two versions: as the process sees them, and as they would be after a power loss.
 import path from 'node:path'
 import type { MemoryFile } from './memory-file.ts'
 
-/** One change of names that no sync of the directory covers yet. A rename counts for both of its directories. */
+/** A change to the directory entries that has not been synced yet. A rename belongs to both its source and its target directory. */
 type NameChange =
   | { readonly kind: 'link'; readonly path: string; readonly file: MemoryFile }
   | { readonly kind: 'unlink'; readonly path: string }
@@ -54,7 +54,7 @@ export class DirectoryTree {
     this.#change({ kind: 'rename', from, to, file })
   }
 
-  /** The number of the newest change: a sync of the directory that begins now covers all changes up to it. */
+  /** The sequence number of the latest change. A directory sync that starts now covers all changes up to this number. */
   get changes(): number {
     return this.#changes
   }
@@ -69,7 +69,7 @@ export class DirectoryTree {
     this.#pending = rest
   }
 
-  /** Keeps a prefix of the changes, as file systems write their journal in order. */
+  /** Simulates a power loss. A random prefix of the unsynced changes survives, because file systems write their journal in order. */
   losePower(draw: () => number): void {
     const kept = Math.floor(draw() * (this.#pending.length + 1))
     for (const { change } of this.#pending.slice(0, kept)) applyChange(this.#durable, change)
@@ -78,7 +78,7 @@ export class DirectoryTree {
     for (const [name, file] of this.#durable) this.#now.set(name, file)
   }
 
-  /** Makes the present names durable, for tests that put files there from outside. */
+  /** Makes all current directory entries durable, for tests that manipulate the files directly. */
   settle(): void {
     for (const { change } of this.#pending.splice(0)) applyChange(this.#durable, change)
   }

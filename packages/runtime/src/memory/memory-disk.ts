@@ -1,4 +1,4 @@
-// A disk in memory that outlives the crashes of its processes, with the faults of a real one.
+// An in-memory disk that survives simulated process crashes and can reproduce the faults of a real disk.
 import { asError } from '../errors.ts'
 import path from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
@@ -8,31 +8,34 @@ import { DirectoryTree } from './memory-directory.ts'
 import { MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskOptions {
-  /** With timers a sync takes `syncLatencyMs`; without, it ends in a later microtask. */
+  /** With timers, a sync takes `syncLatencyMs`. Without timers, a sync completes in a later microtask. */
   readonly timers?: Timers
-  /** Decides latencies and which unsynced writes survive a power loss. Without it none does. */
+  /** Chooses sync latencies, and which unsynced writes survive a power loss. If omitted, no unsynced write survives. */
   readonly random?: Random
-  /** Bytes of all files together before a write fails with ENOSPC. Default: no limit. */
+  /** The total size of all files beyond which a write fails with ENOSPC. Default: no limit. */
   readonly capacityBytes?: number
-  /** Bytes of all files together before a write fails with EDQUOT. `freeBytes` does not show it, as on a real disk. Default: no limit. */
+  /**
+   * The total size of all files beyond which a write fails with EDQUOT. As on a real disk, `freeBytes` ignores the quota. Default: no
+   * limit.
+   */
   readonly quotaBytes?: number
-  /** The time of a sync, uniform between the two; default 0.2 to 2 ms. Needs `timers`. */
+  /** The duration of a sync, drawn uniformly from this range. Default: 0.2 to 2 ms. Requires `timers`. */
   readonly syncLatencyMs?: readonly [min: number, max: number]
 }
 
 export type DiskOperation = 'create' | 'write' | 'sync' | 'syncDirectory' | 'rename' | 'unlink'
 
-/** Called before an operation takes effect. If it crashes the disk, the operation does not take place. */
+/** Called before an operation takes effect. If the hook crashes the disk, the operation is not performed. */
 export type BoundaryHook = (operation: DiskOperation, path: string) => void
 
 export interface CrashOptions {
-  /** False: only the process died. The page cache survives, and a later power loss may still lose it. */
+  /** If false, only the process dies. The page cache survives, although a later power loss may still discard it. */
   readonly powerLoss: boolean
 }
 
-/** A disk, and the means to damage it. */
+/** An in-memory disk with methods for injecting faults. */
 export interface MemoryDisk {
-  /** The disk for the process that runs now. After `crash` the old object is dead: it throws `CRASHED`, and its syncs never end. */
+  /** The disk as the current process sees it. After `crash`, the previous object throws `CRASHED` and its pending syncs never complete. */
   readonly disk: Disk
   crash(options: CrashOptions): void
   onBoundary: BoundaryHook | null
@@ -41,9 +44,9 @@ export interface MemoryDisk {
   syncLatencyMs: readonly [min: number, max: number]
   capacityBytes: number
   quotaBytes: number
-  /** The nth operation of this kind from now (1 is the next) fails once with this code. */
+  /** Makes the `nth` operation of this kind from now (1 is the next) fail once with `code`. */
   failNext(operation: DiskOperation, nth: number, code: string): void
-  /** The next write lands `offset` bytes from where it was meant. */
+  /** Makes the next write land `offset` bytes away from its intended position. */
   misdirectNextWrite(offset: number): void
   paths(): string[]
   sizeOf(file: string): number
@@ -53,14 +56,14 @@ export interface MemoryDisk {
   /** Deletes the file durably. */
   lose(file: string): void
   /**
-   * Returns a disk with the same files and pending writes, which no process uses: an older copy of the directory. In another machine it
-   * takes that machine's options.
+   * Returns an unused disk with the same files and pending writes, to simulate an old copy of the data directory. To use the copy on
+   * another machine, pass that machine's options.
    */
   copy(options?: MemoryDiskOptions): MemoryDisk
   readonly usedBytes: number
 }
 
-/** Makes an empty disk. It is deterministic and depends on its options alone. */
+/** Creates an empty disk, whose behaviour is deterministic and depends only on `options`. */
 export function createMemoryDisk(options: MemoryDiskOptions = {}): MemoryDisk {
   return new InMemoryDisk(options, new DirectoryTree())
 }
@@ -99,7 +102,7 @@ class InMemoryDisk implements MemoryDisk {
     this.locks.clear()
     this.disk = this.#newDisk()
     if (!powerLoss) return
-    // Without chance no unsynced write survives.
+    // Without a random source, no unsynced write survives.
     const draw = (): number => this.#options.random?.next() ?? 0
     for (const file of new Set(this.names.files())) file.losePower(draw)
     this.names.losePower(draw)
@@ -161,7 +164,7 @@ class InMemoryDisk implements MemoryDisk {
     return found
   }
 
-  /** Marks a point where an operation may be cut off or fail, and consumes a planned failure. */
+  /** Marks a point at which an operation may be interrupted by a crash or fail. Throws the injected failure that is due, if any. */
   boundary(operation: DiskOperation, file: string, assertAlive: () => void): void {
     assertAlive()
     this.onBoundary?.(operation, file)
@@ -173,14 +176,14 @@ class InMemoryDisk implements MemoryDisk {
     throw new DiskError(due.code, `${operation} ${file}: injected ${due.code}`)
   }
 
-  /** Returns the displacement of the next write, once. */
+  /** Returns the offset by which the next write is misdirected, and resets it to 0. */
   takeMisdirection(): number {
     const offset = this.#misdirection
     this.#misdirection = 0
     return offset
   }
 
-  /** Resolves when a sync would end; never if `isAlive` is false by then. */
+  /** Calls `finish` and resolves after the simulated sync latency. Never settles if `isAlive` returns false by then. */
   afterSyncLatency(isAlive: () => boolean, finish: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {

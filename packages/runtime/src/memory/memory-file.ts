@@ -1,6 +1,6 @@
-// A file of the memory disk: the page cache, the durable bytes, and the writes in between.
+// A file on the in-memory disk: its page cache, its durable bytes, and its unsynced writes.
 
-/** A power loss keeps or loses each sector by itself. */
+/** In a power loss, each sector is kept or lost independently. */
 const SECTOR_BYTES = 512
 
 interface PendingWrite {
@@ -12,7 +12,7 @@ interface PendingWrite {
 export class MemoryFile {
   #cache: Extent = new Extent()
   #durable: Extent = new Extent()
-  /** Written but not synced, oldest first. */
+  /** The unsynced writes, oldest first. */
   #pending: PendingWrite[] = []
   /** The number of writes that are no longer pending. */
   #settled = 0
@@ -30,13 +30,13 @@ export class MemoryFile {
     this.#pending.push({ position, bytes: new Uint8Array(bytes) })
   }
 
-  /** The number of writes so far: a sync that begins now covers them. */
+  /** The number of writes so far. A sync that starts now covers all of them. */
   get writes(): number {
     return this.#settled + this.#pending.length
   }
 
   /**
-   * Ends a sync that covered the first `writes` writes; a later sync may have ended before it. Returns the bytes that it made durable.
+   * Completes a sync that covered the first `writes` writes, and returns the bytes that it made durable. Syncs may complete out of order.
    */
   commit(writes: number): readonly Uint8Array[] {
     const settled = this.#settle(writes)
@@ -44,12 +44,15 @@ export class MemoryFile {
     return settled.map(({ bytes }) => bytes)
   }
 
-  /** Fails a sync. As on Linux the pages are clean afterwards, so that no later sync writes them either. */
+  /** Simulates a failed sync. As on Linux, the pages are marked clean afterwards, so later syncs do not write them either. */
   failSync(writes: number): void {
     this.#settle(writes)
   }
 
-  /** Loses power: any subset of the sectors of pending writes is kept, some cut at any byte. `draw` gives numbers in [0, 1). */
+  /**
+   * Simulates a power loss. Any subset of the sectors of pending writes may survive, and a write may be cut off at any byte. `draw` returns
+   * numbers in [0, 1).
+   */
   losePower(draw: () => number): void {
     for (const write of this.#settle(this.writes)) applyTornWrite(this.#durable, write, draw)
     this.#cache = this.#durable.copy()
@@ -69,7 +72,7 @@ export class MemoryFile {
     this.#settle(this.writes)
   }
 
-  /** Returns an independent file with the same content, for a copy of a directory whose owner does not run. */
+  /** Returns an independent file with the same content. Used to copy a directory while its process is not running. */
   copy(): MemoryFile {
     const clone = new MemoryFile()
     clone.#cache = this.#cache.copy()
@@ -97,7 +100,7 @@ function applyTornWrite(durable: Extent, { position, bytes }: PendingWrite, draw
   }
 }
 
-/** Bytes that can grow; bytes never written read as zero. */
+/** A growable byte array. Bytes that were never written read as zero. */
 class Extent {
   #bytes: Uint8Array = new Uint8Array(0)
   size = 0

@@ -1,4 +1,5 @@
-// Virtual time: the one queue of events of a test or of a simulated world. An event runs, its promise callbacks run, then the next.
+// Virtual time: the single event queue of a test or simulation. Each event runs, followed by its promise callbacks, before the next event
+// starts.
 import type { Clock } from '../clock.ts'
 import { asError } from '../errors.ts'
 import { setImmediate } from '../real/native-timers.ts'
@@ -9,21 +10,24 @@ import { EventHeap } from './event-heap.ts'
 const BATCH_EVENTS = 64
 
 /**
- * Times are whole ticks, a power of two of them in a millisecond: sums are exact, no timer fires a rounding error too early,
- * and a delay above zero always moves time on.
+ * Times are rounded to whole ticks, with a power of two ticks per ms. As a result, sums are exact, no timer fires early because of a
+ * rounding error, and a positive delay always advances time.
  */
 const TICKS_PER_MS = 1_024
 
-/** More events than this at one instant are a loop that would never end. */
+/** Running more than this many events without time advancing is treated as an infinite loop. */
 const INSTANT_EVENTS_MAX = 200_000
 
-/** The wall clock at the start (2026-01-01T00:00:00Z), far from the monotonic one, so that no code takes one for the other. */
+/**
+ * The initial wall-clock time (2026-01-01T00:00:00Z). It is far from the monotonic time, so that code cannot mix up the two clocks
+ * unnoticed.
+ */
 export const VIRTUAL_EPOCH_MS = 1_767_225_600_000
 
-/** The kind of an event that is no part of the trace. */
+/** Events of this kind are omitted from the trace. */
 export const UNTRACED = ''
 
-/** The process that an event belongs to. A dead one gets no event any more, a paused one gets it later. */
+/** The process that an event belongs to. Events are dropped if the process is dead, and deferred while it is paused. */
 export interface EventOwner {
   readonly name: string
   readonly alive: boolean
@@ -38,7 +42,7 @@ export class ScheduledEvent implements Timer {
   readonly kind: string
   readonly digest: number
   readonly run: () => void
-  /** The connection that brought the event: events of one connection keep their order. */
+  /** The connection that the event arrived on. Events from the same connection stay in order. */
   source: object | null = null
   cancelled = false
 
@@ -63,7 +67,7 @@ export class ScheduledEvent implements Timer {
   }
 }
 
-/** Hears of every event before it runs. `digest` tells two events of one kind apart. */
+/** Receives every event before it runs. `digest` distinguishes events of the same kind. */
 export interface EventTrace {
   event(timeMs: number, owner: string, kind: string, digest: number): void
 }
@@ -91,7 +95,7 @@ export class VirtualTime {
   #sequence = 0
   #instantEvents = 0
   readonly #runs = new Set<Run>()
-  /** Turns of the event loop that are asked for and have not come yet. */
+  /** The number of event loop turns that are scheduled but have not run yet. */
   #turns = 0
   #isAutoAdvancing = false
 
@@ -99,12 +103,12 @@ export class VirtualTime {
     this.#trace = trace
   }
 
-  /** Milliseconds since the start of the world. */
+  /** Milliseconds since the start of the simulation. */
   get nowMs(): number {
     return this.#nowMs
   }
 
-  /** The number of events still to run, of one owner or of all. */
+  /** Returns the number of pending events for `owner`, or for all owners if omitted. */
   armed(owner?: EventOwner): number {
     return this.#heap.count((event) => !event.cancelled && (owner === undefined || event.owner === owner))
   }
@@ -124,12 +128,12 @@ export class VirtualTime {
     return event
   }
 
-  /** Tells the trace of something that reached the owner as part of the event that runs. */
+  /** Records in the trace that something was delivered to `owner` during the current event. */
   arrived(owner: EventOwner, kind: string, digest: number): void {
     this.#trace?.event(this.#nowMs, owner.name, kind, digest)
   }
 
-  /** Puts an event that a paused owner kept behind everything that is due now. */
+  /** Requeues an event that a paused owner deferred. The event runs after all events that are already due. */
   release(event: ScheduledEvent): void {
     event.timeMs = this.#nowMs
     event.sequence = this.#sequence++
@@ -137,10 +141,10 @@ export class VirtualTime {
   }
 
   /**
-   * Runs events until `done` says so or `budgetMs` have passed; resolves with what `done` said last. With an infinite budget it
-   * runs until no event is left, and time stays at the last one. `everyMs` spares a `done` that costs more than the events: it is
-   * asked at the start, at the end, and in between at most once in so much virtual time. Rejects with what an event throws.
-   * Several runs may go on at once, each with an end of its own.
+   * Runs events until `done` returns true or `budgetMs` has elapsed, and resolves with the last result of `done`. With an infinite budget,
+   * the run ends when the queue is empty, and the clock stays at the last event. Set `everyMs` if `done` is expensive: `done` is then
+   * called at the start, at the end, and at most once per `everyMs` of virtual time in between. Rejects if an event throws. Several runs
+   * may be active at once, and each ends independently.
    */
   async run(budgetMs: number, done: () => boolean = never, everyMs: number = 0): Promise<boolean> {
     if (done()) return true
@@ -156,11 +160,11 @@ export class VirtualTime {
       this.#runs.add({ untilMs: this.#nowMs + budgetMs, done: check, resolve, reject })
       this.#arm()
     })
-    // The last event of all may have made it true, and no event has followed that would have asked.
+    // Check once more, because the final event may have satisfied `done` without a later event to trigger a check.
     return reached || done()
   }
 
-  /** Lets time pass until the promise settles, and settles as it does. Rejects if `budgetMs` pass before. */
+  /** Advances time until the promise settles, and returns its result. Rejects if `budgetMs` elapses first. */
   async until<T>(promise: Promise<T>, budgetMs: number = 70_000): Promise<T> {
     let settled = false
     const settle = (): void => {
@@ -173,8 +177,8 @@ export class VirtualTime {
   }
 
   /**
-   * From now on, time passes by itself whenever an event is armed, one event in each turn of the event loop. For tests that await
-   * the code under test directly, such as a suite that real implementations pass as well.
+   * Makes time advance automatically whenever an event is scheduled, at one event per event loop turn. Intended for tests that await the
+   * code under test directly, such as suites that also run against real implementations.
    */
   autoAdvance(): this {
     this.#isAutoAdvancing = true
@@ -215,7 +219,7 @@ export class VirtualTime {
     settle()
   }
 
-  /** Runs the next live event; false when there is none before `untilMs`. */
+  /** Runs the next runnable event. Returns false if no event is due by `untilMs`. */
   #step(untilMs: number): boolean {
     for (;;) {
       const next = this.#heap.peek()

@@ -24,19 +24,19 @@ export function findCgroupLimit(fileRoot: string = '/'): () => number {
   }))
   return () => {
     const limits = hierarchies.flatMap(({ isV2, directories }) => {
-      // `memory.high` throttles a process almost to a standstill, so it counts as a limit, as it does for Node.
+      // `memory.high` throttles a process almost to a standstill, so treat it as a limit, as Node does.
       if (isV2)
         return directories.flatMap((directory) => [
           read(directory, 'memory.max'),
           read(directory, 'memory.high'),
         ])
-      // In v1 the kernel reports the lowest limit of all parents, also of those that a container cannot see.
+      // In cgroup v1, the kernel reports the lowest limit of all parents, including parents that a container cannot see.
       const [own] = directories
       return own === undefined
         ? []
         : (/^hierarchical_memory_limit (\d+)$/m.exec(read(own, 'memory.stat'))?.[1] ?? [])
     })
-    // A missing file is empty, and v2 writes `max` for no limit.
+    // The filter drops missing files, which read as empty, and `max`, which means no limit in cgroup v2.
     return Math.min(...limits.map(Number).filter((bytes) => bytes > 0))
   }
 }
@@ -61,7 +61,9 @@ function cgroupPath(memberships: string, isV2: boolean): string | undefined {
   return undefined
 }
 
-/** Returns the directory of the cgroup, then those of its parents up to the mount point; none if the cgroup is not below the mount. */
+/**
+ * Returns the directories of the cgroup and of its parents, up to the mount point. The list is empty if the cgroup is not below the mount.
+ */
 function directoriesOf({ root, point }: Mount, path: string | undefined): string[] {
   if (path === undefined) return []
   const [above, steps] = [segmentsOf(root), segmentsOf(path)]

@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.ts'
 import { now, wallNow } from './native-timers.ts'
 
-/** The clock of this machine: `performance.now` for durations, `Date.now` for what people call time. */
+/** This machine's clock: `performance.now` for durations, and `Date.now` for wall-clock time. */
 export function createRealClock(): Clock {
   return { monotonicMs: now, wallMs: wallNow }
 }

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks'
 import type { CpuLoad } from '../cpu-load.ts'
 
 export function createRealCpuLoad(): CpuLoad {
-  // Counting the CPUs takes longer the more there are.
+  // Count the CPUs only once, because the call is slow on machines with many CPUs.
   const count = cpus().length
   return {
     busyMs: () => performance.eventLoopUtilization().active,

@@ -8,9 +8,9 @@ import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
 
 /**
- * The real disk. `write` is `writev` into the page cache on this thread, `datasync` is `fdatasync` in libuv's pool
- * (measured faster than all-pooled, all-synchronous and O_DSYNC). Zeros are written in the pool, too. Every failure is a `DiskError` with
- * the system's code.
+ * The real disk. `write` calls `writev` into the page cache on this thread, and `datasync` calls `fdatasync` in libuv's thread pool. This
+ * split measured faster than doing both in the pool, doing both synchronously, or using O_DSYNC. Zeros are also written in the pool. Every
+ * failure is a `DiskError` with the system error code.
  */
 export function createRealDisk(): Disk {
   return {
@@ -33,7 +33,7 @@ export function createRealDisk(): Disk {
   }
 }
 
-/** Does not use `existsSync`, which also calls a file missing that it could not look up, as on a network mount that does not answer. */
+/** Avoids `existsSync`, which also reports a file as missing when the lookup fails, for example on an unresponsive network mount. */
 function exists(file: string): boolean {
   try {
     fs.statSync(file)
@@ -44,7 +44,7 @@ function exists(file: string): boolean {
   }
 }
 
-/** Makes directories and syncs the new ones into their parents, so that callers need not know which were missing. */
+/** Creates the directory and its parents, and syncs the parent of each new directory, so that callers need not know which were missing. */
 function makeDirectory(directory: string): void {
   guarded('mkdir', directory, () => {
     const target = path.resolve(directory)
@@ -54,7 +54,7 @@ function makeDirectory(directory: string): void {
     const made: string[] = []
     for (let one = target; one !== stop; one = path.dirname(one)) made.unshift(one)
     for (const one of made) {
-      // From the top: each has the owner of its parent.
+      // Work from the top down, so that each directory inherits its parent's owner.
       chownToParent(one)
       syncNow(path.dirname(one))
     }
@@ -86,7 +86,7 @@ function realFile(file: string, flags: string): DiskFile {
   const closeIfIdle = (): void => {
     if (closing && working === 0) guarded('close', file, () => fs.closeSync(descriptor))
   }
-  // `close` waits for work in the pool: otherwise the descriptor could belong to another file by the time that the work is done.
+  // `close` waits for pending thread pool operations. Otherwise the descriptor could be reused for another file before they run.
   const inPool = async (work: () => Promise<void>): Promise<void> => {
     working += 1
     try {
@@ -131,7 +131,7 @@ async function writeZeros(descriptor: number, file: string, position: number, le
   for (let at = 0; at < length;) at += await writeSome(descriptor, file, zeros.subarray(at), position + at)
 }
 
-/** Writes in libuv's pool. Resolves with how many of the bytes the system took, at least one. */
+/** Writes in libuv's thread pool. Resolves with the number of bytes written, which is at least 1. */
 function writeSome(descriptor: number, file: string, bytes: Uint8Array, position: number): Promise<number> {
   return new Promise((resolve, reject) => {
     fs.write(descriptor, bytes, 0, bytes.length, position, (error, written) => {

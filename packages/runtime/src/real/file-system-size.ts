@@ -1,13 +1,13 @@
-// The size and the free space of a file system. POSIX counts blocks in `f_frsize`, which older versions of Node do not tell.
+// The size and free space of a file system. POSIX reports both in blocks of `f_frsize` bytes, which older versions of Node do not expose.
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 
-/** Local file systems have blocks of at most this size; a larger one may be the size of a transfer (1 MiB on virtiofs). */
+/** The largest block size of local file systems. A larger reported value may be the transfer size instead (1 MiB on virtiofs). */
 const LOCAL_BLOCK_BYTES = 4096
 const STAT_TIMEOUT_MS = 5_000
 
-/** Block sizes that the system told, by directory: they do not change while a file system is mounted. */
+/** Caches the block size by directory, because it cannot change while the file system is mounted. */
 const blockSizes = new Map<string, number>()
 
 /** Returns the bytes that an unprivileged process may still write. */
@@ -29,7 +29,7 @@ function blockBytesOf(directory: string, stats: fs.StatsFs): number {
   return known
 }
 
-/** Asks the program `stat` of GNU or BusyBox; null if there is none that knows. */
+/** Gets the block size from the GNU or BusyBox `stat` program. Returns null if that fails. */
 function queryBlockSize(directory: string): number | null {
   try {
     const output = execFileSync('stat', ['-f', '-c', '%S', path.resolve(directory)], {

@@ -1,10 +1,11 @@
-// Tells people, and nodes in the same process namespace, which process has a data directory. A killed process leaves no lock behind.
+// A lock file that shows operators, and nodes in the same PID namespace, which process is using a data directory. A killed process does not
+// leave the directory locked.
 //
-// The lock is a file that names its owner: process id, start time of that process, boot of the machine. An owner that no longer runs does
-// not hold the lock. Processes that want a stale lock compete for one name, `<lock>.<nonce of the stale one>`, by link(2), which fails if
-// the name exists; the winner checks that the lock is still the stale one and renames its own file over it. A process that loses or comes
-// late sees another nonce and backs off. Process ids mean nothing across process namespaces (two containers on one volume): there the
-// kernel's lock refuses, which storage takes first.
+// The file identifies its owner by process id, process start time and boot id. The lock is stale if that owner is no longer running. To
+// take over a stale lock, processes race to create `<lock>.<nonce of the stale lock>` with link(2), which fails if the name exists. The
+// winner checks that the stale lock is still in place and renames its own file over it. A process that loses or arrives late sees a
+// different nonce and backs off. Process ids are meaningless across PID namespaces (two containers on one volume). That case is covered by
+// the kernel's file lock, which the storage layer takes first.
 import { isError } from '../errors.ts'
 import crypto from 'node:crypto'
 import fs from 'node:fs'
@@ -17,13 +18,13 @@ import { systemErrorCode } from './system-error.ts'
 
 interface Owner {
   readonly pid: number
-  /** Start of the process in clock ticks since boot; null if /proc does not tell. */
+  /** The process's start time, in clock ticks since boot. Null if /proc does not provide it. */
   readonly started: string | null
   readonly machineBoot: string | null
   readonly nonce: string
 }
 
-/** Takes the lock. Throws `DiskError` `LOCKED` while another owner lives, be it in this process. */
+/** Takes the lock. Throws `DiskError` with code `LOCKED` if a running process holds the lock, including this process. */
 export function takeLock(file: string): DiskLock {
   const own: Owner = {
     pid: process.pid,
@@ -47,7 +48,7 @@ export function takeLock(file: string): DiskLock {
   }
 }
 
-/** Returns the process id of the lock's owner if that lives; null if nobody holds the lock, or it cannot be told. */
+/** Returns the id of the running process that holds the lock. Returns null if the lock is free or its owner cannot be determined. */
 export function lockHolder(file: string): number | null {
   const owner = readOwner(file)
   return owner !== null && isAlive(owner) ? owner.pid : null
@@ -56,7 +57,7 @@ export function lockHolder(file: string): number | null {
 function replaceStale(temporary: string, file: string): void {
   const root = readOwner(file)
   let candidate = `${file}.${staleNonce(file, root)}`
-  // A process that took over may itself have been killed between its two steps: the next one follows it.
+  // An earlier process may have been killed during its own takeover, between link and rename. If so, retry with that process's nonce.
   while (!tryLink(temporary, candidate)) candidate = `${file}.${staleNonce(file, readOwner(candidate))}`
   if (readOwner(file)?.nonce !== root?.nonce) {
     fs.rmSync(candidate, { force: true })
@@ -70,7 +71,7 @@ function staleNonce(file: string, owner: Owner | null): string {
   return owner.nonce
 }
 
-/** Removes files of processes that were killed while they took the lock. Only the holder of the lock comes here. */
+/** Removes files left by processes that were killed while taking the lock. Only the lock holder calls this function. */
 function removeLeftOvers(file: string): void {
   const directory = path.dirname(file)
   for (const name of fs.readdirSync(directory)) {
@@ -80,7 +81,7 @@ function removeLeftOvers(file: string): void {
   }
 }
 
-/** Errors of link(2) on file systems without hard links: exFAT, many over SMB and FUSE. */
+/** The errors that link(2) returns on file systems without hard links, such as exFAT and many SMB and FUSE mounts. */
 const NO_LINKS: readonly (string | null)[] = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']
 
 function tryLink(from: string, to: string): boolean {
@@ -102,8 +103,8 @@ function tryLink(from: string, to: string): boolean {
 }
 
 /**
- * Returns null if there is no such file. A living owner linked its file only when it was whole, so what cannot be parsed outlived a power
- * loss.
+ * Returns null if the file does not exist. An owner links its file only after writing it completely, so an unparsable file must be left
+ * over from a power loss.
  */
 function readOwner(file: string): Owner | null {
   let text: string
@@ -148,8 +149,8 @@ function isAlive(owner: Owner): boolean {
 }
 
 /**
- * Returns field 22 of /proc/PID/stat; the name in field 2 may hold anything, so the fields are counted from its closing bracket. Null for
- * a process that is gone or only waits to be reaped.
+ * Returns the start time, which is field 22 of /proc/PID/stat, or null if the process has exited or is a zombie. The name in field 2 may
+ * contain any character, so fields are counted from its closing parenthesis.
  */
 function startTimeOf(pid: number): string | null {
   try {

@@ -1,7 +1,7 @@
 // Identifies the running kernel.
 import { readFileSync } from 'node:fs'
 
-/** Returns the id that Linux draws at each boot; null on other systems. All containers of a machine read the same id. */
+/** Returns the random id that Linux generates at each boot, or null on other systems. All containers on a machine read the same id. */
 export function machineBoot(): string | null {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()

@@ -1,7 +1,7 @@
 /**
- * This process's functions for time, as they were when this module was loaded. A test runner that replaces them would stop connections
- * and deadlines, since it does not move its own time on for them. They come from Node's modules, which test runners leave alone even if
- * they were loaded first.
+ * The native timer and clock functions, captured when this module is loaded. A test runner's fake timers would stall connections and
+ * deadlines, because the runner does not advance its clock for them. The functions come from Node's built-in modules, which test runners do
+ * not patch, even if the runner was loaded first.
  */
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'

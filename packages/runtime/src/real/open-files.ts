@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** Returns how many files and sockets this process may have open; Infinity if the system sets no limit, or tells of none. */
+/** Returns how many files and sockets this process may have open, or Infinity if the system has no limit or does not report it. */
 export function openFilesMax(): number {
   let limits: string
   try {

@@ -1,8 +1,11 @@
-// Bounds how many connections the ports of this process accept together. What a process opens beyond its limit of open files fails, and a store
-// that finds no descriptor for its next file halts its node.
+// Limits the total number of connections that this process accepts on all its ports. Otherwise connections could use up the open-file
+// limit, and a node halts when its store cannot open a file.
 import { openFilesMax } from './open-files.ts'
 
-/** What is needed of a `Socket` of `node:net`. Programs that use the client may have no types of Node. */
+/**
+ * The subset of `Socket` from `node:net` that this module needs. It is redeclared because programs that use the client may lack Node's type
+ * definitions.
+ */
 interface Socket {
   readonly bytesRead: number
   once(event: 'close', listener: () => void): unknown
@@ -10,23 +13,26 @@ interface Socket {
   destroy(): unknown
 }
 
-/** The same of a `Server`. */
+/** The subset of `Server` from `node:net` that this module needs. */
 interface Server {
   on(event: 'connection', listener: (socket: Socket) => void): unknown
   on(event: 'close', listener: () => void): unknown
 }
 
-/** The rest is for files, a fifth of the limit for those of LevelDB alone, and for connections that this process dials. */
+/**
+ * The fraction of the open-file limit that accepted connections may use. The rest is for outgoing connections and for files, of which
+ * LevelDB alone gets a fifth of the limit.
+ */
 const SOCKETS_OF_OPEN_FILES = 0.7
-/** Each port has room for so many, whatever the others have taken: nodes have to reach each other, and operators the node. */
+/** The number of connections reserved for each port, so that peers and operators can reach the node however busy the other ports are. */
 const RESERVED = 16
-/** With a very low limit, it has room for this part of all. */
+/** Caps each port's reserve at this fraction of the total, which matters only if the limit is very low. */
 const RESERVED_FRACTION = 0.1
 
 export interface PortLimits {
-  /** The most that this port accepts, whatever room there is. */
+  /** The maximum number of connections on this port, even if the process could accept more. */
   readonly connectionsMax?: number
-  /** Called when a connection was closed because there was no room, once. */
+  /** Called the first time that a connection is closed because a limit was reached. */
   readonly full?: () => void
 }
 
@@ -38,15 +44,15 @@ interface Port {
 }
 
 /**
- * Where there is no room for one more, the connection goes that was opened first and has said nothing yet. So programs that only connect keep
- * nobody out. If all others have said something, the new one goes.
+ * When a new connection exceeds the limit, closes the oldest connection that has not sent any data, so programs that merely connect cannot
+ * lock out real clients. If all other connections have sent data, the new connection is closed.
  */
 export class OpenSockets {
-  /** The most that all ports accept together. */
+  /** The maximum number of connections across all ports. */
   readonly max: number
   readonly #reserved: number
   readonly #ports = new Set<Port>()
-  /** Connections that had said nothing when they were last looked at, the oldest first, and what is to be called when one has ended. */
+  /** Connections that had sent no data when last checked, oldest first, each with its port and close handler. */
   readonly #silent = new Map<Socket, { readonly port: Port; readonly ended: () => void }>()
 
   constructor(max: number) {
@@ -54,7 +60,7 @@ export class OpenSockets {
     this.#reserved = Math.min(RESERVED, Math.floor(max * RESERVED_FRACTION))
   }
 
-  /** Holds for the connections that the server accepts from now on. */
+  /** Applies the limits to all connections that `server` accepts from now on. */
   limit(server: Server, { connectionsMax = Infinity, full = () => undefined }: PortLimits = {}): void {
     const port = { connectionsMax, full, open: 0, hasReportedFull: false }
     this.#ports.add(port)
@@ -83,12 +89,15 @@ export class OpenSockets {
     return taken > this.max - reserved
   }
 
-  /** Closes the oldest silent connection of those ports. The newest is one of them, so there is one. */
+  /**
+   * Closes the oldest connection on a candidate port that has not sent any data. The connection just accepted qualifies, so there is always
+   * a match.
+   */
   #close(acceptingPort: Port, isCandidate: (port: Port) => boolean): void {
     for (const [socket, { port, ended }] of this.#silent) {
       if (socket.bytesRead > 0) this.#silent.delete(socket)
       else if (isCandidate(port)) {
-        // Its event comes later, and others may be accepted before.
+        // Update the count now, because more connections may be accepted before the socket's `close` event fires.
         socket.off('close', ended)
         socket.destroy()
         ended()
@@ -100,5 +109,5 @@ export class OpenSockets {
   }
 }
 
-/** The limit is that of the process, so all ports of all its nodes share it. */
+/** The open-file limit is per process, so all ports of all nodes in the process use this single instance. */
 export const openSockets: OpenSockets = new OpenSockets(Math.floor(openFilesMax() * SOCKETS_OF_OPEN_FILES))

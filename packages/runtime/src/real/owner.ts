@@ -1,12 +1,12 @@
-// Files that root makes belong to the owner of their directory. A command that root typed once must not keep the user of a service out of its
-// own data directory.
+// Gives files that root creates to the owner of their directory. Otherwise, running one command as root could lock the service user out of
+// its own data directory.
 import fs from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
 /**
- * Gives a file or directory the owner of the directory that it is in, if this process runs as root. Errors are no failure: some file servers
- * let nobody change an owner, and then everything belongs to the same user anyway.
+ * If this process runs as root, gives a file or directory the same owner as its parent directory. Errors are ignored: some file servers
+ * forbid changing owners, and on those servers all files belong to the same user anyway.
  */
 export function chownToParent(made: string): void {
   if (process.getuid?.() !== 0) return
@@ -15,11 +15,11 @@ export function chownToParent(made: string): void {
     const own = fs.lstatSync(made)
     if (own.uid !== uid || own.gid !== gid) fs.lchownSync(made, uid, gid)
   } catch {
-    // See above. A file that is gone needs no owner.
+    // Safe to ignore: the file server forbids changing owners, or the file has been deleted.
   }
 }
 
-/** Does the same with a directory and everything in it: the files of a library, which does not say when it makes one. */
+/** Applies `chownToParent` to a directory and its entries. Needed for a library that creates files without notifying its caller. */
 export function chownAllToParent(directory: string): void {
   if (process.getuid?.() !== 0) return
   chownToParent(directory)

@@ -4,12 +4,12 @@ import process from 'node:process'
 import type { ProcessMemory } from '../process-memory.ts'
 import { findCgroupLimit } from './cgroup-limit.ts'
 
-/** Asks the system only when somebody wants to know: clients have this runtime, too. */
+/** Queries the operating system only on demand, because clients use this runtime too. */
 export function createRealProcessMemory(): ProcessMemory {
   let cgroupLimit: (() => number) | undefined
   return {
     get containerBytes() {
-      // Without a limit Node says 0, or a number beyond all memory.
+      // If there is no limit, Node returns 0 or a number larger than the machine's memory.
       const own = process.constrainedMemory() || Infinity
       cgroupLimit ??= findCgroupLimit()
       const limit = Math.min(own, cgroupLimit())
@@ -24,26 +24,30 @@ export function createRealProcessMemory(): ProcessMemory {
   }
 }
 
-/** 64 MiB: as much new memory outside of its heap makes V8 collect. */
+/** 64 MiB. Allocating this much memory outside the V8 heap triggers a garbage collection. */
 const COLLECTED_AFTER_BYTES = 67_108_864
 /**
- * 32 MiB. A node that rests after large values has half of that, and stands still for 20 ms. With 64 MiB of small objects it would be 60 ms on a busy
- * machine, and half a second with what a program around the node may have.
+ * 32 MiB, the largest heap for which a collection is forced. A node that is idle after handling large values has half this much heap, and
+ * pauses for 20 ms. With 64 MiB of small objects, the pause would be 60 ms on a busy machine. With the heap of an application that embeds
+ * the node, it could be half a second.
  */
 const COLLECTED_HEAP_BYTES = 33_554_432
 
-/** Asks for memory that nobody touches, so that the system provides none, and drops it. Only a flag of V8 would offer a call for this. */
+/**
+ * Triggers a garbage collection by allocating and dropping a large buffer, because V8 offers a direct call only with a flag. The buffer is
+ * never touched, so it uses no physical memory.
+ */
 function collect(): void {
   if (process.memoryUsage().heapUsed > COLLECTED_HEAP_BYTES) return
   try {
-    // Bundlers drop `new ArrayBuffer`, as nobody uses the result.
+    // Use `Buffer.alloc`, because bundlers remove a `new ArrayBuffer` whose result is unused.
     Buffer.alloc(COLLECTED_AFTER_BYTES)
   } catch {
-    // There is no room even for that. V8 has collected before it said so.
+    // The allocation failed, but V8 ran a garbage collection before giving up.
   }
 }
 
-/** Returns null where the system does not tell pages of files from others. */
+/** Returns the resident anonymous memory, or null if the system does not report it separately from file-backed pages. */
 function anonymousBytes(): number | null {
   try {
     const [, kibibytes] = /^RssAnon:\s*(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? []

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Random } from '../random.ts'
 
-/** Unpredictable bytes for identities; ordinary chance for jitter. */
+/** Uses cryptographic randomness for identities (`bytes`), and `Math.random` for jitter (`next`). */
 export function createRealRandom(): Random {
   return {
     next: () => Math.random(),

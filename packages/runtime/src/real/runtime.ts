@@ -9,11 +9,11 @@ import { createRealRandom } from './random.ts'
 import { createRealTimers } from './timers.ts'
 
 export interface RealRuntimeOptions {
-  /** This package knows no transport; the process that composes the parts passes one in. */
+  /** This package contains no transport, so the caller provides the network. */
   readonly network: Network
 }
 
-/** Returns the real clock, timers, chance and disk of this machine, with the given network. */
+/** Returns a runtime with this machine's real clock, timers, randomness and disk, and the given network. */
 export function createRealRuntime(options: RealRuntimeOptions): Runtime {
   return {
     clock: createRealClock(),

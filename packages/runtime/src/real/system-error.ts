@@ -1,4 +1,4 @@
-// Codes of errors from the operating system.
+// Operating system error codes.
 import { isError } from '../errors.ts'
 import os from 'node:os'
 
@@ -7,8 +7,8 @@ const names: ReadonlyMap<number, string> = new Map(
 )
 
 /**
- * Returns `ENOSPC` and the like; null for an error that did not come from the system. Node has no name for some errors (EDQUOT, ENOLCK,
- * ESTALE): their code is "Unknown system error -122".
+ * Returns a code such as `ENOSPC`, or null if the error did not come from the operating system. Also names the errors (EDQUOT, ENOLCK,
+ * ESTALE) for which Node reports only a code like "Unknown system error -122".
  */
 export function systemErrorCode(error: unknown): string | null {
   if (!isError(error) || !('code' in error) || typeof error.code !== 'string') return null

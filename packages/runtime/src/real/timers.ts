@@ -1,7 +1,7 @@
 import type { Timer, Timers } from '../timers.ts'
 import { clearTimeout, now, setImmediate, setTimeout } from './native-timers.ts'
 
-/** Node turns a longer delay into 1 ms (with a warning), so that a long wait consists of several. */
+/** Node replaces any longer delay with 1 ms and prints a warning, so longer waits are split into several timers. */
 const DELAY_MS_MAX = 2_147_483_647
 
 /** Timers of the event loop. An armed timer keeps the process alive, as `setTimeout` does. */
@@ -14,13 +14,13 @@ function after(delayMs: number, callback: () => void): Timer {
   const dueAt = now() + Math.max(0, delayMs)
   let handle: ReturnType<typeof setTimeout> | undefined
 
-  // libuv counts whole milliseconds from the start of the loop's turn, and would nearly always fire a fraction early. One more
-  // millisecond saves an idle process a second awakening for each timer.
+  // libuv measures whole milliseconds from the start of the event loop turn, so timers would nearly always fire slightly early. Adding 1 ms
+  // saves an idle process a second wakeup per timer.
   const arm = (): void => {
     const left = dueAt - now()
     handle = setTimeout(fire, left > 0 ? Math.min(Math.ceil(left) + 1, DELAY_MS_MAX) : 0)
   }
-  // The port promises "not before", and leases and timeouts rely on it.
+  // Re-arm if the timer fired early. `Timers` guarantees the full delay, and leases and timeouts rely on that guarantee.
   const fire = (): void => {
     if (now() < dueAt) return arm()
     handle = undefined

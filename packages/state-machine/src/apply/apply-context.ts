@@ -1,4 +1,4 @@
-// What the sections of one log entry change, and the one way in which rare commands change an entry.
+// The state that applying a log entry modifies, and the functions that all slow-path commands use to read and write cache entries.
 import { assert } from '../assert.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import { entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
@@ -9,51 +9,54 @@ import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { type LockChange, reportLock } from './lock-change.ts'
 
-/** The state that a log entry changes. `lastVersion` is the counter while the log entry is applied. */
+/** The state that a log entry modifies. While the log entry is being applied, `lastVersion` holds the shard's version counter. */
 export interface ApplyContext {
   readonly group: number
-  /** The stamp of the log entry, ms; `notAfter` is compared with it. */
+  /** The log entry's timestamp in ms, against which each command's `notAfter` is checked. */
   readonly stamp: number
-  /** The log clock with this log entry, ms. */
+  /** The log clock as of this log entry, in ms. */
   clock: number
   lastVersion: number
   isTracked: boolean
   isWatched: boolean
-  /** A step of a move travels alone, so a log entry has at most one. */
+  /** A log entry causes at most one slot change, because each step of a slot move has its own log entry. */
   slotChange: SlotChange | null
   readonly slots: SlotTable
   readonly sessions: SessionTable
   readonly known: InMemoryEntries
-  /** The store's answers for keys that memory does not hold, by name. */
+  /** The entries fetched from the store for keys that are not in memory, by key name. */
   readonly fetched: ReadonlyMap<string, MaybeEntry>
   readonly deadlines: DeadlineIndex
   /** Entries that this log entry has removed so far. */
   readonly removals: Removal[]
-  /** The changes so far; null if the host has not asked for them. */
+  /** The changes made so far, or null if the host did not request change reports. */
   readonly changes: EntryChange[] | null
   readonly lockChanges: LockChange[]
-  /** False if nobody reads the answers, so that the common ones need not be made. */
+  /** False if the host will discard the answers, in which case apply skips building the most common answers. */
   readonly needsAnswers: boolean
-  /** Bytes of values in the answers so far. */
+  /** The total size of the values in the answers so far. */
   returnedValueBytes: number
 }
 
-/** A key of the log entry. */
+/** A key used by the log entry, with its precomputed hash and slot. */
 export interface HashedKey {
   readonly key: Uint8Array
   readonly hash: number
   readonly slot: number
 }
 
-/** Returns a copy. Memory comes before the store's answer, as an earlier command of the log entry may have changed the key. */
+/**
+ * Returns a copy of the key's entry. Memory takes precedence over the row fetched from the store, because an earlier command in the same
+ * log entry may have changed the key.
+ */
 export function getEntry({ key, hash, slot }: HashedKey, context: ApplyContext): MaybeEntry {
   const inMemory = context.known.find(key, hash)
   return inMemory === undefined ? storedEntry(key, slot, context) : inMemory
 }
 
 /**
- * Returns the entry of a key that memory does not hold. Nothing was evicted since `prefetch`, so the key was fetched if the store may
- * have it.
+ * Returns the entry for a key that is not in memory. Nothing has been evicted from memory since `prefetch`, so if the store could contain
+ * the key, the key has been fetched.
  */
 export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: ApplyContext): MaybeEntry {
   if (known.hot.holdsAll) return null
@@ -62,7 +65,7 @@ export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: A
   return entry
 }
 
-/** Changes accounts, index and overlay together. */
+/** Replaces a key's entry, keeping the slot totals, the deadline index and the overlay consistent. */
 export function putEntry(
   { key, hash, slot }: HashedKey,
   before: MaybeEntry,

@@ -16,7 +16,7 @@ import type { AppliedAnswer, MovedAnswer, StoredResult } from '../sessions/store
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 
-/** Applies all sections. A payload that cannot be decoded gets one verdict, the same on every replica. */
+/** Applies all sections. A payload that cannot be decoded yields a single refusal, which is the same on every replica. */
 export function applySections(entry: PreparedEntry, context: ApplyContext): readonly (readonly Answer[])[] {
   const { sections } = entry
   if (sections === null) return [[refused(context, 'UNKNOWN_COMMAND', 0)]]
@@ -120,14 +120,14 @@ function applyCommand(
   return applySlowPath(cursor, hash, slot, session, context)
 }
 
-/** Takes the place of an answer that nobody reads. */
+/** A dummy answer, returned when the host does not need answers. */
 const discardedAnswer: Answer = {
   type: 'applied',
   position: { epoch: 0, version: 0, t: 0 },
   result: { type: 'done' },
 }
 
-/** Applies a command that `applySet` does not handle, with the whole command and with entries as objects. */
+/** Applies a command that the `applySet` fast path does not handle, by decoding the command and its entries into objects. */
 function applySlowPath(
   cursor: CommandCursor,
   hash: number,
@@ -149,7 +149,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const hashedKey = { key: command.key, hash, slot }
   const before = getEntry(hashedKey, context)
   const { clock } = context
-  // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
+  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
   const seen = before !== null && isExpired(before.deadline, clock) ? null : before
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
@@ -161,14 +161,14 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
 }
 
 /**
- * Bytes of values that lost conditions may return in one log entry: a megabyte for each of some thousand small commands would be too
- * much.
+ * Limits the total size of the values that failed conditional commands return for one log entry. Otherwise a few thousand small commands
+ * could return a megabyte each.
  */
 const RETURNED_VALUE_BYTES_MAX = 4 * limits.frameBytes
 
 /**
- * Drops the value from a lost condition's answer if there are too many bytes already: the command must be answered all the same. A
- * repeated answer lacks the value too (docs/internals/sessions.md).
+ * Omits the current value from the answer to a failed conditional command once the byte limit is exceeded, because the command still needs
+ * an answer. The answer to a retried command omits the value too (docs/internals/sessions.md).
  */
 function limitReturnedValue(answer: AppliedAnswer, context: ApplyContext): Answer {
   const { result } = answer
@@ -196,8 +196,8 @@ function refuseAll(count: number, context: ApplyContext, code: RefusalCode): rea
 }
 
 /**
- * Refuses a marked command, and keeps the refusal: no other attempt under this name is ever executed, also if the slot comes back. The
- * window is asked first, as a session would else grow without a bound.
+ * Refuses a command that has the `settles` flag, and stores the refusal in the session. No other attempt with this sequence number can then
+ * execute, even if the slot moves back. The session window is checked first, because the session could otherwise grow without bound.
  */
 function storeMovedRefusal(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
@@ -211,7 +211,10 @@ function refused(context: ApplyContext, code: RefusalCode, epoch: number): Answe
   return { type: 'refused', code, position: positionOf(context, epoch) }
 }
 
-/** Returns the position of an answer: after a change with the new version, otherwise as for a read. */
+/**
+ * Returns the position for an answer. It has the new version if the command changed something, and otherwise the current version, as for a
+ * read.
+ */
 function positionOf(context: ApplyContext, epoch: number): Position {
   return { epoch, version: context.lastVersion, t: context.clock }
 }

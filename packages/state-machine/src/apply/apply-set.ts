@@ -1,6 +1,6 @@
 /**
- * Applies the common command, a `set` whose condition holds, from the payload into the overlay without an object on the way. The result
- * is that of `execute` and `putEntry`: nothing shows which of the two ways a command took.
+ * The fast path for the most common command, a `set` whose condition holds. It copies from the payload into the overlay without creating
+ * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
 import { type CommandCursor, commandCondition } from '@quorate/protocol'
 import { type ApplyContext, getEntry, storedEntry } from './apply-context.ts'
@@ -11,12 +11,12 @@ import { deadlineAfter } from './execute.ts'
 import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
 
-/** The entry before the command. Every command overwrites it. */
+/** A scratch object that describes the key's entry before the current command. It is reused for every command. */
 const before = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
 
 /**
- * Applies a set; the new version is `context.lastVersion`. Returns false, with nothing changed, if the condition does not hold. `prefetchedRef` is
- * the key's record in the overlay's active table as it was looked up, 0 if it had none.
+ * Applies a `set`, after which `context.lastVersion` is the new version. If the condition fails, returns false and changes nothing.
+ * `prefetchedRef` is the key's record in the overlay's active table at prefetch time, or 0 if there was no record.
  */
 export function applySet(
   cursor: CommandCursor,
@@ -41,7 +41,7 @@ export function applySet(
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
   const { exists, low, high } = before
-  // Before the put, which may overwrite the old value.
+  // Report the change before calling `put`, which may overwrite the old value.
   if (context.changes !== null) reportSet(cursor, hash, slot, deadline, context)
   const after = active.put(
     activeRef,
@@ -131,7 +131,7 @@ function loadFromStore(
 
 function conditionHolds({ condition, ifVersion }: CommandCursor, clock: number): boolean {
   if (condition === commandCondition.always) return true
-  // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
+  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
   const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
   if (condition === commandCondition.ifAbsent) return !isVisible
   if (condition === commandCondition.ifPresent) return isVisible

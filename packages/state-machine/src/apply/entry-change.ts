@@ -1,17 +1,17 @@
-// The report of what a log entry has changed, for watchers and keyspace notifications. Apply makes it only if the host asks.
+// Reports the changes that a log entry made, for watchers and keyspace notifications. The report is built only if the host requests it.
 import { isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
 import type { MaybeEntry } from '../entries/entry.ts'
 import type { EntryChange, EntryContent } from '../replicated-state.ts'
 import type { ApplyContext, HashedKey } from './apply-context.ts'
 
-/** The length of a placeholder with its tag. A value of another length need not be looked at. */
+/** The length of a placeholder, including its type tag. Values of any other length can be ruled out without reading them. */
 export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
 
-/** Tells a user's value from a placeholder. `value` is tagged. */
+/** Distinguishes a user's value from a placeholder. `value` starts with its type tag. */
 export const contentOf = (value: Uint8Array): EntryContent =>
   value.length === TAGGED_PLACEHOLDER_BYTES && isPlaceholder(value.subarray(1)) ? 'placeholder' : 'value'
 
-/** Reports the change that has just taken `context.lastVersion`. */
+/** Reports the change that was just made, whose version is `context.lastVersion`. */
 export function reportChange(
   kind: EntryChange['kind'],
   { key, slot }: HashedKey,

@@ -1,5 +1,5 @@
-// Removes entries that the leader chose (docs/internals/time.md, "Eviction"). Each must still have the version that it had then, so that
-// a newer write survives.
+// Evicts the entries that the leader chose (docs/internals/time.md, "Eviction"). An entry is removed only if its version has not changed
+// since it was chosen, so that a newer write survives.
 import { slotOf, type Victim } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
@@ -7,7 +7,7 @@ import { reportChange } from './entry-change.ts'
 export function evict(victims: readonly Victim[], context: ApplyContext): void {
   for (const { key, version } of victims) {
     const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
-    // Slots that have moved away, or are arriving, are not this shard's to change.
+    // This shard must not modify slots that have moved away or are still arriving.
     if (!context.slots.isServed(hashedKey.slot)) continue
     const before = getEntry(hashedKey, context)
     if (before === null || before.version !== version || before.pinned) continue
@@ -18,7 +18,7 @@ export function evict(victims: readonly Victim[], context: ApplyContext): void {
       version: context.lastVersion,
       removedVersion: version,
       deadline: before.deadline,
-      // The payload's memory is used again, so the key is copied.
+      // Copy the key, because the payload's buffer will be reused.
       key: key.slice(),
     })
     putEntry(hashedKey, before, null, context)

@@ -1,4 +1,4 @@
-// What a command does to one entry. Pure: it knows no session, slot or store.
+// Computes the effect of a command on one entry. These functions are pure, and independent of sessions, slots and the store.
 import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
 import { encodeValue, limits } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
@@ -7,23 +7,23 @@ import type { EntryChange } from '../replicated-state.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 
 /**
- * The result of a command. `entry` null: removed. Every change takes the next version; without a change the answer has the position of a
- * read.
+ * The outcome of a command. `entry` is null if the entry was removed. Every change consumes the next version. If nothing changed, the
+ * answer gets the same position as a read.
  */
 export type Execution =
   | { readonly changed: true; readonly entry: MaybeEntry; readonly result: StoredResult }
   | { readonly changed: false; readonly result: StoredResult }
 
-/** The version and the time that a change gets. */
+/** The version and time to assign to a change. */
 export interface WriteContext {
   readonly version: number
-  /** The log clock, ms. */
+  /** The log clock, in ms. */
   readonly clock: number
 }
 
 /**
- * True for a command that is well-formed on the wire and still invalid. `ifVersion` 0 is such a condition: a missing entry shows version
- * 0, but `ifAbsent` is how to ask for it.
+ * Returns true if a command is well-formed on the wire but invalid. For example, `ifVersion` 0 is invalid: a missing entry is reported as
+ * version 0, but callers must test for it with `ifAbsent`.
  */
 export function isUnknownCommand(command: Command | Change): boolean {
   switch (command.op) {
@@ -48,7 +48,7 @@ export function isUnknownCommand(command: Command | Change): boolean {
   }
 }
 
-/** What is done to one key. */
+/** A command on a single key. */
 export type SingleCommand = { readonly key: Uint8Array } & (KeyCommandBody | NumericCommandBody)
 
 /** How watches and keyspace notifications report each command's change. */
@@ -93,7 +93,7 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
   }
 }
 
-/** Returns the same entry with another deadline. That is a change like any other, with a version of its own. */
+/** Sets a new deadline on the entry. Like any other change, this gives the entry a new version. */
 function updateDeadline(key: Uint8Array, before: MaybeEntry, deadline: number, version: number): Execution {
   if (before === null) return { changed: false, result: { type: 'touched', version: 0 } }
   if (before.deadline === deadline)
@@ -102,7 +102,7 @@ function updateDeadline(key: Uint8Array, before: MaybeEntry, deadline: number, v
   return { changed: true, entry, result: { type: 'touched', version } }
 }
 
-/** Returns the deadline, a valid one for any stamp. */
+/** Returns `clock + ttl`, capped so that the deadline is always a safe integer. */
 export function deadlineAfter(clock: number, ttl: number): number {
   return Math.min(clock + ttl, Number.MAX_SAFE_INTEGER)
 }
@@ -113,7 +113,7 @@ function increment(key: Uint8Array, by: number, before: MaybeEntry, version: num
   const integer = (value?.integer ?? 0) + by
   if (!Number.isSafeInteger(integer)) return { changed: false, result: { type: 'overflow' } }
   const encoded = encodeValue({ type: 'integer', integer })
-  // A counter keeps its deadline and its pin.
+  // An increment preserves the entry's deadline and pinned flag.
   const entry = makeEntry(key, encoded, version, before?.deadline ?? 0, before?.pinned ?? false)
   return { changed: true, entry, result: { type: 'counted', version, integer } }
 }

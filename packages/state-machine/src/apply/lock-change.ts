@@ -1,15 +1,18 @@
-// Reports the entries that become locks or cease to be, whatever the cause: a leader, a user's write, a restored backup or a move.
+// Reports entries that become locks or stop being locks, whether through a leader's decision, a user's write, a restore or a slot move.
 import { type LockAcquisitionInfo, decodeLockValue } from '@quorate/protocol'
 
-/** A change of a key that is or may have been a lock. */
+/** A change to a key that is now a lock, or may have been a lock before. */
 export interface LockChange {
-  /** A copy. */
+  /** A copy of the key. */
   readonly key: Uint8Array
-  /** Null if the key is no lock now. */
+  /** Null if the key is not a lock after the change. */
   readonly lock: { readonly version: number; readonly claim: LockAcquisitionInfo } | null
 }
 
-/** Called only if the key's old or new entry is pinned, as every lock is. `value` is the new entry's tagged value, if that entry is pinned. */
+/**
+ * Called only if the key's old or new entry is pinned, because locks are always pinned. `value` is the new entry's tagged value if that
+ * entry is pinned, and null otherwise.
+ */
 export function reportLock(
   changes: LockChange[],
   key: Uint8Array,

@@ -1,4 +1,4 @@
-// Grants, hands over or deletes a lock, as the leader has decided (docs/internals/locks.md).
+// Applies the leader's decision to grant, transfer or delete a lock (docs/internals/locks.md).
 import {
   type Answer,
   encodeLockValue,

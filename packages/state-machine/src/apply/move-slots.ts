@@ -1,4 +1,4 @@
-// What the steps of a move do in this shard's state (docs/internals/shards.md, "Moving slots").
+// Applies the steps of a slot move to this shard's state (docs/internals/shards.md, "Moving slots").
 import {
   encodeValue,
   type MoveSection,
@@ -11,7 +11,7 @@ import { makeEntry } from '../entries/entry.ts'
 import type { SlotStep } from '../slots/slot-steps.ts'
 import { type ApplyContext, getEntry, type HashedKey, putEntry } from './apply-context.ts'
 
-/** Does one step to each slot for which the move may do it. */
+/** Applies one step of a move to each listed slot whose state allows that step. */
 export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   const { step, move, slots } = section
   if (step === 'accept') return acceptSlots(section, context)
@@ -24,7 +24,7 @@ export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   }
 }
 
-/** Accepts the slots whose rows are those that the source has sealed. The others may be staged again, and accepted later. */
+/** Accepts the slots whose rows match the digest that the source shard sealed. The other slots can be staged again and accepted later. */
 function acceptSlots(
   { move, slots, digests, lastVersion, clock }: MoveSection,
   context: ApplyContext,
@@ -36,14 +36,17 @@ function acceptSlots(
   })
   const holds = stepSlots('accept', move, complete, context, lastVersion)
   if (holds.length > 0) {
-    // No version of a key goes back, and nothing that has expired at the source comes back.
+    // Catch up with the source shard's version counter and clock, so that no key's version decreases and no expired entry reappears.
     context.lastVersion = Math.max(context.lastVersion, lastVersion)
     context.clock = Math.max(context.clock, clock)
   }
   return { type: 'slots', holds, digests: [] }
 }
 
-/** Serves slots again, or for the first time, as a census has decided. Rows that were never served here have to be purged before. */
+/**
+ * Starts or resumes serving the slots that a reconciliation assigned to this shard. A slot with leftover rows that this shard never served
+ * must be purged first.
+ */
 function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyContext): Result {
   const clean = slots.filter((slot) => {
     const { state, epoch } = context.slots.ownerOf(slot)
@@ -51,12 +54,15 @@ function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyConte
   })
   const before = context.slots.totals.owned
   const holds = stepSlots('own', move, clean, context)
-  // Another shard may have served the slots since, and given them higher versions than this one knows.
+  // Another shard may have served these slots in the meantime, and issued versions above this shard's counter.
   if (context.slots.totals.owned > before) context.lastVersion = Math.max(context.lastVersion, lastVersion)
   return { type: 'slots', holds, digests: [] }
 }
 
-/** Makes rows of slots that arrive as they are at the source: with their versions and deadlines, and without new ones. */
+/**
+ * Writes the rows of arriving slots exactly as the source shard has them. The rows keep their versions and deadlines, and consume no new
+ * versions.
+ */
 export function stageRows({ move, entries, absent }: StageSection, context: ApplyContext): void {
   for (const { key, version, value, expiresAt, pinned } of entries) {
     const hashedKey = toHashedKey(key, context)
@@ -74,7 +80,10 @@ export function stageRows({ move, entries, absent }: StageSection, context: Appl
   deleteRows(absent, 'arriving', move, context)
 }
 
-/** Deletes rows that nobody is served any more. No client misses them, so they are no removals and take no versions. */
+/**
+ * Deletes the rows of slots that this shard no longer serves. Clients cannot observe these deletions, so they are not reported as removals
+ * and consume no versions.
+ */
 export function purgeRows({ move, slots, keys }: PurgeSection, context: ApplyContext): Result {
   const touched = deleteRows(keys, 'gone', move, context)
   const empty = slots.filter((slot) => context.slots.digest(slot).count === 0)

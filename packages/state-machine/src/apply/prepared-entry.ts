@@ -1,4 +1,4 @@
-// A log entry, checked and with its keys looked up: `prefetch` makes it, and `apply` uses it.
+// A log entry that has been validated and had its keys looked up. `prefetch` creates it, and `apply` consumes it.
 import type { Section } from '@quorate/protocol'
 import {
   BadFrameError,
@@ -18,7 +18,7 @@ import type { AppliedEntry, RowKey, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** A key that memory does not hold, once for all commands of the log entry. */
+/** A key that is not in memory. It is listed once, even if several commands in the log entry use it. */
 export interface MissingKey {
   readonly name: string
   readonly key: Uint8Array
@@ -26,13 +26,13 @@ export interface MissingKey {
   readonly slot: number
 }
 
-/** A section of commands, which stay in the payload. */
+/** A section of commands. The commands are read directly from the payload. */
 export interface PreparedCommands {
   readonly kind: 'commands'
   readonly group: number
   /** Offset in the payload. */
   readonly at: number
-  /** Place of the section's first key in `PreparedEntry.keys`. */
+  /** The index of the section's first key in `PreparedEntry.keys`. */
   readonly firstKey: number
 }
 
@@ -42,36 +42,36 @@ export interface PreparedEntry {
   readonly index: number
   readonly term: number
   readonly cursor: CommandCursor
-  /** Null if no version of this code would have put such a payload into the log. */
+  /** Null if the payload is malformed, meaning that no version of this code would have written it to the log. */
   readonly sections: readonly PreparedSection[] | null
   /** Keys of this group's commands, in order. */
   readonly keys: LookedUpKeys
-  /** Keys that only the store may have, in the order of the requested rows. */
+  /** The keys that must be fetched from the store, in the same order as the requested rows. */
   readonly missing: readonly MissingKey[]
-  /** The store's answers for `missing`, by name; empty until then. */
+  /** The entries fetched for `missing`, by key name. Filled in when the store responds. */
   readonly fetched: Map<string, MaybeEntry>
   /** Keys that the log entry's sweeps may remove, with their deadlines in the index. */
   readonly expiring: readonly { readonly key: Uint8Array; readonly name: string; readonly deadline: number }[]
-  /** Set if a sweep reaches beyond the part of the index in memory: carry out this scan, then prepare again. */
+  /** Set if a sweep needs more of the deadline index than is in memory. The caller must run this scan and then prepare the entry again. */
   readonly scan: RowScan | null
 }
 
-/** The state that a log entry is prepared for. */
+/** The shard state against which a log entry is prepared. */
 export interface PrepareContext {
   readonly group: number
-  /** The log clock before the entry, ms. */
+  /** The log clock before the log entry, in ms. */
   readonly clock: number
   readonly known: InMemoryEntries
   readonly deadlines: DeadlineIndex
   readonly slots: SlotTable
-  /** Reused from the log entry before, as is `keys`. */
+  /** `cursor` and `keys` are reused from one log entry to the next. */
   readonly cursor: CommandCursor
   readonly keys: LookedUpKeys
 }
 
-/** Shared, as most log entries need nothing from the store. */
+/** A shared empty array, because most log entries need nothing from the store. */
 const noneMissing: readonly MissingKey[] = []
-/** For an entry without missing keys: nothing is ever put into it. */
+/** A shared empty map for log entries without missing keys. It is never modified. */
 const noneFetched: Map<string, MaybeEntry> = new Map()
 
 export function prepareEntry(entry: AppliedEntry, state: PrepareContext): PreparedEntry {
@@ -82,7 +82,7 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
   let scan: RowScan | null = null
   cursor.attach(entry.type === 'commands' ? entry.payload : undefined)
   keys.begin(state.known.overlay.active)
-  // Every replica has the same bytes and comes to the same result, whatever is wrong with them.
+  // Validation is deterministic: all replicas have the same payload, so they reach the same result even if it is malformed.
   const isValid = walk.isValid()
   if (isValid && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
@@ -96,14 +96,14 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
   return { index, term, cursor, sections: isValid ? sections : null, keys, missing, fetched, expiring, scan }
 }
 
-/** Checks a payload, hashes its keys and notes those that memory does not hold. */
+/** Validates a payload, hashes its keys, and collects the keys that are not in memory. */
 class PayloadScanner {
   readonly cursor: CommandCursor
   readonly keys: LookedUpKeys
   readonly sections: PreparedSection[] = []
   /** The number of entries that the sweeps may remove. */
   sweeps = 0
-  /** Keys to stage in slots that hold no row: the store need not be asked. */
+  /** Keys being staged into empty slots, which are known to be absent without querying the store. */
   readonly absent: string[] = []
   readonly #state: PrepareContext
   #missing: Map<string, MissingKey> | null = null
@@ -131,11 +131,12 @@ class PayloadScanner {
           at = end
         }
       }
-      // What a sweep or a command needs is looked up before a step of a move would change it, so each step travels alone.
+      // A step of a slot move must be the only section in its log entry, because it could invalidate the data prefetched for a sweep or
+      // command.
       return this.sections.length === 1 || !this.sections.some(({ kind }) => movesSlots(kind))
     } catch (error) {
-      // Any other error is this process's own, such as a lack of memory. A verdict made of it would differ from that of the other
-      // replicas.
+      // Any other error, such as running out of memory, is local to this process. Treating it as an invalid payload would make this replica
+      // diverge.
       if (error instanceof BadFrameError) return false
       throw error
     }
@@ -158,7 +159,7 @@ class PayloadScanner {
     this.noteIfMissing(key, 0, key.length, this.#state.known.hash(key))
   }
 
-  /** Handles a section of commands; returns its end. */
+  /** Scans a section of commands and returns its end offset. */
   #commands(at: number): number {
     const { cursor } = this
     cursor.begin(at)
@@ -200,9 +201,9 @@ class PayloadScanner {
 const movesSlots = (kind: Section['kind']): boolean => kind === 'move' || kind === 'stage' || kind === 'purge'
 
 /**
- * Returns the keys that the log entry's sweeps may remove; null if the index in memory does not reach far enough. Commands and evictions
- * of the same log entry may remove some of these keys first, so those do not count towards the limit. Whatever the commands set cannot
- * have expired.
+ * Returns the keys that the log entry's sweeps may remove, or null if too little of the deadline index is in memory. Keys that the same log
+ * entry's commands or evictions touch may be removed first, so they do not count towards the limit. Entries that these commands write
+ * cannot have expired yet.
  */
 function expiredFor(
   { cursor, sections, sweeps }: PayloadScanner,
@@ -232,7 +233,7 @@ export function missingRows({ missing }: PreparedEntry): readonly RowKey[] {
   return missing.map(({ slot, key }) => ({ kind: rowKind.entry, slot, key }))
 }
 
-/** Decodes all rows before any of them is used, so that a bad one leaves everything as it was. */
+/** Decodes all fetched rows before any row is used, so that a corrupt row is detected before the state changes. */
 export function fillMissing(
   { missing, fetched, expiring }: PreparedEntry,
   rows: readonly (Uint8Array | undefined)[],

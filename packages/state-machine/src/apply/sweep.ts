@@ -1,4 +1,4 @@
-// Removes expired entries (docs/internals/time.md): the first ones in (deadline, key) order, each as a change of its own.
+// Removes expired entries in (deadline, key) order (docs/internals/time.md). Each removal is a separate change with its own version.
 import { slotOf } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'

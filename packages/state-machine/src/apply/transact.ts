@@ -1,4 +1,4 @@
-// Carries out a transaction: all of its changes, or none.
+// Executes a transaction atomically: either all of its changes are applied, or none.
 import type { Change, Command } from '@quorate/protocol'
 import { type Entry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
@@ -10,11 +10,11 @@ interface LookedUpChange {
   readonly change: Change
   readonly hashedKey: HashedKey
   readonly before: MaybeEntry
-  /** Null also for an entry that has expired. */
+  /** The same as `before`, but null if the entry has expired. */
   readonly seen: MaybeEntry
 }
 
-/** Each change has a key of its own, so that no condition depends on another change. */
+/** Checks all conditions, then applies all changes. Each change has a distinct key, so no condition depends on another change. */
 export function transact(
   { changes }: Extract<Command, { op: 'transact' }>,
   slot: number,
@@ -48,11 +48,11 @@ export function transact(
   return { type: 'written', version: context.lastVersion }
 }
 
-/** Returns the new entry with the deadline and the pin of the old one. */
+/** Returns the new entry with the old entry's deadline and pinned flag. */
 const keepTtlAndPin = ({ deadline, pinned }: Entry, key: Uint8Array, { value, version }: Entry): Entry =>
   makeEntry(key, value, version, deadline, pinned)
 
-/** Omits the value: a client that needs it has to read all keys of the transaction at one moment anyway. */
+/** The result omits the current value, because a client that needs it must read all keys of the transaction atomically anyway. */
 const conditionFailed = (seen: Entry | null): StoredResult => ({
   type: 'lost',
   version: seen?.version ?? 0,

@@ -1,11 +1,11 @@
 /**
- * The keys with a deadline, in (deadline, key) order. The whole index is in the store, with one row for each such entry, changed in the
- * same checkpoint as the entry. Memory holds only the changes that a checkpoint still has to write, and a *window*: all members below a
- * horizon. A sweep takes members from the front of the window. So its result depends on the members alone, and never on how many of them
- * a replica holds in memory.
+ * The index of all keys that have a deadline, in (deadline, key) order. The store holds the full index, with one row per member, written in
+ * the same checkpoint as the member's entry. Memory holds only the changes that have not been checkpointed yet, and a *window* of all
+ * members that sort below a *horizon*. A sweep removes members from the front of the window, so its result depends only on the index's
+ * contents, never on how much of the index a replica has in memory.
  *
- * Members in slots that are not served are *set aside*: no sweep may take them, and a leader must not wait for one. They come back when
- * their slot is served again.
+ * Members in slots that this shard does not serve are *suspended*: sweeps must not remove them, and the leader must not wait for their
+ * deadlines. They are resumed when their slot is served again.
  */
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
@@ -23,31 +23,36 @@ import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { StringHeap } from './string-heap.ts'
 
-/** Rows of one scan, and half of what the window may hold. With sweeps every few milliseconds the store is asked only now and then. */
+/**
+ * The number of rows per scan, and half the window's maximum size. Even with a sweep every few milliseconds, the store is rarely queried.
+ */
 export const DEADLINE_WINDOW = 4096
 
 const DEADLINE_FORMAT = 1
 const rowValue = Uint8Array.of(DEADLINE_FORMAT)
 
-/** Changes between two freezes. */
+/** The changes to the index between two checkpoints. */
 interface Changes {
-  /** True for a new member, false for a removed one. */
+  /** Maps a sort key to true if it was added to the index, or false if it was removed. */
   readonly members: Map<string, boolean>
-  /** New members at or above the horizon. Some may have been removed since. */
+  /** Added members that sort at or above the horizon, and so are outside the window. Some may have been removed again. */
   readonly later: StringHeap
-  /** New members that were set aside below the horizon: neither window nor heap has them. */
+  /** Added members below the horizon that are suspended, and so are in neither the window nor the heap. */
   suspended: string[]
   bytes: number
 }
 
 export class DeadlineIndex {
   readonly #windowMax: number
-  /** Every member below the horizon in a slot that is served, ascending. */
+  /** All members of served slots that sort below the horizon, in ascending order. */
   #window: string[] = []
-  /** Null if every member is in the window. */
+  /** The exclusive upper bound of the window. Null if the window covers the entire index. */
   #horizon: string | null = null
   readonly #slots: Pick<SlotTable, 'isServed' | 'unserved'>
-  /** Members below the horizon that are set aside, by slot. Null: they were too many, and only the store has them all. */
+  /**
+   * The suspended members below the horizon, by slot. Null if there were too many to keep in memory, so that they must be reread from the
+   * store.
+   */
   readonly #suspended: Map<number, Set<string> | null> = new Map()
   #suspendedCount = 0
   #active: Changes = noChanges()
@@ -59,14 +64,17 @@ export class DeadlineIndex {
     this.#slots = slots
   }
 
-  /** The earliest deadline in a slot that is served, ms; null if there is none, `unknown` if the store must be asked (`lookAhead`). */
+  /**
+   * The earliest deadline in any served slot, in ms. Null if there is no deadline, or `unknown` if the store must be scanned first
+   * (`lookAhead`).
+   */
   get earliest(): number | null | 'unknown' {
     const [first] = this.#window
     if (first !== undefined) return deadlineOf(first)
     return this.#horizon === null ? null : 'unknown'
   }
 
-  /** Memory of changes that wait for a checkpoint, for the host's limit. */
+  /** The memory used by changes that await a checkpoint, so that the host can enforce its limit. */
   get bytes(): number {
     return this.#active.bytes + (this.#frozen?.bytes ?? 0)
   }
@@ -75,14 +83,14 @@ export class DeadlineIndex {
     return this.#frozen?.members.size ?? 0
   }
 
-  /** Notes that the entry under `name` has another deadline; 0 = no deadline, or no entry. */
+  /** Records that the deadline of the key `name` changed from `before` to `after`. 0 means no deadline or no entry. */
   replace(name: string, before: number, after: number, isServed = true): void {
     if (before === after) return
     if (before !== 0) this.#remove(deadlineSortKey(before, name), isServed)
     if (after !== 0) this.#add(deadlineSortKey(after, name), isServed)
   }
 
-  /** Sets aside the members of slots that are not served any more. */
+  /** Suspends the deadlines of slots that are no longer served. */
   suspendSlots(slots: readonly number[]): void {
     const closed = new Set(slots)
     this.#window = this.#window.filter((text) => {
@@ -93,7 +101,7 @@ export class DeadlineIndex {
     })
   }
 
-  /** Takes back the members of slots that are served again. */
+  /** Resumes the deadlines of slots that are served again. */
   resumeSlots(slots: readonly number[]): void {
     const members: string[] = []
     let isComplete = true
@@ -107,12 +115,12 @@ export class DeadlineIndex {
     if (!isComplete) return this.#resetWindow()
     const back = members.filter((text) => this.#isInWindow(text))
     if (back.length > 0) this.#window = [...this.#window, ...back].toSorted(compareStrings)
-    // The window may have become shorter since they were set aside.
+    // The window may have been trimmed since these members were suspended, so some may now lie beyond the horizon.
     for (const text of members)
       if (!this.#isInWindow(text) && this.#isChanged(text) === true) this.#active.later.push(text)
   }
 
-  /** Empties the window, so that it fills again from the store and from the changes that the store does not have yet. */
+  /** Empties the window, so that it is refilled from the store and from the changes that have not been checkpointed yet. */
   #resetWindow(): void {
     for (const text of this.#window) if (this.#isChanged(text) === true) this.#active.later.push(text)
     for (const changes of [this.#active, this.#frozen]) {
@@ -142,8 +150,8 @@ export class DeadlineIndex {
   }
 
   /**
-   * Returns the names that a sweep of `count` entries at `clock` may remove, with their deadlines: the first `count` expired ones for
-   * which `isTouched` is false, and all others before them. Null if the window does not reach far enough.
+   * Returns the names and deadlines of the keys that a sweep of `count` entries at time `clock` may remove. Keys for which `isTouched` is
+   * true are included but do not count towards `count`. Returns null if more of the index must be loaded first.
    */
   expired(
     clock: number,
@@ -163,7 +171,7 @@ export class DeadlineIndex {
     return isComplete ? found : null
   }
 
-  /** Returns a scan of the next rows behind the window; null if there are none. */
+  /** Returns a scan of the rows that follow the window, or null if the window covers the entire index. */
   scan(): RowScan | null {
     const horizon = this.#horizon
     if (horizon === null) return null
@@ -175,7 +183,8 @@ export class DeadlineIndex {
       key: deadlineRowKey(horizon),
       limit,
       complete: (rows) => {
-        // As for reads (rule 27), the rows count only if nothing was released meanwhile: otherwise members may be missing in them.
+        // Discard the rows if a checkpoint was released during the scan, because members may be missing from them. Reads do the same (rule
+        // 27).
         if (this.#horizon !== horizon || this.#releases !== releases) return
         this.#advance(
           rows.map(({ key, value }) => decodeDeadlineRow(key, value)),
@@ -190,7 +199,7 @@ export class DeadlineIndex {
     return this.#window.length === 0 ? this.scan() : null
   }
 
-  /** Shortens a window that has grown too long. Called between two log entries. */
+  /** Shortens the window if it has grown too long. Called between log entries. */
   trim(): void {
     if (this.#window.length <= 2 * this.#windowMax) return
     const dropped = this.#window.splice(this.#windowMax)
@@ -198,7 +207,7 @@ export class DeadlineIndex {
     for (const text of dropped) if (this.#isChanged(text) === true) this.#active.later.push(text)
   }
 
-  /** Begins with the members of a checkpoint, none of which is in memory yet. Only for a new index. */
+  /** Initializes a new index from a checkpoint, with all members in the store and an empty window. */
   restore(): void {
     this.#horizon = ''
   }
@@ -246,7 +255,10 @@ export class DeadlineIndex {
     members.set(text, isMember)
   }
 
-  /** Returns whether a change made the text a member; undefined if nothing changed and the store decides. */
+  /**
+   * Returns true if a pending change added this sort key, false if it removed the key, and undefined if the store is up to date for the
+   * key.
+   */
   #isChanged(text: string): boolean | undefined {
     return this.#active.members.get(text) ?? this.#frozen?.members.get(text)
   }
@@ -256,8 +268,7 @@ export class DeadlineIndex {
   }
 
   /**
-   * Moves the horizon: takes rows from the store into the window, merged with the changes since they were written, up to the window's
-   * limit.
+   * Extends the window with the scanned rows, merged with the pending changes, and advances the horizon. Adds at most `#windowMax` members.
    */
   #advance(rows: readonly string[], limit: number): void {
     const last = rows.at(-1)
@@ -275,7 +286,7 @@ export class DeadlineIndex {
       if (isRow) at += 1
       else later?.heap.pop()
       const change = this.#isChanged(text)
-      // A text may be both a row and in a heap, and more than once in a heap.
+      // Skip duplicates and stale members. A sort key may appear both as a row and in a heap, and several times in a heap.
       if (this.#isInWindow(text) || change === false || (!isRow && change === undefined)) continue
       this.#horizon = above(text)
       const slot = this.#slots.unserved.count === 0 ? null : slotOfDeadline(text)
@@ -297,7 +308,7 @@ export class DeadlineIndex {
     return first === undefined ? undefined : { heap: active, text: first }
   }
 
-  /** Returns the place in the window at which a text is, or would be. */
+  /** Returns the index in the window at which `text` is, or would be inserted. */
   #lowerBound(text: string): number {
     let low = 0
     let high = this.#window.length
@@ -322,7 +333,7 @@ export function decodeDeadlineRow(key: Uint8Array, value: Uint8Array): string {
 
 const compareStrings = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
-/** Returns the least text above this one. */
+/** Returns the smallest string that sorts after `text`. */
 const above = (text: string): string => `${text}\0`
 
 function noChanges(): Changes {

@@ -1,6 +1,6 @@
 /**
- * A deadline and the name of its key as one text, so that texts sort as (deadline, key): eight characters of one byte each for the
- * deadline, most significant first, then the name. The bytes of the text are the key of a row of kind `deadline`.
+ * Encodes a deadline and a key name as a single string that sorts in (deadline, key) order. The first eight characters hold the deadline as
+ * big-endian bytes, and the name follows. The string's bytes are the key of a row of kind `deadline`.
  */
 import { limits, slotAt } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
@@ -26,7 +26,7 @@ export function deadlineSortKey(deadline: number, name: string): string {
   )
 }
 
-/** Returns the deadline, ms; 0 for a text that is too short to hold one. */
+/** Returns the deadline in ms, or 0 if the string is too short to contain a deadline. */
 export function deadlineOf(text: string): number {
   if (text.length < DEADLINE_BYTES) return 0
   return word(text, 0) * TWO_TO_32 + word(text, 4)
@@ -36,10 +36,10 @@ export function nameOf(text: string): string {
   return text.slice(DEADLINE_BYTES)
 }
 
-/** The bytes of the text that `slotOfDeadline` looks at. */
+/** A reusable buffer in which `slotOfDeadline` converts its argument to bytes. */
 const scratch = Buffer.allocUnsafeSlow(DEADLINE_BYTES + limits.keyBytes)
 
-/** Returns the slot of the key. */
+/** Returns the slot of the cache key contained in a sort key. */
 export function slotOfDeadline(text: string): number {
   return slotAt(scratch, DEADLINE_BYTES, scratch.write(text, 'latin1') - DEADLINE_BYTES)
 }
@@ -49,8 +49,8 @@ export function deadlineRowKey(text: string): Uint8Array {
 }
 
 /**
- * Decodes the key of a row.
- * @throws BadStateError if the bytes are no deadline and key.
+ * Decodes a row's key into a sort key.
+ * @throws BadStateError if the bytes are not a valid deadline followed by a valid key.
  */
 export function decodeDeadlineRowKey(key: Uint8Array): string {
   const text = keyName(key)

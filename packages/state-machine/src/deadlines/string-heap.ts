@@ -1,4 +1,4 @@
-/** A binary heap of texts, least first. It may hold the same text more than once. */
+/** A binary min-heap of strings that allows duplicates. */
 export class StringHeap {
   readonly #items: string[] = []
 

@@ -5,10 +5,10 @@ import type { EntryTable } from './entry-table.ts'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 
-/** Length of format, version and deadline. */
+/** The combined size of the format, version and deadline fields. */
 const ENTRY_HEAD_BYTES = 17
 
-/** Yields copies: the table may be dropped before the rows are written. */
+/** Yields copies, because the table may be dropped before the rows are written. */
 export function* frozenEntryRows(frozen: EntryTable): Generator<RowChange> {
   for (let ref = frozen.next(0); ref !== 0; ref = frozen.next(ref)) {
     const key = frozen.key(ref)

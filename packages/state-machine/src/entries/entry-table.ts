@@ -1,7 +1,7 @@
 /**
- * Entries by key, without an object for any of them (docs/internals/sessions.md, "Memory"): records in an arena, and an index that
- * finds them. A new value overwrites the old one if it fits. So a frozen table, which a checkpoint still reads, takes no more puts; and
- * everything read out of a record is a copy.
+ * A hash table of entries that allocates no object per entry (docs/internals/sessions.md, "Memory"). It consists of an arena of records and
+ * an index into the arena. A new value overwrites the old value in place if it fits. Therefore a frozen table must not be modified while a
+ * checkpoint reads it, and all reads return copies.
  */
 import { ownedCopy } from '@quorate/protocol'
 import { type Entry, type MaybeEntry, PIN_HASHED } from './entry.ts'
@@ -12,31 +12,37 @@ import { RecordIndex } from './record-index.ts'
 const lanes: Lanes = { low: 0, high: 0 }
 
 export class EntryTable {
-  /** The records, with every question about a single one. */
+  /** Stores the records, and provides the accessors for their fields. */
   readonly records: RecordArena = new RecordArena()
   readonly #index: RecordIndex = new RecordIndex()
   #count = 0
   #bytes = 0
   #appendedBytes = 0
-  /** The newest record that `dropOldest` has taken; 0 if none. */
+  /** The record that `dropOldest` dropped most recently, or 0 if it has dropped nothing. */
   #dropped = 0
 
-  /** The number of keys, with those that are known to be absent. */
+  /** The number of keys, including keys recorded as absent. */
   get count(): number {
     return this.#count
   }
 
-  /** Memory of the records, with older records of the same keys: key + room for a value + a constant for each. */
+  /**
+   * The memory used by all records, including superseded records. Each record is charged its key length, its value capacity and a fixed
+   * overhead.
+   */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Bytes of all records that were ever appended. */
+  /** The total size of all records ever appended. */
   get appendedBytes(): number {
     return this.#appendedBytes
   }
 
-  /** Returns the record of the key bytes[at..at + length); 0 if the table does not know the key. Valid until the next put. */
+  /**
+   * Returns a reference to the record for the key bytes[at..at + length), or 0 if the key is not in the table. The reference is valid until
+   * the next put.
+   */
   find(bytes: Uint8Array, at: number, length: number, hash: number): number {
     return this.#index.find(hash, this.records, bytes, at, length)
   }
@@ -70,7 +76,7 @@ export class EntryTable {
     return ref
   }
 
-  /** Returns whether the record, found before other puts, is still that of the key. */
+  /** Returns whether `ref`, which was looked up before later puts, is still the key's current record. */
   isCurrent(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
     return ref !== 0 && this.records.stillHasKey(ref, bytes, at, length) && !this.records.isSuperseded(ref)
   }
@@ -81,7 +87,7 @@ export class EntryTable {
     return ref
   }
 
-  /** Puts an entry that is an object; returns its record. */
+  /** Stores an `Entry` object, or marks the key as absent, and returns the record. */
   putEntry(key: Uint8Array, hash: number, known: MaybeEntry): number {
     const before = this.find(key, 0, key.length, hash)
     if (known === null) return this.putAbsent(before, key, 0, key.length, hash)
@@ -90,7 +96,7 @@ export class EntryTable {
     return this.put(before, key, 0, key.length, hash, source, 0, value.length, version, deadline, pinned)
   }
 
-  /** Copies a record of another table. */
+  /** Copies a record from another table into this table. */
   putRecord(other: EntryTable, ref: number): void {
     const { records } = other
     const from = records.chunk(ref)
@@ -101,7 +107,7 @@ export class EntryTable {
       return
     }
     const valueLength = records.valueLength(ref)
-    // A removed entry that comes again goes behind all others: in its old place the eviction hand would take it for old.
+    // Append an entry that was deleted and then recreated. In its old position, the eviction hand would mistake it for an old entry.
     const forceAppend = before !== 0 && this.records.isAbsent(before)
     const to = this.#allocateRecord(before, from.bytes, keyAt, keyLength, hash, valueLength, forceAppend)
     const valueAt = records.valueAt(ref)
@@ -140,19 +146,24 @@ export class EntryTable {
     return this.records.chunk(ref).bytes.slice(at, at + this.records.keyLength(ref))
   }
 
-  /** Returns the record of the next key after `ref`, in the order of arrival (0: the first one); 0 if there is none. */
+  /**
+   * Returns the next record after `ref` in insertion order, skipping superseded records, or 0 at the end. Pass 0 to get the first record.
+   */
   next(ref: number): number {
     let next = this.records.next(ref)
     while (next !== 0 && this.records.isSuperseded(next)) next = this.records.next(next)
     return next
   }
 
-  /** The record that `dropOldest` takes next, superseded or not; 0 if there is none. */
+  /** The record that `dropOldest` will drop next, even if it is superseded. 0 if the table is empty. */
   get oldest(): number {
     return this.records.next(this.#dropped)
   }
 
-  /** Drops the oldest record: it is not found again, and its memory is freed with its chunk. Returns false if there is none. */
+  /**
+   * Drops the oldest record, so that lookups no longer find it. Its memory is released when its whole chunk is freed. Returns false if the
+   * table is empty.
+   */
   dropOldest(): boolean {
     const { records, oldest } = this
     if (oldest === 0) return false
@@ -181,9 +192,9 @@ export class EntryTable {
     const { records } = this
     const capacity = records.capacity(before)
     const isOwn = records.hasOwnChunk(before)
-    // A large record is not kept for a small value.
+    // Reuse the record if the value fits, unless that would leave a large record less than half full.
     if (!forceAppend && valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
-    // The room grows by half, so that values of growing length leave behind no more than a few times their own size.
+    // Grow the capacity by half, so that the superseded records of a steadily growing value waste at most a few times its size.
     const newCapacity =
       isOwn || forceAppend ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
     const counted = records.countedBytes(before)
@@ -202,10 +213,10 @@ export class EntryTable {
   }
 }
 
-/** Bytes that are read in place, at any offset: a payload, or a single value. */
+/** A buffer that is read in place at arbitrary offsets. It holds either a log entry's payload or a single value. */
 export interface ByteSource {
   readonly bytes: Uint8Array
-  /** The same bytes. */
+  /** A view of the same memory as `bytes`. */
   readonly view: DataView
 }
 

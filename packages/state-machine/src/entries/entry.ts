@@ -1,35 +1,39 @@
-// A user's entry, in memory and as a row (kind 4), and how its size is counted.
+// A cache entry: its in-memory form, its row format (kind 4), and its size accounting.
 import type { Value } from '@quorate/protocol'
 import { decodeValue } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { finishHash, hashBytesInto, hashNumberInto, type Lanes, laneSeeds } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
 
-/** An entry as an object of its own, for rare commands. Immutable. */
+/** An entry as a standalone immutable object, used by slow-path commands. */
 export interface Entry {
-  /** The encoded value (tag and bytes), a copy of its own: never part of a frame or payload. */
+  /** The encoded value (type tag and bytes). It is always a copy, never a view of a frame or payload. */
   readonly value: Uint8Array
   readonly version: number
-  /** Milliseconds of the log clock; 0 = none. */
+  /** The expiry time on the log clock in ms, or 0 for no expiry. */
   readonly deadline: number
-  /** Written with `evict: false`: never evicted. */
+  /** True if the entry was written with `evict: false` and must never be evicted. */
   readonly pinned: boolean
-  /** The entry's hash over key, version, deadline, value and pin. It is kept, to be subtracted when the entry is removed. */
+  /**
+   * The two halves of a hash over the key, version, deadline, value and pinned flag. The hash is stored so that it can be subtracted from
+   * the slot's hash when the entry is removed.
+   */
   readonly low: number
   readonly high: number
 }
 
-/** An entry; null if it is known to be absent (in an overlay: deleted). */
+/** An entry, or null if the key is known to be absent. In an overlay, null marks a deletion. */
 export type MaybeEntry = Entry | null
 
 /**
- * What an entry counts besides key and value, bytes: the head of its row, the store's key prefix and checksum, its place in memory. It
- * must never change: slot rows and state hashes contain sums of it, so the replicas of two versions would differ.
+ * The bytes charged to each entry on top of its key and value, covering the row header, the store's key prefix and checksum, and in-memory
+ * bookkeeping. This number must never change: slot rows and state hashes contain sums of it, so replicas on different releases would
+ * diverge.
  */
 export const ENTRY_OVERHEAD_BYTES = 64
 
 export const ENTRY_FORMAT = 1
-/** The format of a pinned entry, with the same fields. */
+/** The row format of a pinned entry. It has the same fields as `ENTRY_FORMAT`. */
 export const PINNED_ENTRY_FORMAT = 2
 
 export function makeEntry(
@@ -49,7 +53,7 @@ export function makeEntry(
   return { value, version, deadline, pinned, low: finishHash(lanes.low), high: finishHash(lanes.high) }
 }
 
-/** The number that a pin adds to an entry's hash. An entry without a pin adds none. */
+/** Mixed into the hash of a pinned entry. Nothing is mixed in for an unpinned entry. */
 export const PIN_HASHED = 1
 
 const lanes: Lanes = { low: 0, high: 0 }
@@ -58,7 +62,7 @@ export function entryBytes(key: Uint8Array, entry: Entry): number {
   return key.length + entry.value.length + ENTRY_OVERHEAD_BYTES
 }
 
-/** Returns the bytes of the entry if they cannot be evicted, else 0. */
+/** Returns the entry's size if it is pinned, and 0 otherwise. */
 export function pinnedBytes(key: Uint8Array, entry: MaybeEntry): number {
   return entry?.pinned === true ? entryBytes(key, entry) : 0
 }
@@ -67,7 +71,10 @@ export function entryValue(entry: Entry): Value {
   return decodeValue(entry.value)
 }
 
-/** True if the deadline has come: the entry exists until it is swept, and is absent for everybody (docs/internals/time.md). */
+/**
+ * Returns true if the deadline has been reached. An expired entry remains stored until it is swept, but all commands treat it as absent
+ * (docs/internals/time.md).
+ */
 export function isExpired(deadline: number, clock: number): boolean {
   return deadline !== 0 && deadline <= clock
 }
@@ -88,12 +95,12 @@ export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): Entry {
   return makeEntry(key, value, version, deadline, format === PINNED_ENTRY_FORMAT)
 }
 
-/** `format u8 | version f64 | deadline f64`. */
+/** The size of the row header: `format u8 | version f64 | deadline f64`. */
 const ROW_HEAD_BYTES = 17
 
 /**
- * Reads a row for somebody who passes the entry on at once: without its hash, and with a value that is a view of the row. Copies of millions
- * of values would keep the collector busy, and clients waiting.
+ * Decodes a row for callers that forward the entry immediately. It skips the hash and returns the value as a view of the row, because
+ * copying millions of values would keep the garbage collector busy and delay clients.
  */
 export function viewEntryRow(row: Uint8Array): Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'> {
   const format = row[0]

@@ -1,25 +1,25 @@
 /**
- * Clean entries kept in memory: recent rows of the store, present and absent. First in, first out, by bytes.
+ * An in-memory cache of clean entries: recent rows of the store, and keys known to be absent. It is limited in bytes and evicts in FIFO
+ * order.
  *
- * The entries are in several tables, oldest first; a released overlay becomes the newest table as it is. Writes do not touch these
- * tables: the overlay hides what they make stale until it is released, and then a newer table does. That only works if a newer table is
- * never dropped before an older one. So eviction always takes from the oldest table, and a surplus table is merged, record by record,
- * into the next older one, whose versions it replaces.
+ * The entries are spread over several tables, oldest first. After a checkpoint, the released overlay becomes the newest table. Writes never
+ * update these tables. Instead, a stale record is shadowed by the overlay, and later by the table that the overlay becomes. This is correct
+ * only if a newer table is never dropped before an older table. Eviction therefore always starts with the oldest table, and a surplus table
+ * is merged record by record into the next older table, overwriting the older versions.
  */
 import type { MaybeEntry } from './entry.ts'
 import { EntryTable } from './entry-table.ts'
 
-/** Limits of the tables. */
 export interface HotTableLimits {
-  /** With more tables a miss would be slow, so they are merged. At least 2. */
+  /** Tables beyond this number are merged, because a miss has to search every table. At least 2. */
   readonly tablesMax: number
   /**
-   * A released overlay of at most this size is copied into the newest table, which takes about 1 ms for many small entries or a few large
-   * ones.
+   * A released overlay within both of these limits is copied into the newest table instead of becoming a new table. The copy takes about 1
+   * ms at either limit.
    */
   readonly copiedEntriesMax: number
   readonly copiedBytesMax: number
-  /** The most records that one call merges: about 0.1 ms. */
+  /** The maximum number of records merged per call, which takes about 0.1 ms. */
   readonly mergedMax: number
 }
 
@@ -29,30 +29,35 @@ const defaultTables: HotTableLimits = {
   copiedBytesMax: 4_194_304,
   mergedMax: 64,
 }
-/** The most tables that may wait for a merge. If more are released than the calls can merge, the oldest is dropped. */
+/**
+ * The maximum number of tables waiting to be merged. If overlays are released faster than they can be merged, the oldest table is dropped.
+ */
 const WAITING_MAX = 8
-/** 256 KiB: a call ends with the record that reaches this many bytes. */
+/** 256 KiB. A merge step stops once it has processed this many bytes. */
 const MERGED_BYTES = 262_144
-/** The most records that one call evicts, so that a large released overlay stalls nobody. */
+/** The maximum number of records evicted per call, so that releasing a large overlay does not stall the event loop. */
 const EVICTIONS_PER_CALL = 256
-/** The same for `shrinkCache`: about a millisecond. */
+/** The maximum number of records that `shrinkCache` evicts per call, which takes about 1 ms. */
 const SHRINK_EVICTIONS_MAX = 4_096
-/** The part of the limit at which a table is full and the next one begins: the index of a table is freed only with the whole table. */
+/**
+ * A new table is started when the current table reaches the cache's limit divided by this number, because a table's index is freed only
+ * with the entire table.
+ */
 const TABLE_SIZE_DIVISOR = 4
-/** 64 KiB, for a very low limit. */
+/** 64 KiB, the minimum size of a full table. It matters only if the cache's limit is very low. */
 const TABLE_BYTES_MIN = 65_536
 
 export class HotEntries {
   readonly #limit: () => number
   readonly #limits: HotTableLimits
   #tables: readonly EntryTable[] = []
-  /** The table that is being merged into the one before it; null while there are few tables. */
+  /** The table that is being merged into its predecessor, or null if no merge is in progress. */
   #merging: EntryTable | null = null
   #pinned = false
-  /** See `holdsAll`. The store of a new shard is empty. */
+  /** See `holdsAll`. Initially true, because a new shard's store is empty. */
   #holdsAll = true
 
-  /** A limit that is a function is asked each time, as it may change. */
+  /** If `bytesMax` is a function, it is called on every use, because the limit may change. */
   constructor(bytesMax: number | (() => number), limits: HotTableLimits = defaultTables) {
     this.#limit = typeof bytesMax === 'number' ? () => bytesMax : bytesMax
     this.#limits = limits
@@ -69,17 +74,17 @@ export class HotEntries {
     return bytes
   }
 
-  /** True while hot entries and overlays hold every row of the store: a key that neither knows has no row. */
+  /** True while this cache and the overlays together hold every row of the store. A key that is not in memory then does not exist. */
   get holdsAll(): boolean {
     return this.#holdsAll
   }
 
-  /** Notes that the store holds entries that were never here. That holds for the life of this object. */
+  /** Records that the store has entries that were never cached. `holdsAll` stays false from then on. */
   markPartial(): void {
     this.#holdsAll = false
   }
 
-  /** Stops evictions until `unpin`, so that every entry found now is found again. */
+  /** Suspends eviction until `unpin`, so that every entry cached now stays available. */
   pin(): void {
     this.#pinned = true
   }
@@ -89,13 +94,13 @@ export class HotEntries {
     this.trim()
   }
 
-  /** Keeps an entry. The caller has made sure that the store holds exactly this and that no overlay knows the key. */
+  /** Caches an entry. The caller must ensure that it matches the store and that no overlay contains the key. */
   insert(key: Uint8Array, hash: number, known: MaybeEntry): void {
     this.#newest().putEntry(key, hash, known)
     this.trim()
   }
 
-  /** Takes over an overlay that the store now holds. */
+  /** Adds the entries of an overlay that has just been written to the store. */
   adopt(released: EntryTable): void {
     if (released.count > this.#limits.copiedEntriesMax || released.bytes > this.#limits.copiedBytesMax)
       this.#tables = [...this.#tables, released]
@@ -106,8 +111,8 @@ export class HotEntries {
   }
 
   /**
-   * Evicts more than `trim`, for a limit that has become lower: an idle shard makes no other calls. Returns false if there was nothing to do, or
-   * if entries are pinned, after which others go on.
+   * Evicts a larger batch than `trim` after the limit has been lowered, because an idle shard never calls `trim`. Returns false if the
+   * cache is within its limit, or if eviction is suspended, in which case `unpin` resumes it.
    */
   shrinkCache(): boolean {
     if (this.#pinned || this.bytes <= this.#limit()) return false
@@ -115,7 +120,7 @@ export class HotEntries {
     return true
   }
 
-  /** Merges and evicts a part of the surplus. Each call does little, so it is called often. */
+  /** Does a small, bounded amount of merging and eviction, so it must be called often. */
   trim(evictionsMax: number = EVICTIONS_PER_CALL): void {
     if (this.#pinned) return
     const bytesMax = this.#limit()
@@ -128,8 +133,8 @@ export class HotEntries {
   }
 
   /**
-   * Merges the smallest table, which costs the least. The oldest one never takes records: as it is evicted from the front and would be
-   * filled at the end, it would never be empty, and its index and chunk numbers would grow for ever.
+   * Merges the smallest table into its predecessor, because that is cheapest. The oldest table is never the target. If it were refilled at
+   * the back while being evicted from the front, it would never empty, and its index and chunk numbers would grow forever.
    */
   #merge(): void {
     const tables = this.#tables
@@ -159,7 +164,7 @@ export class HotEntries {
     return oldest.dropOldest()
   }
 
-  /** True if the record to be evicted is an entry that no newer table knows. */
+  /** Returns true if the next record to be evicted holds an entry whose key is not in any newer table. */
   #isOnlyCopy({ records, oldest: ref }: EntryTable): boolean {
     if (ref === 0 || records.isAbsent(ref) || records.isSuperseded(ref)) return false
     const { bytes } = records.chunk(ref)

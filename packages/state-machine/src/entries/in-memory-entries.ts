@@ -1,6 +1,6 @@
 /**
- * Everything that memory knows of keys. The newest source wins: the active overlay, then the frozen one, then hot entries. A key that
- * none of them knows must be read from the store.
+ * Looks up keys in memory, newest source first: the active overlay, the frozen overlay, then the hot entries. A key that is in none of them
+ * must be read from the store.
  */
 import type { MaybeEntry } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
@@ -8,10 +8,10 @@ import { HotEntries, type HotTableLimits } from './hot-entries.ts'
 import { keyHash, type KeySeed } from './key-hash.ts'
 import { Overlay } from './overlay.ts'
 
-/** A record and its table; the next look-up overwrites both. */
+/** A record and its table. The next lookup overwrites both fields. */
 export interface FoundRecord {
   table: EntryTable
-  /** 0 if memory does not know the key. Valid until the next put. */
+  /** 0 if the key is not in memory. Valid until the next put. */
   ref: number
 }
 
@@ -27,7 +27,7 @@ export class InMemoryEntries {
     this.#found = { table: this.overlay.active, ref: 0 }
   }
 
-  /** Returns the hash of a key, for all tables. Callers compute it once per command. */
+  /** Returns a key's hash, which is valid for all tables. Callers compute it once per command. */
   hash(bytes: Uint8Array, at = 0, length: number = bytes.length): number {
     return keyHash(this.#seed, bytes, at, length)
   }

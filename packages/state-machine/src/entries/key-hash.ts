@@ -1,17 +1,17 @@
 /**
- * The seed of the hash that places keys in this process's tables: HalfSipHash-1-3 (Aumasson and Bernstein, "SipHash: a fast short-input
- * PRF"). Without the seed nobody can choose keys that all fall into one place. Neither seed nor hashes are part of replicated state, and
- * replicas need not agree on them.
+ * The seed for HalfSipHash-1-3 (Aumasson and Bernstein, "SipHash: a fast short-input PRF"), the hash function of this process's entry
+ * tables. An attacker who does not know the seed cannot craft colliding keys. Neither the seed nor the hashes are part of the replicated
+ * state, so replicas need not agree on them.
  */
 export interface KeySeed {
-  /** 32 bits each. */
+  /** `low` and `high` hold 32 bits each. */
   readonly low: number
   readonly high: number
 }
 
 const TWO_TO_32 = 0x1_0000_0000
 
-/** Makes a seed of all 53 bits of a number in [0, 1) that nobody outside knows. */
+/** Derives a seed from all 53 bits of a secret random number in [0, 1). */
 export function keySeedOf(random: number): KeySeed {
   const upper = random * TWO_TO_32
   const low = Math.floor(upper)

@@ -1,4 +1,5 @@
-// Names: keys as strings, for use in maps. A latin1 string has one character per byte, so equal names are equal keys.
+// A key's *name* is the key as a string, for use in maps. Latin-1 has one character per byte, so two names are equal exactly when their
+// keys are.
 
 export function keyName(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')

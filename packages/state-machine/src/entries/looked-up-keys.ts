@@ -1,4 +1,4 @@
-// The keys of a log entry's commands, in order, as they were looked up. The next log entry uses the memory again.
+// The lookup results for the keys of a log entry's commands, in command order. The arrays are reused for the next log entry.
 import type { EntryTable } from './entry-table.ts'
 
 export class LookedUpKeys {
@@ -11,13 +11,13 @@ export class LookedUpKeys {
     return this.#count
   }
 
-  /** Begins a log entry. References are to `table`, the overlay's active one. */
+  /** Starts a new log entry. Record references point into `table`, which is the overlay's active table. */
   begin(table: EntryTable): void {
     this.#count = 0
     this.#table = table
   }
 
-  /** Ends the log entry, so that the table can be freed. */
+  /** Finishes the log entry and drops the reference to the table, so that the table can be freed. */
   end(): void {
     this.#count = 0
     this.#table = null
@@ -34,7 +34,7 @@ export class LookedUpKeys {
     this.#refs.set(refs)
   }
 
-  /** Adds a key; `ref` is 0 if the table does not know it. `reserve` must have made room. */
+  /** Adds a key. `ref` is 0 if the key is not in the table. Call `reserve` first. */
   add(hash: number, ref: number): void {
     this.#hashes[this.#count] = hash
     this.#refs[this.#count] = ref
@@ -46,7 +46,8 @@ export class LookedUpKeys {
   }
 
   /**
-   * Returns the key's record in `table`; 0 if it had none, or was looked up in another table. A put may have superseded the record since.
+   * Returns the key's record in `table`, or 0 if the key was not found or was looked up in a different table. A later put may have
+   * superseded the record.
    */
   ref(index: number, table: EntryTable): number {
     return table === this.#table ? (this.#refs[index] ?? 0) : 0

@@ -1,5 +1,5 @@
-// Entries that are newer than the store (docs/internals/storage.md, "The state store"): the active overlay and, during a checkpoint, the
-// frozen one.
+// The entries that have not been written to the store yet (docs/internals/storage.md, "The state store"). They are in the active table and,
+// during a checkpoint, also in the frozen table.
 import { assert } from '../assert.ts'
 import { EntryTable } from './entry-table.ts'
 
@@ -7,22 +7,22 @@ export class Overlay {
   #active: EntryTable = new EntryTable()
   #frozen: EntryTable | null = null
 
-  /** The table that takes puts. */
+  /** The table that receives writes. */
   get active(): EntryTable {
     return this.#active
   }
 
-  /** The table of the checkpoint under way, which takes no puts; null without one. */
+  /** The read-only table that the current checkpoint is writing, or null if no checkpoint is in progress. */
   get frozen(): EntryTable | null {
     return this.#frozen
   }
 
-  /** Memory of both tables, for the host's limit on overlays. */
+  /** The memory used by both tables, so that the host can enforce its limit on overlays. */
   get bytes(): number {
     return this.#active.bytes + (this.#frozen?.bytes ?? 0)
   }
 
-  /** Freezes the active table, in constant time. At most one is frozen. */
+  /** Freezes the active table in constant time. Only one table can be frozen at a time. */
   freeze(): void {
     assert(this.#frozen === null, 'overlay: frozen twice')
     this.#frozen = this.#active

@@ -1,28 +1,29 @@
 /**
- * Records of an entry table in chunks of up to 1 MiB, nearly in the order of their arrival. A record is named by a reference: chunk
- * number and unit in the chunk, as one 32-bit integer (0 = none). The arena does not know which record of a key is the newest.
+ * Stores the records of an entry table in chunks of up to 1 MiB, roughly in insertion order. A record is identified by a 32-bit reference
+ * that packs its chunk number and its offset in 8-byte units (0 = no record). The arena does not track which of a key's records is the
+ * newest. The record layout is:
  *
- *     version f64 | deadline f64 | hash low u32 | hash high u32 | key length and flags u32 | value length u32 | capacity u32 |
- *     key hash u32 | key | value, up to its capacity
+ *     version f64 | deadline f64 | hash low u32 | hash high u32 | key length and flags u32 |
+ *     value length u32 | capacity u32 | key hash u32 | key | value, up to its capacity
  *
- * The key stands next to the head, so that comparing it touches no further cache line.
+ * The key directly follows the header, so that comparing it touches no extra cache line.
  */
 import { assert } from '../assert.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
 
-/** Records begin at multiples of this. */
+/** Records are aligned to units of this size. */
 const UNIT_BYTES = 8
 
-/** A piece of memory with records of an entry table, one behind the other. */
+/** A block of memory that holds consecutive records of an entry table. */
 export interface RecordChunk {
   readonly bytes: Uint8Array
-  /** The same memory, as one number per unit. */
+  /** A view of the same memory with one float per 8-byte unit. */
   readonly floats: Float64Array
-  /** The same memory, as two numbers per unit. They have the machine's own byte order, as they never leave the process. */
+  /** A view of the same memory with two words per 8-byte unit. Native byte order is safe because the words never leave the process. */
   readonly words: Int32Array
-  /** The same memory, for values, which are always little endian. */
+  /** A view of the same memory for accessing values, which are always little-endian. */
   readonly view: DataView
-  /** Units from the beginning that records take. */
+  /** The number of units that records occupy, from the start of the chunk. */
   used: number
 }
 
@@ -37,34 +38,35 @@ function recordChunk(units: number): RecordChunk {
   }
 }
 
-/** Stands in the place of a freed chunk. */
+/** An empty placeholder for freed chunks. */
 const noChunk: RecordChunk = recordChunk(0)
 
-/** 1 MiB. */
+/** The size of a full chunk: 1 MiB. */
 const CHUNK_UNITS = 131_072
 const UNIT_BITS = 17
 const UNIT_MASK = CHUNK_UNITS - 1
 const CHUNKS_MAX = 32_768
-/** Size of the first chunk, 4 KiB. Each further chunk is twice as large, so that a table of few entries is small. */
+/** The size of the first chunk: 4 KiB. Chunk sizes double from there, so a table with few entries stays small. */
 const FIRST_CHUNK_UNITS = 512
-/** 128 KiB: a larger record has a chunk of its own, which is freed when another record takes its place. */
+/** 128 KiB. A larger record gets its own chunk, which is freed when the record is superseded. */
 const OWN_CHUNK_UNITS = 16_384
-/** A record with less room for its value has no chunk of its own, however long its key is. */
+/** A record whose value capacity is below this size never has its own chunk, however long its key is. */
 const OWN_CHUNK_VALUE_MIN = 65_536
 
 const HEAD_BYTES = 40
 const KEY_LENGTH_MASK = 0xffff
 const ABSENT = 0x1_0000
-/** Flag: another record of the same key has taken this one's place. */
+/** Flag: a newer record for the same key has replaced this record. */
 const SUPERSEDED = 0x2_0000
 /** Flag: the entry is never evicted. */
 const PINNED = 0x4_0000
 /**
- * Flag: the entry was used since it came or since the eviction hand last passed. It belongs to this process, not to the replicated state.
+ * Flag: the entry has been used since it was inserted or since the eviction hand last passed it. This flag is local, not part of the
+ * replicated state.
  */
 const VISITED = 0x8_0000
 
-// Places in the head, in words.
+// Field offsets in the record header, in 32-bit words.
 const LOW = 4
 const HIGH = 5
 const KEY_AND_FLAGS = 6
@@ -74,13 +76,13 @@ const KEY_HASH = 9
 
 export class RecordArena {
   #chunks: RecordChunk[] = []
-  /** The chunk that takes the next small record. */
+  /** The number of the chunk to which small records are appended. */
   #last = -1
   /** Numbers of chunks that `supersede` has freed. */
   readonly #free: number[] = []
-  /** How often a new record got the number of a freed chunk. Such a record stands before older ones. */
+  /** How many times a freed chunk number has been reused. Records in such a chunk precede older records in iteration order. */
   reusedChunks = 0
-  /** The place up to which records are dropped: chunk and unit. References below are invalid. */
+  /** The chunk and unit up to which records have been dropped. References below this position are invalid. */
   #droppedChunk = 0
   #droppedUnit = 0
 
@@ -101,17 +103,17 @@ export class RecordArena {
     return this.chunk(ref).floats[ref & UNIT_MASK] ?? 0
   }
 
-  /** Milliseconds of the log clock; 0 = none. */
+  /** Returns the expiry time on the log clock in ms, or 0 for no expiry. */
   deadline(ref: number): number {
     return this.chunk(ref).floats[(ref & UNIT_MASK) + 1] ?? 0
   }
 
-  /** A signed number. */
+  /** Returns the low half of the entry's hash, as a signed integer. */
   low(ref: number): number {
     return this.#word(ref, LOW)
   }
 
-  /** A signed number. */
+  /** Returns the high half of the entry's hash, as a signed integer. */
   high(ref: number): number {
     return this.#word(ref, HIGH)
   }
@@ -164,7 +166,7 @@ export class RecordArena {
     return this.capacity(ref) >= OWN_CHUNK_VALUE_MIN && this.#units(ref) > OWN_CHUNK_UNITS
   }
 
-  /** Returns the memory of the record, as it is counted. */
+  /** Returns the record's size for memory accounting. */
   countedBytes(ref: number): number {
     return this.keyLength(ref) + this.capacity(ref) + ENTRY_OVERHEAD_BYTES
   }
@@ -180,14 +182,14 @@ export class RecordArena {
   }
 
   /**
-   * As `hasKey`, for a key whose record it once was. Only the number of a whole chunk is ever used again. So only the first record of a
-   * chunk can belong to another key by now.
+   * A faster `hasKey` for a reference that once pointed to this key. Only the numbers of single-record chunks are reused, so only a
+   * reference to the start of a chunk can have changed keys.
    */
   stillHasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
     return (ref & UNIT_MASK) !== 0 ? !this.isDropped(ref) : this.hasKey(ref, bytes, at, length)
   }
 
-  /** Appends a record with room for `capacity` bytes of value. It is absent until it is filled. */
+  /** Appends a record that can hold a value of `capacity` bytes. The record is marked absent until `fill` is called. */
   append(hash: number, bytes: Uint8Array, at: number, length: number, capacity: number): number {
     const units = unitsOf(length, capacity)
     const ref = units > OWN_CHUNK_UNITS ? this.#ownChunk(units) : this.#allocate(units)
@@ -232,7 +234,7 @@ export class RecordArena {
     words[index] = ((words[index] ?? 0) & ~VISITED) | ABSENT
   }
 
-  /** Marks a record that is not to be found any more. Returns whether its memory was freed. */
+  /** Marks a record as replaced by a newer record. Returns whether its memory was freed. */
   supersede(ref: number): boolean {
     const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     const { words } = this.chunk(ref)
@@ -244,19 +246,21 @@ export class RecordArena {
     return true
   }
 
-  /** True for the chunk that takes the next small record. Such a record may then stand before large ones that came earlier. */
+  /**
+   * Returns true if `ref` is in the chunk to which small records are appended. A record added to that chunk may precede older large
+   * records, which have their own chunks.
+   */
   isGrowing(ref: number): boolean {
     return ref >>> UNIT_BITS === this.#last
   }
 
-  /** True if both are records of the same chunk. */
   inSameChunk(ref: number, other: number): boolean {
     return ref !== 0 && ref >>> UNIT_BITS === other >>> UNIT_BITS
   }
 
   /**
-   * Returns the record behind `ref` (0: the first one), superseded or not; 0 if there is none. This is not the order of arrival: see
-   * `isGrowing`.
+   * Returns the record after `ref`, even if it is superseded, or 0 at the end. Pass 0 to get the first record. The order can differ from
+   * insertion order: see `isGrowing`.
    */
   next(ref: number): number {
     let number = ref >>> UNIT_BITS
@@ -272,13 +276,13 @@ export class RecordArena {
     return 0
   }
 
-  /** Drops the record and all before it; chunks without any other record are freed. */
+  /** Drops this record and all records before it, and frees the chunks before this record's chunk. */
   drop(ref: number): void {
     const number = ref >>> UNIT_BITS
     const end = (ref & UNIT_MASK) + this.#units(ref)
     for (let passed = this.#droppedChunk; passed < number; passed++) this.#chunks[passed] = noChunk
     this.#droppedChunk = number
-    // In a chunk of one record the end may lie beyond the highest unit that a reference can name.
+    // A single-record chunk may extend beyond the highest unit that a reference can encode.
     this.#droppedUnit = Math.min(end, CHUNK_UNITS)
   }
 
@@ -308,7 +312,7 @@ export class RecordArena {
   }
 
   #ownChunk(units: number): number {
-    // In chunk 0 the reference would be 0.
+    // Skip chunk 0, because a record at its start would get the reserved reference 0.
     if (this.#chunks.length === 0) this.#chunks.push(noChunk)
     const chunk = recordChunk(units)
     chunk.used = units
@@ -317,7 +321,7 @@ export class RecordArena {
 
   #add(chunk: RecordChunk): number {
     const free = this.#free.pop()
-    // Numbers that `drop` has passed are not used again: a record there would count as dropped.
+    // Do not reuse a chunk number that `drop` has passed, because records in that chunk would appear to be dropped.
     const isReused = free !== undefined && free > this.#droppedChunk
     const number = isReused ? free : this.#chunks.length
     if (isReused) this.reusedChunks += 1
@@ -331,7 +335,7 @@ function unitsOf(keyLength: number, capacity: number): number {
   return (HEAD_BYTES + alignTo4(keyLength) + capacity + UNIT_BYTES - 1) >>> 3
 }
 
-/** Rounds up, as values begin at a multiple of four. */
+/** Rounds a key length up, because the value that follows the key is 4-byte aligned. */
 function alignTo4(keyLength: number): number {
   return (keyLength + 3) & ~3
 }

@@ -1,18 +1,18 @@
 /**
- * Finds the record of a key by extendible hashing (Fagin, Nievergelt, Pippenger, Strong 1979). The upper bits of a hash choose a segment,
- * which is a small table of (hash, reference) with open addressing by the lower bits. A full segment is split in two, so that growing
- * takes some 50 us, however large the table is.
+ * Maps keys to records with extendible hashing (Fagin, Nievergelt, Pippenger, Strong 1979). The upper bits of a hash select a segment,
+ * which is a small open-addressing table of (hash, reference) pairs indexed by the lower bits. A full segment is split in two, so a growth
+ * step takes about 50 us, however large the table is.
  */
 import type { RecordArena } from './record-arena.ts'
 
 const FIRST_SLOTS = 16
-/** 32 KiB. */
+/** A segment of this many slots takes 32 KiB. */
 const SEGMENT_SLOTS = 4096
-/** A segment whose hashes have more upper bits in common is not split, but grows. With a keyed hash that does not happen by chance. */
+/** A segment at this depth is enlarged instead of split. With a keyed hash, this depth is not reached by chance. */
 const DEPTH_MAX = 20
 
 interface Segment {
-  /** Hash and reference in turn; reference 0 = free. */
+  /** Alternating hashes and references. A reference of 0 marks a free slot. */
   slots: Int32Array
   count: number
   /** The number of upper bits that all hashes in the segment have in common. */
@@ -21,7 +21,7 @@ interface Segment {
 
 export class RecordIndex {
   #depth = 0
-  /** Segments by the upper `#depth` bits. A segment with a smaller depth has several places. */
+  /** The directory of segments, indexed by the upper `#depth` bits of a hash. A segment with a smaller depth appears several times. */
   #segments: Segment[] = [segment(FIRST_SLOTS, 0)]
 
   /** Returns the key's reference; 0 if there is none. */
@@ -62,13 +62,13 @@ export class RecordIndex {
   }
 
   #numberOf(hash: number): number {
-    // The shift takes two steps, since a shift by 32 would be one by 0.
+    // Shift in two steps, because JavaScript treats a shift by 32 as a shift by 0.
     return (hash >>> 1) >>> (31 - this.#depth)
   }
 
   #grow(full: Segment, hash: number): void {
     if (full.slots.length / 2 < SEGMENT_SLOTS || full.depth === DEPTH_MAX) {
-      // Twice as many slots, at two numbers each.
+      // Each slot takes two array elements, so passing the array's length doubles the number of slots.
       const larger = segment(full.slots.length, full.depth)
       move(full, () => larger)
       full.slots = larger.slots
@@ -95,7 +95,7 @@ function segment(slots: number, depth: number): Segment {
   return { slots: new Int32Array(slots * 2), count: 0, depth }
 }
 
-/** Never used: the directory has a segment for every number of its depth. */
+/** A fallback that only satisfies the type checker: every index in the directory has a segment. */
 const noSegment: Segment = segment(FIRST_SLOTS, 0)
 
 function put(into: Segment, hash: number, ref: number): void {

@@ -1,6 +1,6 @@
 /**
- * Finds victims among the entries that memory does not know. Nobody has used them for longer than any entry in memory, or since the
- * process began. The cursor goes through the store in (slot, key) order, round and round.
+ * Finds eviction victims among the entries that are only in the store. These entries were used less recently than any entry in memory, or
+ * not at all since the process started. The cursor cycles through the store in (slot, key) order.
  */
 import type { Victim } from '@quorate/protocol'
 import { decodeEntryRow } from '../entries/entry.ts'
@@ -9,12 +9,12 @@ import type { RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** Rows of one scan, and below about how many bytes they have: 256 KiB. */
+/** A scan reads at most this many rows, and roughly at most `SCAN_BYTES` (256 KiB). */
 const SCAN_ROWS_MAX = 64
 const SCAN_BYTES = 262_144
 
 export interface ColdScan extends RowScan {
-  /** Victims that `complete` has found: entries that memory still does not know. */
+  /** Filled in by `complete` with the scanned entries that are evictable and still not in memory. */
   readonly victims: readonly Victim[]
 }
 
@@ -31,7 +31,7 @@ export class ColdCursor {
     this.#slots = slots
   }
 
-  /** Returns the next scan; null if the shard holds no entry in a slot that it serves. One scan at a time. */
+  /** Returns the next scan, or null if all served slots are empty. Only one scan may be in flight at a time. */
   scan(): ColdScan | null {
     const filled = this.#nextServed(this.#slot) ?? this.#nextServed(0)
     if (filled === null) return null
@@ -52,7 +52,7 @@ export class ColdCursor {
     }
   }
 
-  /** Returns the next served slot. Slots that have moved away, or are arriving, are not this shard's to change. */
+  /** Returns the next served slot that has entries. This shard must not modify slots that have moved away or are still arriving. */
   #nextServed(from: number): ReturnType<SlotTable['nextNonEmpty']> {
     let filled = this.#slots.nextNonEmpty(from)
     while (filled !== null && !this.#slots.isServed(filled.slot))
@@ -64,18 +64,18 @@ export class ColdCursor {
     const hash = this.#known.hash(key)
     const { ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
-    // The eviction hand decides on entries in memory. Besides, an overlay may know a newer version than this row.
+    // Skip entries that are in memory: the eviction hand handles them, and an overlay may hold a newer version than this row.
     if (ref !== 0) return
     const { pinned, version } = decodeEntryRow(key, row)
     if (!pinned) victims.push({ key: key.slice(), version })
   }
 
-  /** Goes on behind `last`, or with the next slot if `last` is undefined. */
+  /** Moves the cursor past the key `last`, or to the next slot if `last` is undefined. */
   #move(slot: number, last: Uint8Array | undefined): void {
     this.#slot = last === undefined ? slot + 1 : slot
     this.#key = noKey
     if (last === undefined) return
-    // The least key above `last`.
+    // Appending a zero byte gives the smallest key greater than `last`.
     this.#key = new Uint8Array(last.length + 1)
     this.#key.set(last)
   }

@@ -1,10 +1,10 @@
 /**
- * Chooses victims among the entries in memory, by SIEVE (Zhang et al., NSDI 2024). A hand goes from the oldest record to the newest,
- * round and round. It spares a record once if it was used since it came, or since the hand passed; any other record is a victim. Spared
- * records stay in their place, and new ones are added in front of the hand.
+ * Chooses eviction victims among the entries in memory, using SIEVE (Zhang et al., NSDI 2024). A hand cycles through the records from
+ * oldest to newest. A record gets a second chance if it has been used since it was inserted or since the hand last passed. Any other record
+ * is a victim. Surviving records keep their position, and new records are added ahead of the hand.
  *
- * The order is that of the records in their tables, hot ones before overlays, and the mark of a use is a bit in the record: that costs
- * neither memory nor an object for any key. A write after a checkpoint moves its key to the newest table.
+ * The queue is simply the order of the records in their tables, hot tables before overlays, and the visited flag is a bit in each record.
+ * SIEVE therefore needs no extra memory or object per key. A write after a checkpoint moves its key to the newest table.
  */
 import { slotOf, type Victim } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
@@ -12,9 +12,12 @@ import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** The most records that one call looks at: about half a millisecond. */
+/** The maximum number of records examined per call, which takes about 0.5 ms. */
 const STEPS_MAX = 2048
-/** The hand may begin in the middle, then spare every entry in a whole round, and find a victim only in the next. */
+/**
+ * The hand gives up after reaching the end this many times. It may start in the middle, spend the next pass clearing visited flags, and
+ * find a victim only in the third pass.
+ */
 const ENDS_WITHOUT_VICTIM = 3
 
 export class EvictionHand {
@@ -22,7 +25,7 @@ export class EvictionHand {
   readonly #slots: SlotTable
   #table: EntryTable | null = null
   #ref = 0
-  /** How often the hand has come to the end since the last victim. */
+  /** How many times the hand has reached the end since it last found a victim. */
   #ends = 0
 
   constructor(known: InMemoryEntries, slots: SlotTable) {
@@ -31,8 +34,8 @@ export class EvictionHand {
   }
 
   /**
-   * Returns victims worth `bytes`, at most `count`; fewer if the hand takes too many steps or comes to the end. Null if it has passed
-   * every entry and none can go.
+   * Returns up to `count` victims that would free `bytes` in total. Returns fewer if the hand reaches its step limit or the last record.
+   * Returns null if the hand has passed every entry and found nothing evictable.
    */
   choose(bytes: number, count: number): readonly Victim[] | null {
     const victims: Victim[] = []
@@ -51,7 +54,7 @@ export class EvictionHand {
         continue
       }
       const key = table.key(ref)
-      // Apply would not evict it: slots that have moved away, or are arriving, are not this shard's to change.
+      // Skip slots that have moved away or are still arriving, because an eviction in such a slot would be ignored when applied.
       if (!this.#slots.isServed(slotOf(key))) continue
       victims.push({ key, version: records.version(ref) })
       found += records.keyLength(ref) + records.valueLength(ref) + ENTRY_OVERHEAD_BYTES
@@ -61,10 +64,11 @@ export class EvictionHand {
     return victims.length === 0 ? null : victims
   }
 
-  /** Goes to the next record and returns its table; null at the end, from where the hand begins anew. */
+  /** Advances the hand to the next record and returns that record's table. At the end, returns null and resets the hand to the start. */
   #advance(): EntryTable | null {
     const tables = this.#tables()
-    // If the hand's table is gone, it was older than all others or was merged into an older one: the hand goes on with the oldest.
+    // The hand's table may have been dropped as the oldest, or merged into an older table. In that case, continue with the oldest remaining
+    // table.
     let at = this.#table === null ? 0 : tables.indexOf(this.#table)
     let ref = at < 0 ? 0 : this.#ref
     if (at < 0) at = 0

@@ -1,4 +1,4 @@
-// Makes the pages of scans from rows of the store and the newer entries in memory.
+// Builds scan pages by merging rows from the store with newer entries in memory.
 import {
   limits,
   type Page,
@@ -19,13 +19,13 @@ import type { EntryWalk, ScanTicket, WalkedEntries } from './shard-scan.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** 1 MiB: a page ends with the entry that reaches this many bytes, which may have another MiB itself. */
+/** 1 MiB. A page ends as soon as it reaches this size, so its last entry may exceed the limit by up to another MiB. */
 const PAGE_BYTES = 1_048_576
-/** Slots that the store searches for one page: some milliseconds if none of their keys has the prefix. */
+/** The maximum number of slots searched for one page. The search takes a few milliseconds if no key matches the prefix. */
 const PAGE_SLOTS = 256
 
 export interface PagePlan {
-  /** The page covers slots below this one. */
+  /** The slot at which the page ends (exclusive). */
   readonly end: number
   /** The rows to read; null if the store has none. */
   readonly walk: EntryWalk | null
@@ -33,14 +33,14 @@ export interface PagePlan {
 
 interface Candidate {
   readonly key: Uint8Array
-  /** Makes the entry; null if it was deleted. */
+  /** Decodes the entry on demand. Returns null if the entry was deleted. */
   readonly entry: () => Entry | null
 }
 
 export class PageReader {
   readonly #overlay: Overlay
   readonly #slots: SlotTable
-  /** An index is dropped with its table. */
+  /** Each table's index by slot. The map is weak, so that an index is freed with its table. */
   readonly #bySlot: WeakMap<EntryTable, RecordsBySlot> = new WeakMap()
 
   constructor(overlay: Overlay, slots: SlotTable) {
@@ -48,7 +48,7 @@ export class PageReader {
     this.#slots = slots
   }
 
-  /** Plans the next page; null if its first slot is not served here. */
+  /** Plans the next page. Returns null if this shard does not serve the page's first slot. */
   plan({ slots, after, prefix, limit }: ScanSection): PagePlan | null {
     const first = firstSlot(slots)
     const unserved = this.#slots.firstUnserved(slots)
@@ -61,12 +61,15 @@ export class PageReader {
     return { end, walk: { kind: rowKind.entry, slots: walked, key, prefix, limit, bytesMax: PAGE_BYTES } }
   }
 
-  /** Returns whether all slots that a page covers are still served. What happened to them meanwhile is in the overlays. */
+  /**
+   * Returns whether this shard still serves all slots of the page. Any changes to those slots since the page was planned are in the
+   * overlays.
+   */
   serves({ slots }: ScanSection, end: number): boolean {
     return this.#slots.firstUnserved(slots) >= end
   }
 
-  /** Makes the page; null if an entry expires between the log clock and `t`. */
+  /** Builds the page. Returns null if an entry expires between the log clock and `t`, in which case the log clock must advance first. */
   read(
     { section, end, t }: Pick<ScanTicket, 'section' | 'end' | 't'>,
     { rows, isWhole }: WalkedEntries,
@@ -89,7 +92,7 @@ export class PageReader {
     }
   }
 
-  /** Makes a page of rows as they are, whatever the state of their slots, and also those that have expired. */
+  /** Builds an unfiltered page for a copy. It includes expired entries and ignores the state of their slots. */
   copy({ slots, after, limit, bytesMax, values }: CopyRequest, { rows, isWhole }: WalkedEntries): CopiedPage {
     const section = { slots: bitmapOf(slots), after, prefix: noKey }
     const entries: CopiedEntry[] = []
@@ -116,7 +119,10 @@ export class PageReader {
     return { kind: rowKind.entry, slots: filled, key, prefix: noKey, limit, bytesMax }
   }
 
-  /** Yields the entries below `end` in the order of slots and keys, up to the last of the rows if there are more behind it. */
+  /**
+   * Yields the entries of the slots below `end`, in (slot, key) order. If the store has more rows than were fetched, stops at the last
+   * fetched row.
+   */
   *#walk(
     section: Pick<ScanSection, 'slots' | 'after' | 'prefix'>,
     end: number,
@@ -139,7 +145,7 @@ export class PageReader {
     }
   }
 
-  /** Returns the slots that hold entries, and those that did when the store was read. */
+  /** Returns the slots that have entries now, or had entries when the store was read. */
   #slotsOf(slots: Uint8Array, end: number, rows: WalkedEntries['rows']): Iterable<number> {
     const filled = this.#slots.nonEmptyIn(slots, end, limits.slots)
     const walked = new Set(rows.map(({ slot }) => slot))
@@ -148,8 +154,8 @@ export class PageReader {
   }
 
   /**
-   * Returns the slot's entries that are newer than the last released checkpoint, in the order of keys: above `after` and up to `last`, if
-   * that is not null.
+   * Returns the slot's entries that are newer than the last released checkpoint, sorted by key. Includes only keys greater than `after`
+   * and, unless `last` is null, at most `last`.
    */
   #dirty(slot: number, prefix: Uint8Array, after: Uint8Array, last: Uint8Array | null): Candidate[] {
     const found = new Map<string, Candidate>()
@@ -163,7 +169,7 @@ export class PageReader {
         if (!startsWith(key, prefix)) continue
         if (Buffer.compare(key, after) <= 0 || (last !== null && Buffer.compare(key, last) > 0)) continue
         const copy = key.slice()
-        // The active table comes last, as it is newer than the frozen one.
+        // The active table is visited last, so its newer entries overwrite those of the frozen table.
         found.set(keyName(copy), { key: copy, entry: () => table.known(ref) })
       }
     }
@@ -182,7 +188,7 @@ export class PageReader {
 
 const noKey = new Uint8Array(0)
 
-/** Returns where the next page begins if the store has more rows; else null. */
+/** Returns the cursor for the next page, or null if the store has no more rows. */
 function cursorAfter(rows: WalkedEntries['rows'], isWhole: boolean): ScanCursor | null {
   const last = isWhole ? undefined : rows.at(-1)
   return last === undefined ? null : { slot: last.slot, after: new Uint8Array(last.key) }
@@ -198,7 +204,7 @@ function stored({ key, value }: WalkedEntries['rows'][number]): Candidate {
   return { key, entry: () => decodeEntryRow(key, value) }
 }
 
-/** Merges both, in the order of keys; if both have a key, the newer one counts. */
+/** Merges two lists in key order. If a key is in both lists, `newer` wins. */
 function* merged(older: readonly Candidate[], newer: readonly Candidate[]): Generator<Candidate> {
   let at = 0
   for (const candidate of newer) {
@@ -214,7 +220,7 @@ function* merged(older: readonly Candidate[], newer: readonly Candidate[]): Gene
   yield* older.slice(at)
 }
 
-/** Returns the first slot of a bitmap that is not empty. */
+/** Returns the lowest slot in a bitmap. The bitmap must not be empty. */
 export function firstSlot(slots: Uint8Array): number {
   const at = slots.findIndex((byte) => byte !== 0)
   return at * 8 + lowestBit(slots[at] ?? 0)
@@ -222,7 +228,7 @@ export function firstSlot(slots: Uint8Array): number {
 
 const lowestBit = (byte: number): number => 31 - Math.clz32(byte & -byte)
 
-/** Returns the least key above `key`. */
+/** Returns the smallest key greater than `key`. */
 function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)

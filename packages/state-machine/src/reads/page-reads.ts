@@ -1,4 +1,5 @@
-// Scans and copies, page by page, with rows of the store (rule 27; shard-scan.ts and shard-copy.ts say how a host goes on with them).
+// Runs scans and copies page by page, using rows fetched from the store (rule 27). shard-scan.ts and shard-copy.ts describe how the host
+// drives them.
 import type { Position, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { Overlay } from '../entries/overlay.ts'
@@ -42,7 +43,7 @@ export class PageReads {
     const { clock, releases } = this.#now
     const isCurrent = ticket.releases === releases && this.#pages.serves(section, end)
     if (!isCurrent) return this.beginScan(section, ticket.t)
-    // As for reads, the clock may have passed the ticket's `t`.
+    // The log clock may have advanced past the ticket's `t` in the meantime, as in a point read.
     const t = Math.max(ticket.t, clock)
     const page = this.#pages.read({ section, end, t }, walked, clock)
     if (page === null) return { type: 'tick', t }
@@ -64,7 +65,8 @@ export class PageReads {
     const page = this.#pages.copy(request, walked)
     const { next } = page
     if (page.entries.length > 0 || next === null) return { type: 'page', page }
-    // The store has deleted rows until the next checkpoint. Who deletes what a page names would get no further before that.
+    // Skip empty pages. Deleted rows stay in the store until the next checkpoint, so a caller that deletes each page's entries would
+    // otherwise make no progress until then.
     const slots = request.slots.filter((slot) => slot >= next.slot)
     return this.beginCopy({ ...request, slots, after: next.after })
   }

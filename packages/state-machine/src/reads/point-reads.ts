@@ -1,4 +1,4 @@
-// Reads of single keys, from memory or with rows of the store (rule 27; shard-read.ts says how a host goes on with them).
+// Reads individual keys from memory or from the store (rule 27). shard-read.ts describes how the host drives a read.
 import type { Answer, Position } from '@quorate/protocol'
 import { limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
@@ -13,7 +13,10 @@ import type { ReadState } from './read-state.ts'
 import { absent, type ReadResult, resultOfEntry, resultOfRecord } from './read-result.ts'
 import type { KeyLookup, ReadStep, ReadTicket } from './shard-read.ts'
 
-/** The most that one read fetches, by the average size of entries. It is several frames, as entries differ in size. */
+/**
+ * The maximum number of bytes that one read may fetch, estimated from the average entry size. The limit is several frames because actual
+ * sizes vary.
+ */
 const FETCHED_BYTES_MAX = 16 * limits.frameBytes
 
 export class PointReads {
@@ -37,7 +40,7 @@ export class PointReads {
       const hash = this.#known.hash(key)
       const result = this.#findAndMarkVisited(key, hash)
       if (result?.type === 'entry') bytes += valueLength(result.value)
-      // Every value is a copy.
+      // Give up early, because every value found is copied.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
       const lookup = { key, hash, slot: slotOf(key), result }
       lookups.push(lookup)
@@ -61,7 +64,10 @@ export class PointReads {
     }
   }
 
-  /** Returns undefined if the store must be read. The eviction hand spares an entry once after it was found here. */
+  /**
+   * Looks up a key in memory and marks its entry as visited, which protects it from the next eviction pass. Returns undefined if the store
+   * must be read.
+   */
   #findAndMarkVisited(key: Uint8Array, hash: number): ReadResult | undefined {
     const { table, ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
@@ -88,7 +94,7 @@ export class PointReads {
     const fetched = new Map<string, ReadResult>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
       const row = rows[at]
-      // Everything written since the fetch began is in an overlay, as nothing was released.
+      // Ignore the row if the key was written during the fetch. No checkpoint was released, so any such write is still in an overlay.
       if (this.#known.isDirty(key, hash)) continue
       const known = row === undefined ? null : decodeEntryRow(key, row)
       fetched.set(keyName(key), resultOfEntry(known))
@@ -104,7 +110,7 @@ export class PointReads {
     )
   }
 
-  /** An entry that is still unknown belongs to a slot that is not served. */
+  /** Builds the answers. At this point, a lookup has no result only if this shard does not serve its slot. */
   #answerAll(lookups: readonly KeyLookup[], wanted: number): ReadStep {
     // The clock may have passed `wanted` while the read waited for a tick. Entries that expired since may have been swept, so the answer
     // must not claim an earlier time.

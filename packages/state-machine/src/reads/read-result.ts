@@ -1,5 +1,5 @@
-// What a read finds for one key. A typed array costs more to make than all other objects of a read together, so each
-// small value allocates only one typed array.
+// The result of reading one key. Creating a typed array costs more than all other objects of a read combined, so each small value allocates
+// only one typed array.
 import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
 import { entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'
@@ -8,16 +8,16 @@ export type ReadResult = Extract<Result, { type: 'entry' | 'absent' }>
 
 export const absent: ReadResult = { type: 'absent' }
 
-/** As in Node's pool of buffers, a value that is kept pins at most this much memory. */
+/** Small values are allocated from slabs of this size, as in Node's buffer pool. A retained value keeps at most one slab alive. */
 const SLAB_BYTES = 8_192
 /** Up to this length a loop copies faster than `subarray` and `set`. */
 const LOOPED_BYTES_MAX = 256
-/** V8 keeps arrays up to this length on its heap, where they pin nothing. */
+/** V8 allocates typed arrays up to this length on its own heap, so they keep no slab alive. */
 const ON_HEAP_BYTES_MAX = 64
 
 let slab = new ArrayBuffer(0)
 let slabWords = new Int32Array(slab)
-/** Invariant: the words below this belong to results, and are never written again. */
+/** Invariant: the slab's words below this index belong to earlier results and are never overwritten. */
 let usedWords = 0
 
 export function resultOfEntry(entry: MaybeEntry): ReadResult {

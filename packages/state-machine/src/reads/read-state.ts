@@ -1,8 +1,12 @@
-// What a read needs of the state beside its tables: all of it changes with the log entries, or with a checkpoint.
+// The shard state that a read needs in addition to the entry tables. These values change as log entries are applied and checkpoints are
+// released.
 export interface ReadState {
-  /** The log clock, ms. */
+  /** The log clock, in ms. */
   readonly clock: number
   readonly lastVersion: number
-  /** How many checkpoints have been released: rows that were asked for before the last one may lack what only memory had. */
+  /**
+   * The number of checkpoints released so far. Rows requested before the latest release may be missing changes that were only in memory at
+   * that time.
+   */
   readonly releases: number
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the records of an entry table by slot. The first scan builds this index, and later ones add the records that came since:
- * otherwise each page would look at every record.
+ * Indexes the records of an entry table by slot, so that a scan page need not examine every record. The first scan builds the index, and
+ * later scans add the records inserted since.
  */
 import { limits, slotAt } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
@@ -9,16 +9,19 @@ const INITIAL_CAPACITY = 256
 
 export class RecordsBySlot {
   readonly #table: EntryTable
-  /** Place + 1 of the newest record of each slot; 0 = none. */
+  /** The head of each slot's linked list: 1 + the index in `#refs` of the slot's newest record, or 0 if the list is empty. */
   readonly #newest: Int32Array = new Int32Array(limits.slots)
-  // References by place.
+  // The references of all indexed records.
   #refs: Int32Array = new Int32Array(INITIAL_CAPACITY)
-  /** Place + 1 of the slot's record before; 0 = none. */
+  /** The list links: for each record, 1 + the index of the previous record in the same slot, or 0 at the end of the list. */
   #before: Int32Array = new Int32Array(INITIAL_CAPACITY)
   #used = 0
   /** The last indexed record, in the order of the arena. */
   #last = 0
-  /** The last indexed record of the chunk that was growing. More may have come behind it, which is before `#last`. */
+  /**
+   * The last indexed record in the chunk that was still being filled. Records appended to that chunk later can precede `#last` in arena
+   * order.
+   */
   #growing = 0
   #reusedChunks = 0
 
@@ -33,7 +36,7 @@ export class RecordsBySlot {
     const refs: number[] = []
     for (let index = this.#newest[slot] ?? 0; index !== 0; index = this.#before[index - 1] ?? 0) {
       const ref = this.#refs[index - 1] ?? 0
-      // A freed chunk has no key.
+      // A reference into a freed chunk has a key length of 0.
       if (records.keyLength(ref) > 0 && !records.isSuperseded(ref)) refs.push(ref)
     }
     return refs
@@ -41,7 +44,7 @@ export class RecordsBySlot {
 
   #catchUp(): void {
     const { records } = this.#table
-    // A record in a reused chunk stands before `#last` and would be missed, so the index begins anew.
+    // A record in a reused chunk precedes `#last` and would be missed, so rebuild the index.
     if (records.reusedChunks !== this.#reusedChunks) this.#reset()
     const grown = this.#growing
     if (grown !== 0)

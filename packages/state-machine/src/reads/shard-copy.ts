@@ -1,35 +1,35 @@
 /**
- * Pages of a copy: the rows of some slots as they are, whatever the state of the slots (docs/internals/shards.md, "Moving slots").
+ * A paged copy of all rows of the given slots, regardless of the slots' state (docs/internals/shards.md, "Moving slots").
  *
  *     let step = state.beginCopy(request)
  *     while (step.type === 'fetch') step = state.completeCopy(step.ticket, await store.walk(..., step.walk))
  *     step.page
  *
- * A page shows its part of the slots as it was at one moment: that of the call that returned it.
+ * Each page is a consistent view of its key range, as of the call that returned the page.
  */
 import type { ScanCursor, StagedEntry } from '@quorate/protocol'
 import type { EntryWalk } from './shard-scan.ts'
 
 export interface CopyRequest {
-  /** The slots that are left: ascending, at least one. */
+  /** The slots that remain to be copied, in ascending order. Must not be empty. */
   readonly slots: readonly number[]
-  /** The last key that was copied in the first of them. Empty if none was. */
+  /** The last key already copied from `slots[0]`, or empty to start at the beginning of that slot. */
   readonly after: Uint8Array
-  /** The most entries of the page. */
+  /** The maximum number of entries in the page. */
   readonly limit: number
-  /** The page ends with the entry that reaches this many bytes. */
+  /** The page ends as soon as it reaches or exceeds this size. */
   readonly bytesMax: number
-  /** Whole entries, and not only their keys and versions. */
+  /** Whether to return complete entries instead of only keys and versions. */
   readonly values: boolean
 }
 
-/** An entry; without values only its key and version. */
+/** A copied entry. If the request's `values` is false, only the key and version are set. */
 export type CopiedEntry = Pick<StagedEntry, 'key' | 'version'> & Partial<StagedEntry>
 
 export interface CopiedPage {
-  /** In the order of slots, and of keys within one. Also expired ones. At least one, if there is any. */
+  /** The entries in (slot, key) order, including expired entries. Empty only if nothing is left to copy. */
   readonly entries: readonly CopiedEntry[]
-  /** Where the next page begins; null if these were the last ones. */
+  /** The cursor for the next page, or null if this is the last page. */
   readonly next: ScanCursor | null
 }
 
@@ -37,11 +37,11 @@ export type CopyStep =
   | { readonly type: 'page'; readonly page: CopiedPage }
   | { readonly type: 'fetch'; readonly ticket: CopyTicket; readonly walk: EntryWalk }
 
-/** A copy that waits for rows; used once. Opaque to the host. */
+/** The state of a copy that is waiting for rows. A ticket is single-use and opaque to the host. */
 export interface CopyTicket {
   /** The state object that made the ticket. */
   readonly owner: object
   readonly request: CopyRequest
-  /** Must not have changed when the rows arrive. */
+  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, they are fetched again. */
   readonly releases: number
 }

@@ -1,15 +1,15 @@
 /**
- * Linearizable reads of a shard (docs/internals/architecture.md, "The way of a read"; rule 27). The host has confirmed a read position
- * and applied up to it:
+ * Linearizable reads of a shard (docs/internals/architecture.md, "The read path"; rule 27). After confirming a read position and
+ * applying the log up to it, the host runs:
  *
  *     let step = state.beginRead(keys, t)
  *     while (step.type === 'fetch') step = state.completeRead(step.ticket, await store.getMany(..., step.rows))
  *     step.answers
  *
- * A step may also be `tick`: an entry expires between the log clock and the read's `t`, and nobody may be told so before the log says it.
- * The host commits a log entry with a stamp at or above that `t`, and begins again with the same `t`.
+ * A `tick` step means that an entry expires between the log clock and the read's time `t`. No client may see the expiry before the log
+ * clock has reached it. The host therefore commits a log entry with a stamp of at least `t`, and restarts the read with the same `t`.
  *
- * All keys of one read are evaluated at one moment: that of the call that returned the answers.
+ * All keys of a read are evaluated atomically, as of the call that returns the answers.
  */
 import type { Answer } from '@quorate/protocol'
 import type { RowKey } from '../replicated-state.ts'
@@ -20,20 +20,23 @@ export type ReadStep =
   | { readonly type: 'answers'; readonly answers: readonly Answer[] }
   | { readonly type: 'tick'; readonly t: number }
   | { readonly type: 'fetch'; readonly ticket: ReadTicket; readonly rows: readonly RowKey[] }
-  /** The answers would not fit one frame, or the rows that they need not the memory: the caller has to read fewer keys at once. */
+  /** The answers would not fit in one frame, or the rows would need too much memory. The caller must read fewer keys at a time. */
   | { readonly type: 'tooLarge' }
 
-/** A read that waits for rows; used once. Opaque to the host. */
+/** The state of a read that is waiting for rows. A ticket is single-use and opaque to the host. */
 export interface ReadTicket {
-  /** The state object that made the ticket. After an installation there is another one, with other rows. */
+  /** The state object that issued the ticket. Installing a snapshot replaces the state object and its rows. */
   readonly owner: object
   readonly t: number
   readonly lookups: readonly KeyLookup[]
-  /** The places whose rows were requested, in that order. */
+  /** The lookups whose rows were requested from the store, in request order. */
   readonly missing: readonly KeyLookup[]
-  /** Must not have changed when the rows arrive. */
+  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, the read restarts. */
   readonly releases: number
-  /** Owners of the places' slots. Must be the same then: rows of a slot that was not served were not requested. */
+  /**
+   * The ownership of each lookup's slot. The read restarts if an ownership has changed, because no rows were requested for slots that were
+   * not served.
+   */
   readonly owners: readonly SlotOwner[]
 }
 
@@ -41,6 +44,6 @@ export interface KeyLookup {
   readonly key: Uint8Array
   readonly hash: number
   readonly slot: number
-  /** What memory held when the ticket was made; undefined if the store must be read. */
+  /** The result found in memory when the ticket was issued, or undefined if the store must be read. */
   readonly result: ReadResult | undefined
 }

@@ -1,11 +1,11 @@
 /**
- * Pages of a scan (rule 27). The host has confirmed a read position and applied up to it, as for a read:
+ * A paged scan (rule 27). As for a read, the host first confirms a read position and applies the log up to it, then runs:
  *
  *     let step = state.beginScan(section, t)
  *     while (step.type === 'fetch') step = state.completeScan(step.ticket, await store.walk(..., step.walk))
  *     step.answers[0]
  *
- * A step may be `tick`, as for a read. A page shows its part of the shard as it was at one moment: that of the call that returned it.
+ * A `tick` step is handled as for a read. Each page is a consistent view of its key range, as of the call that returned the page.
  */
 import type { Answer, ScanSection } from '@quorate/protocol'
 import type { RowKey } from '../replicated-state.ts'
@@ -15,7 +15,10 @@ export type ScanStep =
   | { readonly type: 'tick'; readonly t: number }
   | { readonly type: 'fetch'; readonly ticket: ScanTicket; readonly walk: EntryWalk }
 
-/** Rows that the host has to read, slot after slot: those of `kind` whose keys begin with `prefix`, in the first slot from `key` on. */
+/**
+ * Describes the rows that the host must read: in each slot, the rows of `kind` whose keys start with `prefix`. In the first slot, reading
+ * starts at `key`.
+ */
 export interface EntryWalk {
   readonly kind: number
   readonly slots: readonly number[]
@@ -27,18 +30,18 @@ export interface EntryWalk {
 
 export interface WalkedEntries {
   readonly rows: readonly (RowKey & { readonly value: Uint8Array })[]
-  /** False if there are more rows behind the last one. */
+  /** False if the store has more matching rows than were returned. */
   readonly isWhole: boolean
 }
 
-/** A scan that waits for rows; used once. Opaque to the host. */
+/** The state of a scan that is waiting for rows. A ticket is single-use and opaque to the host. */
 export interface ScanTicket {
   /** The state object that made the ticket. */
   readonly owner: object
   readonly section: ScanSection
   readonly t: number
-  /** The walk covers slots below this one. */
+  /** The slot at which the walk ends (exclusive). */
   readonly end: number
-  /** Must not have changed when the rows arrive. */
+  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, they are fetched again. */
   readonly releases: number
 }

@@ -1,4 +1,4 @@
-/** A checkpoint or a row holds bytes that this package does not write. The replica must not use them. */
+/** Thrown when a checkpoint or row contains bytes that this package would never write. The replica must not use that data. */
 export class BadStateError extends Error {
   override readonly name = 'BadStateError'
 }

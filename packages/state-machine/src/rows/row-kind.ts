@@ -1,13 +1,13 @@
 /** Kinds of rows in the store, in the order in which a restore reads them. Part of the disk format. */
 export const rowKind = {
-  /** The ownership of the shard's slots: one row. */
+  /** The single row that records the ownership of the shard's slots. */
   ownership: 1,
-  /** The content of a slot: its entries counted and hashed. */
+  /** A summary of one slot: the count, size and hash of its entries. */
   slot: 2,
   /** A client's session with its stored answers. */
   session: 3,
   /** A user's entry. */
   entry: 4,
-  /** A key with a deadline: the index in (deadline, key) order. */
+  /** A row of the deadline index, which is sorted by (deadline, key). */
   deadline: 5,
 } as const

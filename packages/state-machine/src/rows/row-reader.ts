@@ -1,4 +1,4 @@
-// Reads a row from the store. It checks everything, and no result shares memory with the row.
+// Decodes a row from the store. Every read is validated, and results are copies rather than views of the row.
 import { BadStateError } from './bad-state-error.ts'
 
 export interface RowReader {
@@ -26,12 +26,12 @@ export function rowReader(row: Uint8Array, name: string): RowReader {
     u32: () => view.getUint32(take(4), true),
     number(min = 0) {
       const value = view.getFloat64(take(8), true)
-      // Each number has one encoding: -0 is never written.
+      // Reject -0, which is never written, so that each number has exactly one encoding.
       if (!Number.isSafeInteger(value) || value < min || Object.is(value, -0))
         throw new BadStateError(`${name}: invalid number ${value}`)
       return value
     },
-    // A Buffer's own `slice` would share memory, and keep the store's whole block alive.
+    // Copy explicitly: `Buffer`'s own `slice` would share memory and keep the store's whole block alive.
     bytes: (length) => {
       const from = take(length)
       return new Uint8Array(row.subarray(from, from + length))

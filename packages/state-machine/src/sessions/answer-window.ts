@@ -1,7 +1,7 @@
 /**
- * The stored answers of a session by sequence, all above `ackedUpTo` and at most a window above it. Nearly all are plain `written` ones,
- * and these are numbers in a ring. Objects are used only for the others, and for `written` ones whose sequences lie so far apart that the
- * ring would be mostly empty.
+ * A session's stored answers, by sequence number. All sequence numbers are above `ackedUpTo`, by at most the session window. Nearly all
+ * answers are plain `written` results, which are packed as numbers into a ring buffer. Objects are used only for other results, and for
+ * `written` results whose sequence numbers are so far apart that the ring would be mostly empty.
  */
 import { limits } from '@quorate/protocol'
 import { assert } from '../assert.ts'
@@ -15,10 +15,10 @@ import {
   writtenHash,
 } from './stored-answer.ts'
 
-/** Numbers per answer: sequence (0 = free), epoch, version, t. */
+/** The number of array elements per answer: sequence (0 = free), epoch, version and t. */
 const STRIDE = 4
 const INITIAL_CAPACITY = 16
-/** A session without stored answers keeps no more places than this. */
+/** An empty ring is freed if its capacity exceeds this many answers. */
 const IDLE_CAPACITY = 32
 
 export class AnswerWindow {
@@ -32,7 +32,7 @@ export class AnswerWindow {
     return this.#inRing + this.#others.size
   }
 
-  /** The length of all answers as encoded. */
+  /** The total encoded size of all answers. */
   get bytes(): number {
     return this.#inRing * WRITTEN_BYTES + this.#othersBytes
   }
@@ -43,12 +43,12 @@ export class AnswerWindow {
     return this.#others.size === 0 ? undefined : this.#others.get(sequence)?.answer
   }
 
-  /** Called before answers to so many sequences in a row may be stored: a ring that grows step by step costs more than they do. */
+  /** Hints that `count` consecutive answers may follow, because growing the ring step by step costs more than storing the answers. */
   expect(count: number): void {
     this.#expected = Math.min(count, limits.sessionWindow)
   }
 
-  /** Stores a `written` answer for a new sequence. Its version is that of its position. */
+  /** Stores a `written` answer for a new sequence number. `version` is used for both the result and the position. */
   setWritten(sequence: number, epoch: number, version: number, t: number): void {
     if (!this.#ensureCapacity(sequence)) {
       const answer: AppliedAnswer = {
@@ -75,20 +75,21 @@ export class AnswerWindow {
     this.#othersBytes += stored.bytes
   }
 
-  /** Drops all answers from `from` to `to`; there are none below `from`. */
+  /** Drops the answers with sequence numbers from `from` to `to`, inclusive. There must be no answers below `from`. */
   forget(from: number, to: number): void {
-    // The client names `to`, which may be huge; there are at most as many answers as the window has.
+    // `to` comes from the client and may be huge, so iterate over the stored answers instead if they are fewer. The session window bounds
+    // their number.
     if (to - from < this.size) for (let sequence = from; sequence <= to; sequence++) this.#remove(sequence)
     else for (const sequence of this.#unsorted()) if (sequence <= to) this.#remove(sequence)
     if (this.#inRing === 0 && this.#ring.length > IDLE_CAPACITY * STRIDE) this.#ring = noRing
   }
 
-  /** Returns the sequences, ascending. */
+  /** Returns the sequence numbers in ascending order. */
   sequences(): number[] {
     return this.#unsorted().toSorted((left, right) => left - right)
   }
 
-  /** Returns the sum over the encoded answers. */
+  /** Returns the sum of the hashes of all encoded answers. */
   hash(): Hash {
     const sum = emptySum()
     const ring = this.#ring
@@ -135,21 +136,21 @@ export class AnswerWindow {
     return { type: 'applied', position: { epoch, version, t }, result: { type: 'written', version } }
   }
 
-  /** Returns the place in the ring; -1 if the answer is not there. */
+  /** Returns the answer's offset in the ring, or -1 if the answer is not in the ring. */
   #offsetOf(sequence: number): number {
     if (this.#inRing === 0) return -1
     const at = this.#ringAt(sequence)
     return this.#ring[at] === sequence ? at : -1
   }
 
-  /** Works because the number of places is a power of two. */
+  /** Maps a sequence number to a ring offset. The bit mask works because the capacity is a power of two. */
   #ringAt(sequence: number): number {
     return (sequence & (this.#ring.length / STRIDE - 1)) * STRIDE
   }
 
   /**
-   * Makes room for a sequence in the ring; false if the answer becomes an object. In a ring as large as the window no two sequences share
-   * a place. In a smaller one they may; then the ring grows, if it is well filled.
+   * Ensures that the ring has a free cell for `sequence`. Returns false if the answer must be stored as an object instead. Sequence numbers
+   * can collide only while the ring is smaller than the session window. On a collision, the ring grows if it is at least a quarter full.
    */
   #ensureCapacity(sequence: number): boolean {
     if (this.#ring.length === 0)

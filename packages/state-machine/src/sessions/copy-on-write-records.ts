@@ -1,7 +1,7 @@
 /**
- * Records that a checkpoint freezes by copy-on-write: the first change to a record after a freeze makes a copy. So the frozen part stays
- * as it was, and the freeze itself copies nothing. The class also keeps the sum of the records' hashes, and computes only those that
- * changed since the last request.
+ * A map of records that a checkpoint can freeze by copy-on-write. The first change to a record after a freeze clones the record, so the
+ * frozen records stay intact and the freeze itself copies nothing. The class also maintains the sum of the records' hashes, rehashing only
+ * the records that changed since the sum was last requested.
  */
 import { assert } from '../assert.ts'
 import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
@@ -15,11 +15,11 @@ export interface CopyOnWriteOptions<Key, Record> {
 export class CopyOnWriteRecords<Key, Record> {
   readonly records: Map<Key, Record> = new Map<Key, Record>()
   readonly #options: CopyOnWriteOptions<Key, Record>
-  /** Records changed since the last freeze; null = removed. A record in here is the same object as in `records`. */
+  /** The records changed since the last freeze, with null for removed records. These are the same objects as in `records`. */
   #dirty: Map<Key, Record | null> = new Map<Key, Record | null>()
   #frozen: Map<Key, Record | null> | null = null
   readonly #sum: HashSum = emptySum()
-  /** The part of `#sum` that belongs to each record. */
+  /** Each record's current contribution to `#sum`. */
   readonly #summed: Map<Key, Hash> = new Map<Key, Hash>()
   readonly #unsummed: Set<Key> = new Set<Key>()
 
@@ -27,13 +27,13 @@ export class CopyOnWriteRecords<Key, Record> {
     this.#options = options
   }
 
-  /** Returns the record, which may be changed until the next freeze. */
+  /** Returns the record for modification. The caller may mutate it until the next freeze. */
   change(key: Key): Record | undefined {
     const record = this.records.get(key)
     if (record === undefined) return undefined
     this.#unsummed.add(key)
     if (this.#dirty.has(key)) return record
-    // Without a frozen part, or if that part does not hold this object, the record has no other reader.
+    // Clone the record only if the frozen map holds this same object. Otherwise the record has no other reader.
     const shared = this.#frozen !== null && this.#frozen.get(key) === record
     const own = shared ? this.#options.clone(record) : record
     if (shared) this.records.set(key, own)
@@ -48,7 +48,7 @@ export class CopyOnWriteRecords<Key, Record> {
     this.#unsummed.add(key)
   }
 
-  /** Adds a record that the store already holds, so it counts as unchanged. */
+  /** Adds a record loaded from the store, without marking it as dirty. */
   restore(key: Key, record: Record): void {
     assert(!this.records.has(key), `${this.#options.name(key)} already exists`)
     this.records.set(key, record)

@@ -1,5 +1,5 @@
-// The sessions of a shard. The log opens and closes them, and the log clock ends them; no limit on their number ever does
-// (docs/internals/sessions.md).
+// The client sessions of a shard. Log entries open and close sessions, and idle sessions expire by the log clock. A session is never
+// evicted because there are too many (docs/internals/sessions.md).
 import type { SessionId } from '@quorate/protocol'
 import { limits } from '@quorate/protocol'
 import { AnswerWindow } from './answer-window.ts'
@@ -27,12 +27,15 @@ export class SessionTable {
     hash: hashSession,
     name: (session) => `session ${session}`,
   })
-  /** Name to last use, ascending. Sessions with the same last use end together, so their order makes no difference. */
+  /**
+   * Maps each session's name to the time of its last use, oldest first. Sessions with the same time expire together, so the order of ties
+   * does not matter.
+   */
   readonly #byLastUse: Map<string, number> = new Map<string, number>()
-  /** The name that was put behind all others last; empty before there was one. */
+  /** The name most recently moved to the end of `#byLastUse`. Initially empty. */
   #mostRecent = ''
   #answerBytes = 0
-  /** The session used last. Nearly always it is the next one too, and its name need not be made again. */
+  /** Caches the name of the most recently used session, because the next section nearly always uses the same session. */
   #last: { readonly id: SessionId; readonly name: string } = { id: { group: 0, version: 0 }, name: '' }
 
   get size(): number {
@@ -43,7 +46,7 @@ export class SessionTable {
     return this.size >= limits.sessionsPerShard
   }
 
-  /** Length of the stored answers of all sessions, as encoded. */
+  /** The total encoded size of the stored answers of all sessions. */
   get answerBytes(): number {
     return this.#answerBytes
   }
@@ -58,7 +61,10 @@ export class SessionTable {
     this.#used(name, clock)
   }
 
-  /** Notes a use of the session by a section. Returns undefined if there is no such session; none is created. */
+  /**
+   * Marks the session as used and drops its acknowledged answers. Returns undefined if the session does not exist, and never creates a
+   * session.
+   */
   use(id: SessionId, ackedUpTo: number, clock: number): Session | undefined {
     const name = this.#nameOf(id)
     const session = this.#sessions.change(name)
@@ -72,7 +78,8 @@ export class SessionTable {
   }
 
   #used(name: string, clock: number): void {
-    // A map that things are taken out of and put into makes garbage. With one client its session is always the last one.
+    // Deleting and reinserting a map key creates garbage, so skip the delete if the session is already last. With a single client, it
+    // always is.
     if (name !== this.#mostRecent) this.#byLastUse.delete(name)
     this.#byLastUse.set(name, clock)
     this.#mostRecent = name
@@ -101,7 +108,7 @@ export class SessionTable {
     this.#answerBytes += stored.bytes
   }
 
-  /** As `store`, for the most common answer. */
+  /** A faster `store` for `written`, the most common answer. */
   storeWritten({ answers }: Session, sequence: number, epoch: number, version: number, t: number): void {
     answers.setWritten(sequence, epoch, version, t)
     this.#answerBytes += WRITTEN_BYTES
@@ -113,7 +120,7 @@ export class SessionTable {
     return true
   }
 
-  /** Ends every session that was not used for ten minutes of log clock. The cost depends on the number of ended sessions alone. */
+  /** Expires every session that has been idle for ten minutes by the log clock. The cost depends only on the number of expired sessions. */
   expire(clock: number): void {
     for (const [name, lastUse] of this.#byLastUse) {
       if (lastUse + limits.sessionIdleMs > clock) return
@@ -129,7 +136,7 @@ export class SessionTable {
     this.#byLastUse.delete(name)
   }
 
-  /** Takes all session rows of a checkpoint at once, since they are not in the order of last use. */
+  /** Restores the sessions of a checkpoint. All rows are needed in one call, because they must be sorted by last use. */
   restore(
     rows: Iterable<{ readonly slot: number; readonly key: Uint8Array; readonly value: Uint8Array }>,
   ): void {

@@ -1,4 +1,4 @@
-// A client's session, by which a retry is the same operation (docs/internals/sessions.md); as a row of kind 3.
+// A client session, which lets the shard deduplicate retries (docs/internals/sessions.md), and its row format (kind 3).
 import type { SessionId } from '@quorate/protocol'
 import { limits } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
@@ -10,9 +10,9 @@ import { decodeStoredAnswer, encodeStoredAnswer, type StoredAnswer } from './sto
 
 export interface Session {
   readonly id: SessionId
-  /** Every sequence up to this one is answered or given up. Never goes back. */
+  /** The client has received an answer for, or given up on, every sequence number up to this value. Never decreases. */
   ackedUpTo: number
-  /** The log clock at the newest section of the session, ms. */
+  /** The log clock when the session was last used, in ms. */
   lastUse: number
   readonly answers: AnswerWindow
 }
@@ -43,7 +43,7 @@ export function hashSession({ id, ackedUpTo, lastUse, answers }: Session): Hash 
   return hashOf([id.group, id.version, ackedUpTo, lastUse, answers.size, low, high], [])
 }
 
-/** Returns group and version, big endian, so that rows are in the order in which sessions were opened. */
+/** Encodes the group and version as big-endian, so that session rows sort in the order the sessions were opened. */
 export function sessionRowKey(id: SessionId): Uint8Array {
   const key = new Uint8Array(SESSION_KEY_BYTES)
   const view = new DataView(key.buffer)

@@ -1,5 +1,5 @@
-// The verdict on an executed command, or on a marked one that was refused. The session keeps it until the client has acknowledged it
-// (docs/internals/sessions.md, "Sessions").
+// The stored answer to an executed command, or to a refused command that has the `settles` flag. The session keeps the answer until the
+// client acknowledges it (docs/internals/sessions.md, "Sessions").
 import type { Answer, Result, Value } from '@quorate/protocol'
 import { decodeValue, encodeValue, limits } from '@quorate/protocol'
 import { assert, unreachable } from '../assert.ts'
@@ -8,7 +8,7 @@ import { type Hash, hashOf } from '../hash.ts'
 import type { RowReader } from '../rows/row-reader.ts'
 import { type RowWriter, rowWriter } from '../rows/row-writer.ts'
 
-/** Results of executed commands. Other answers are refusals, or belong to reads and sessions, and are never stored. */
+/** The result types of executed commands. Results of reads and of session operations are never stored. */
 export type StoredResult = Extract<Result, { type: keyof typeof tag }>
 
 /** The answer to an executed command. */
@@ -16,32 +16,35 @@ export interface AppliedAnswer extends Extract<Answer, { type: 'applied' }> {
   readonly result: StoredResult
 }
 
-/** The refusal of a marked command. It is kept, so that no other attempt under the same name is ever executed. */
+/**
+ * The refusal of a command that has the `settles` flag. It is stored so that no other attempt with the same sequence number can ever
+ * execute.
+ */
 export interface MovedAnswer extends Extract<Answer, { type: 'refused' }> {
   readonly code: 'MOVED'
 }
 
 export interface StoredAnswer {
   readonly answer: AppliedAnswer | MovedAnswer
-  /** Length of the encoded answer with its sequence. */
+  /** The encoded size of the answer, including its sequence number. */
   readonly bytes: number
-  /** Computed when it is first needed; most answers are acknowledged before. */
+  /** Computed lazily, because most answers are acknowledged before their hash is needed. */
   hash: Hash | null
 }
 
-/** Numbers of the results in the disk format. */
+/** The tag of each result type in the disk format. */
 const tag = { written: 1, lost: 2, deleted: 3, counted: 4, notANumber: 5, overflow: 6, touched: 7 } as const
 type ResultTag = (typeof tag)[keyof typeof tag]
-/** A refusal of a marked command. Only a shard whose slots have moved has any. */
+/** The tag of a `MovedAnswer`. It occurs only in shards whose slots have moved. */
 const MOVED_TAG = 8
 const valueMarker = { nothing: 0, value: 1, omitted: 2 } as const
 
-/** Length of sequence, result tag and position. */
+/** The combined size of the sequence number, result tag and position. */
 const HEAD_BYTES = 33
 /** Length of an encoded `written` answer. */
 export const WRITTEN_BYTES: number = HEAD_BYTES + 8
 
-/** Makes the answer to be stored. If it is longer than 1 KiB, it is stored without its value. */
+/** Prepares an answer for storage. An answer larger than 1 KiB is stored without its value. */
 export function storedAnswer(answer: AppliedAnswer | MovedAnswer): StoredAnswer {
   if (answer.type === 'refused') return { answer, bytes: HEAD_BYTES, hash: null }
   const bytes = answerBytes(answer.result)
@@ -60,7 +63,10 @@ export function storedAnswerHash(sequence: number, stored: StoredAnswer): Hash {
 const written = new Uint8Array(WRITTEN_BYTES)
 const writtenView = new DataView(written.buffer)
 
-/** Returns `storedAnswerHash` for a `written` answer whose version is that of its position, without the answer as an object. */
+/**
+ * Computes `storedAnswerHash` for a `written` answer without creating the answer object. `version` is used for both the result and the
+ * position.
+ */
 export function writtenHash(sequence: number, epoch: number, version: number, t: number): Hash {
   writtenView.setFloat64(0, sequence, true)
   written[8] = tag.written

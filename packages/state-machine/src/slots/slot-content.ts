@@ -1,4 +1,4 @@
-// The content of a shard's slot, as a row of kind 2. A slot without entries has neither record nor row.
+// The totals of one slot's entries, and their row format (kind 2). An empty slot has no row.
 import { limits } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { type Hash, hashOf } from '../hash.ts'
@@ -8,18 +8,18 @@ import { rowWriter } from '../rows/row-writer.ts'
 export interface SlotContent {
   readonly slot: number
   count: number
-  /** Key + value + ENTRY_OVERHEAD_BYTES, summed over the entries. */
+  /** The total size of the entries, each counted as key + value + ENTRY_OVERHEAD_BYTES. */
   bytes: number
   /** The part of `bytes` that is pinned. */
   pinnedBytes: number
-  /** The sum of the entries' hashes, in two lanes. */
+  /** The sum of the entries' hashes, as two 32-bit halves. */
   low: number
   high: number
 }
 
 const CONTENT_FORMAT = 1
 const CONTENT_ROW_BYTES = 25
-/** The format with pinned bytes at the end, used only if there are some. */
+/** This format appends `pinnedBytes`, and is used only if the slot has pinned entries. */
 const PINNED_CONTENT_FORMAT = 2
 const PINNED_CONTENT_ROW_BYTES = 33
 

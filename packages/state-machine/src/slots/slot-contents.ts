@@ -1,6 +1,6 @@
 /**
- * The contents of a shard's slots, without an object for any of them: a write changes some numbers. A freeze copies what has changed
- * since the last one, some 28 bytes for each such slot.
+ * The per-slot totals of a shard, kept in typed arrays instead of objects, so that a write only updates a few numbers. A freeze copies
+ * about 28 bytes for each slot that has changed since the previous freeze.
  */
 import { limits } from '@quorate/protocol'
 import { assert, failInvariant } from '../assert.ts'
@@ -9,15 +9,15 @@ import { hashContent, noContent, type SlotContent } from './slot-content.ts'
 
 const INITIAL_CAPACITY = 16
 
-// Fields of a place, float64 each. Those that a write touches stand side by side and first: memory begins 16 bytes behind a cache line, and
-// the last two are in the next one.
+// The offsets of each slot's float64 fields. The fields that a write updates come first, so that they share a cache line. The array starts
+// 16 bytes into a cache line, so the last two fields fall into the next line.
 const COUNT = 0
 const BYTES = 1
 const PINNED = 2
 const LOW = 3
 const HIGH = 4
 const FLAGS = 5
-/** The part of `#sum` that belongs to the place. */
+/** The slot's current contribution to `#sum`. */
 const SUMMED_LOW = 6
 const SUMMED_HIGH = 7
 const FIELDS = 8
@@ -25,7 +25,7 @@ const FIELDS = 8
 const DIRTY = 1
 const UNSUMMED = 2
 
-/** The contents at a freeze. They are in columns, since thousands of objects would live for as long as a checkpoint takes. */
+/** The totals of the changed slots at a freeze. Typed arrays avoid keeping thousands of objects alive for the duration of a checkpoint. */
 interface FrozenContents {
   readonly slots: Uint16Array
   /** Count, bytes, low, high and pinned bytes of each slot. */
@@ -35,10 +35,10 @@ interface FrozenContents {
 const FROZEN_NUMBERS = 5
 
 export class SlotContents {
-  /** Place + 1 by slot, 0 = none. An idle shard without entries has no such array. */
+  /** Maps each slot to 1 + its index in `#slots`, or 0 if it has no index. Allocated lazily, so an empty shard does not pay for it. */
   #indexBySlot: Uint16Array = new Uint16Array(0)
   #used = 0
-  // Slots by place.
+  // Maps each index back to its slot number.
   #slots: Uint16Array = new Uint16Array(INITIAL_CAPACITY)
   #fields: Float64Array = new Float64Array(FIELDS * INITIAL_CAPACITY)
   readonly #sum: HashSum = emptySum()
@@ -51,13 +51,13 @@ export class SlotContents {
     return index >= 0 && this.#field(index, COUNT) > 0
   }
 
-  /** Returns what a slot holds. */
+  /** Returns the totals of a slot's entries. */
   of(slot: number): SlotContent {
     const index = (this.#indexBySlot[slot] ?? 0) - 1
     return index < 0 ? noContent(slot) : this.#content(index)
   }
 
-  /** Changes a slot's content by these differences; those of the hash are modulo 2^32. */
+  /** Adds the given deltas to a slot's totals. The hash deltas `low` and `high` are added modulo 2^32. */
   change(slot: number, count: number, bytes: number, low: number, high: number, pinned = 0): void {
     const index = this.#indexFor(slot)
     const fields = this.#fields
@@ -74,7 +74,9 @@ export class SlotContents {
       failInvariant(`slot ${slot}: inconsistent totals (${bytesAfter} bytes in ${countAfter} entries)`)
   }
 
-  /** Returns slots of the bitmap (bit `slot & 7` of byte `slot >> 3`) below `end` that hold entries, ascending, at most `limit`. */
+  /**
+   * Returns up to `limit` non-empty slots below `end` that are set in the bitmap (bit `slot & 7` of byte `slot >> 3`), in ascending order.
+   */
   nonEmptyIn(slots: Uint8Array, end: number, limit: number): number[] {
     const filled: number[] = []
     const last = Math.min(end, this.#indexBySlot.length)
@@ -96,14 +98,14 @@ export class SlotContents {
     return null
   }
 
-  /** Adds a content that the store already holds, so it counts as unchanged. */
+  /** Adds a slot's totals as loaded from the store, without marking them as dirty. */
   restore({ slot, count, bytes, pinnedBytes, low, high }: SlotContent): void {
     const index = this.#indexFor(slot)
     this.#fields.set([count, bytes, pinnedBytes, low, high, UNSUMMED, 0, 0], FIELDS * index)
     this.#unsummed.push(index)
   }
 
-  /** Returns the sum over the slots that hold entries; only those that changed since the last call are computed. */
+  /** Returns the sum of the hashes of all non-empty slots. Only the slots that changed since the last call are rehashed. */
   hash(): Hash {
     const fields = this.#fields
     const summed = { low: 0, high: 0 }
@@ -140,7 +142,7 @@ export class SlotContents {
     return this.#frozen?.slots.length ?? 0
   }
 
-  /** Yields the slots that had changed at the freeze. One without entries has no row any more. */
+  /** Yields the totals of the slots that were dirty at the freeze. If a slot is now empty, its row must be deleted. */
   *frozen(): Generator<SlotContent> {
     assert(this.#frozen !== null, 'slot contents: nothing is frozen')
     const { slots, numbers } = this.#frozen

@@ -1,21 +1,21 @@
-// The owner of a slot, as its shard has it replicated.
+// The ownership of a slot, as recorded in a shard's replicated state.
 
-/** `leaving`, `gone` and `arriving` belong to a move m; `none` and `owned` to no move (m = 0). */
+/** The states `leaving`, `gone` and `arriving` belong to a specific slot move. In the states `none` and `owned`, the move number is 0. */
 export type SlotState = 'none' | 'owned' | 'leaving' | 'gone' | 'arriving'
 
 /** The state of one slot in a shard's replicated state. */
 export interface SlotOwner {
   /** The shard serves the slot while it is `owned` or `leaving`. */
   readonly state: SlotState
-  /** The move of the present state; 0 if the state has none. */
+  /** The number of the move that the current state belongs to, or 0 if the slot is not moving. */
   readonly move: number
-  /** The epoch in which the slot is or was last owned here; 0 = never, or some of its rows are deleted since. */
+  /** The epoch in which this shard owns or last owned the slot. 0 if it never owned the slot, or has since deleted some of its rows. */
   readonly epoch: number
-  /** The highest move (or founding) that touched the slot; 0 if none did, and then all fields are 0. */
+  /** The highest number of any move (or bootstrap) that has touched the slot. For an untouched slot, all numeric fields are 0. */
   readonly lastMove: number
 }
 
-/** True if commands and reads are answered here. */
+/** Returns true if the shard answers commands and reads for a slot in this state. */
 export function isServed(state: SlotState): boolean {
   return state === 'owned' || state === 'leaving'
 }

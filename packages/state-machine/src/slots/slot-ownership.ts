@@ -1,5 +1,5 @@
-// The ownership of a shard's slots (docs/internals/shards.md, "Moving slots"), as one row of kind 1. The shard's slots are scattered, but
-// most of them share one history: each history is kept once, with the slots that have it.
+// The ownership of a shard's slots (docs/internals/shards.md, "Moving slots"), stored as a single row of kind 1. A shard's slots are not
+// contiguous, but most have identical `SlotOwner` records, so each distinct record is stored once with a list of its slots.
 import { limits } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
@@ -20,17 +20,19 @@ const SLOT_BYTES = 2
 
 export class SlotOwnership {
   /**
-   * All different histories; the first stands for slots that nothing has touched. A history that no slot has any more gives its place to the
-   * next new one: moves would else use up the places of 16 bits.
+   * The distinct ownership records. Index 0 represents untouched slots. The index of a record that no slot uses is recycled, because
+   * repeated moves would otherwise exhaust the 16-bit indexes.
    */
   readonly #owners: SlotOwner[] = [untouched]
-  /** How many slots have the history, by place. */
+  /** The number of slots that use each record in `#owners`. */
   readonly #counts: number[] = [limits.slots]
-  /** The place in `#owners`, by slot. */
+  /** Maps each slot to its index in `#owners`. */
   readonly #indexBySlot: Uint16Array = new Uint16Array(limits.slots)
   #owned = 0
   #gone = 0
-  /** Null while it is not computed: a step of a move changes it, and few ask for it. */
+  /**
+   * The cached hash, or null if it must be recomputed. It is computed lazily because every step of a move changes it and it is rarely read.
+   */
   #hash: Hash | null = emptySum()
   #dirty = false
   #frozenRow: Uint8Array | null = null
@@ -45,13 +47,13 @@ export class SlotOwnership {
     return this.#gone
   }
 
-  /** Zero while no slot was ever touched, as without a row. */
+  /** The hash of the ownership row. Zero if no slot has ever been touched, in which case there is no row. */
   get hash(): Hash {
     this.#hash ??= rowHash(this.encode())
     return this.#hash
   }
 
-  /** The row for the checkpoint under way; null if nothing has changed. */
+  /** The row for the checkpoint in progress, or null if the ownership has not changed. */
   get frozenRow(): Uint8Array | null {
     return this.#frozenRow
   }
@@ -60,7 +62,7 @@ export class SlotOwnership {
     return this.#owners[this.#indexBySlot[slot] ?? 0] ?? untouched
   }
 
-  /** Returns all slots in this state, ascending. */
+  /** Returns all slots in the given state, in ascending order. */
   slotsIn(state: SlotState): number[] {
     const isIn = this.#owners.map((owner) => owner.state === state)
     const slots: number[] = []
@@ -69,7 +71,10 @@ export class SlotOwnership {
     return slots
   }
 
-  /** Returns all slots with the history of this one, ascending: those that the same steps of the same moves have touched. */
+  /**
+   * Returns all slots with the same ownership record as `slot`, in ascending order. These slots went through the same steps of the same
+   * moves.
+   */
   slotsWithSameOwner(slot: number): number[] {
     const index = this.#indexBySlot[slot]
     const slots: number[] = []
@@ -78,7 +83,7 @@ export class SlotOwnership {
     return slots
   }
 
-  /** Returns the first slot of the bitmap that is not served; the number of all slots if there is none. */
+  /** Returns the first slot in the bitmap that is not served, or `limits.slots` if all are served. */
   firstUnserved(bitmap: Uint8Array): number {
     const served = this.#owners.map(({ state }) => isServed(state))
     for (let slot = 0; slot < limits.slots; slot += 1)
@@ -91,8 +96,8 @@ export class SlotOwnership {
   }
 
   /**
-   * Founds slots: those of the bitmap that are `none`, and that no later move has touched, become `owned`. Returns whether there were
-   * any.
+   * Assigns the shard its initial slots. Each slot in the bitmap becomes `owned` if its state is `none` and no later move has touched it.
+   * Returns whether any slot changed.
    */
   bootstrap(bitmap: Uint8Array, epoch: number): boolean {
     const found: number[] = []
@@ -107,10 +112,13 @@ export class SlotOwnership {
     return true
   }
 
-  /** Does a step of a move to each of these slots, and returns those for which it holds now: it was done, or had been before. */
+  /**
+   * Applies a step of a move to each slot. Returns the slots for which the step is now in effect, including slots to which it was applied
+   * earlier.
+   */
   step(step: SlotStep, move: number, slots: readonly number[]): number[] {
     const holding = slots.filter((slot) => stepSlot(this.ownerOf(slot), step, move) !== null)
-    // Slots with one history get one history again.
+    // Group the slots by ownership record, because slots with the same record before the step also have the same record afterwards.
     const byOwner = new Map<SlotOwner, number[]>()
     for (const slot of holding) {
       const owner = this.ownerOf(slot)
@@ -150,7 +158,7 @@ export class SlotOwnership {
   #indexFor(owner: SlotOwner): number {
     const known = this.#owners.findIndex((other) => sameOwner(other, owner))
     if (known >= 0) return known
-    // The first place stays that of untouched slots.
+    // Index 0 is reserved for untouched slots.
     const free = this.#counts.indexOf(0, 1)
     const index = free < 0 ? this.#owners.length : free
     this.#owners[index] = owner
@@ -158,7 +166,7 @@ export class SlotOwnership {
     return index
   }
 
-  /** Encodes the ownership. Equal ownership has one encoding, with histories in the order of their first slots. */
+  /** Encodes the ownership row. The encoding is canonical, because ownership records are ordered by their lowest slot. */
   encode(): Uint8Array {
     const slotsOf = new Map<number, number[]>()
     for (let slot = 0; slot < limits.slots; slot++) {
@@ -188,7 +196,7 @@ export class SlotOwnership {
     return row.finish()
   }
 
-  /** Takes over the row in the store. Throws `BadStateError` for anything that `encode` would not have written. */
+  /** Loads the ownership row from the store. Throws `BadStateError` for anything that `encode` would not have written. */
   restore(slot: number, key: Uint8Array, bytes: Uint8Array): void {
     if (slot !== 0 || key.length > 0)
       throw badRow(`expected slot 0 and an empty key, got slot ${slot} and a key of ${key.length} bytes`)
@@ -214,7 +222,7 @@ export class SlotOwnership {
       this.#assign(owner, slots)
     }
     row.end()
-    // As there is one encoding, this finds a wrong order, a history that stands twice and a slot with two histories.
+    // The encoding is canonical, so re-encoding detects a wrong order, a duplicate ownership record, or a slot listed under two records.
     if (Buffer.compare(this.encode(), bytes) !== 0) throw badRow('encoding is not canonical')
     this.#hash = rowHash(bytes)
   }

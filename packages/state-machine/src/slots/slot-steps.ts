@@ -1,34 +1,46 @@
 /**
- * What a move does to one slot, at its source and at its target. Every command names its move, may come late and again, and is judged
- * slot by slot: it does something only to a slot that no later move has touched, or that is just as the same move has left it.
+ * The steps that a move applies to a slot, on the source and the target shard. Each command carries its move number, and may arrive late or
+ * more than once. It is evaluated per slot, and takes effect only if no later move has touched the slot, or if the slot is still in the
+ * state that the same move left it in.
  */
 import { limits } from '@quorate/protocol'
 import type { SlotOwner } from './slot-owner.ts'
 
 export type SlotStep =
-  /** Target: the slot may be copied here. */
+  /** On the target: allows the slot's rows to be copied in. */
   | 'expect'
-  /** Source: nothing is served or changed any more, until the move ends one way or the other. */
+  /** On the source: stops serving and modifying the slot until the move completes or is aborted. */
   | 'freeze'
-  /** Target: the copy is complete, and the slot is served here. */
+  /** On the target: starts serving the slot, because the copy is complete. */
   | 'accept'
-  /** Target: the slot will not be accepted. Whichever comes first in its log, this or `accept`, decides about the move. */
+  /** On the target: aborts the slot's move. If the target's log contains both `drop` and `accept`, the earlier step wins. */
   | 'drop'
-  /** Source: the slot is served here again. Only after the target has dropped it, or both would serve it. */
+  /**
+   * On the source: resumes serving the slot. Allowed only after the target has dropped the slot, because otherwise both shards could serve
+   * it.
+   */
   | 'thaw'
-  /** Either: the rows of a slot that is served elsewhere are deleted. */
+  /** On either shard: records that all rows of a slot that is served elsewhere have been deleted. */
   | 'purge'
-  /** Either: some of them are. What is left is not the slot any more, and no census may take it for that. */
+  /**
+   * On either shard: records that only some of the slot's rows have been deleted, so that a reconciliation does not mistake the remainder
+   * for a complete slot.
+   */
   | 'break'
   /**
-   * All moves up to this number have ended here. What is owned stays so; anything else waits until it is purged, or the shard is told that
-   * it owns the slot. With a number above `limits.moveMax` the state may be an old one: then nothing stays owned.
+   * Ends all moves up to this move number on this shard. Owned slots stay owned. Any other slot waits until it is purged or assigned to
+   * this shard by `own`. A number above `limits.moveMax` marks a recovery, after which the state may be stale, so no slot stays owned.
    */
   | 'fence'
-  /** The meta group has decided that the slot is this shard's. Only as the `fence` of the same number has left it. */
+  /**
+   * Assigns the slot to this shard, as decided by the meta group. Applies only if the slot is unchanged since the `fence` with the same
+   * number.
+   */
   | 'own'
 
-/** Returns the slot after the step; the same object if the step was done before; null if it may not be done. */
+/**
+ * Returns the slot's ownership after the step. Returns `owner` itself if the step was already applied, or null if the step is not allowed.
+ */
 export function stepSlot(owner: SlotOwner, step: SlotStep, move: number): SlotOwner | null {
   const { state, lastMove } = owner
   const isNew = move > lastMove
@@ -42,19 +54,19 @@ export function stepSlot(owner: SlotOwner, step: SlotStep, move: number): SlotOw
       if (state === 'owned' && isNew) return { ...owner, state: 'gone', move, lastMove: move }
       return state === 'gone' && isOwn ? owner : null
     case 'accept':
-      // The number of the move is the slot's epoch from here on: it is higher than that of every earlier owner.
+      // The move number becomes the slot's epoch. It is higher than the epoch of every previous owner.
       if (state === 'arriving' && isOwn) return { state: 'owned', move: 0, epoch: move, lastMove: move }
       return state === 'owned' && owner.epoch === move && lastMove === move ? owner : null
     case 'drop':
       if (state === 'arriving' && isOwn) return { ...owner, state: 'gone', epoch: 0 }
-      // Leaves a trace, so that a late `expect` finds nothing to do.
+      // Record the move number, so that a late `expect` has no effect.
       if (state === 'none' && isNew) return { ...owner, lastMove: move }
       return (state === 'gone' && isOwn) || (state === 'none' && lastMove === move) ? owner : null
     case 'thaw':
-      // A leader of the target may have an `accept` in its log that was never committed, and be all that is left of the target one day. What
-      // is written here from now on is newer: so the epoch is the number behind the move's, which no other move of this slot can have.
+      // A former leader of the target may have an uncommitted `accept` in its log, and could later be the target's only surviving replica.
+      // The source's data must then win as newer, so its epoch becomes `move + 1`, which no other move of this slot can use.
       if (state === 'gone' && isOwn) return { ...owner, state: 'owned', move: 0, epoch: move + 1 }
-      // The freeze has not come yet, and must find nothing to do.
+      // The `freeze` has not arrived yet. Record the move number, so that a late `freeze` has no effect.
       if (state === 'owned' && isNew) return { ...owner, lastMove: move }
       return state === 'owned' && lastMove === move ? owner : null
     case 'purge':
@@ -69,17 +81,17 @@ export function stepSlot(owner: SlotOwner, step: SlotStep, move: number): SlotOw
   }
 }
 
-/** Returns true if this shard was recovered, and has not been told since whose its slots are. */
+/** Returns true if this shard was recovered and no reconciliation has decided the slot's owner yet. */
 export const awaitsReconciliation = ({ lastMove }: SlotOwner): boolean => lastMove > limits.moveMax
 
 function fenced(owner: SlotOwner, move: number): SlotOwner | null {
   const { state, lastMove } = owner
   const isRecoveryFence = move > limits.moveMax
   if (lastMove === move) return owner
-  // A later move, or a later census, has touched it. A recovery comes after everything that is in the log.
+  // Reject the fence if a later move or reconciliation has touched the slot. A recovery is ordered after everything already in the log.
   if (lastMove > move && !awaitsReconciliation(owner)) return null
   if (state === 'none') return { ...owner, lastMove: move }
-  // The rows of a slot that was arriving were never served here.
+  // Use epoch 0, because this shard never served the rows of an arriving slot.
   if (state === 'arriving') return { state: 'gone', move, epoch: 0, lastMove: move }
   return state === 'gone' || isRecoveryFence
     ? { ...owner, state: 'gone', move, lastMove: move }

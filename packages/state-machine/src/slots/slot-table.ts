@@ -1,4 +1,4 @@
-// The slots of a shard: which of them it serves, and what each holds.
+// Tracks which slots a shard serves, and the totals of each slot's entries.
 import { failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { addHash, type Hash } from '../hash.ts'
@@ -19,11 +19,11 @@ export interface SlotTotals {
   readonly pinnedBytes: number
 }
 
-/** What a step of a move has done. */
+/** The result of applying one step of a move. */
 export interface SteppedSlots {
-  /** The slots for which the step holds now. */
+  /** The slots for which the step is now in effect. */
   readonly holds: readonly number[]
-  /** Slots that are served from now on, and those that are not any more. */
+  /** The slots that the shard started serving (`opened`) and stopped serving (`closed`). */
   readonly opened: readonly number[]
   readonly closed: readonly number[]
 }
@@ -33,7 +33,7 @@ const noKey = new Uint8Array(0)
 export class SlotTable {
   readonly #ownership: SlotOwnership = new SlotOwnership()
   readonly #contents: SlotContents = new SlotContents()
-  /** Steps that have opened or closed slots. */
+  /** The number of move steps that have changed which slots are served. */
   steps = 0
   #count = 0
   #bytes = 0
@@ -50,7 +50,7 @@ export class SlotTable {
     }
   }
 
-  /** Entries in slots that are not served: on their way to this shard, or away from it. */
+  /** The totals of the slots that are not served because they are moving to or from this shard. */
   get unserved(): Omit<SlotTotals, 'owned'> {
     return this.#unserved
   }
@@ -67,12 +67,12 @@ export class SlotTable {
     return this.#ownership.ownerOf(slot).epoch
   }
 
-  /** Founds slots (decision 2). A repeated or late founding changes nothing. */
+  /** Assigns the shard its initial slots (decision 2). A repeated or late bootstrap has no effect. */
   bootstrap(bitmap: Uint8Array, epoch: number): void {
     this.#ownership.bootstrap(bitmap, epoch)
   }
 
-  /** Does a step of a move to each of these slots, if the move may do it. */
+  /** Applies a step of a move to each listed slot whose state allows that step. */
   step(step: SlotStep, move: number, slots: readonly number[]): SteppedSlots {
     const before = slots.map((slot) => this.isServed(slot))
     const holds = this.#ownership.step(step, move, slots)
@@ -96,28 +96,25 @@ export class SlotTable {
     return slots
   }
 
-  /** Returns number and hash of the slot's entries. */
+  /** Returns the count and hash of the slot's entries. */
   digest(slot: number): SlotDigest {
     const { count, low, high } = this.#contents.of(slot)
     return { count, low, high }
   }
 
-  /** See `SlotContents`. */
   contentOf(slot: number): ReturnType<SlotContents['of']> {
     return this.#contents.of(slot)
   }
 
-  /** See `SlotOwnership`. */
+  /** The number of slots in state `gone`. */
   get gone(): number {
     return this.#ownership.gone
   }
 
-  /** See `SlotOwnership`. */
   slotsWithSameOwner(slot: number): number[] {
     return this.#ownership.slotsWithSameOwner(slot)
   }
 
-  /** See `SlotOwnership`. */
   slotsIn(state: SlotState): number[] {
     return this.#ownership.slotsIn(state)
   }
@@ -129,7 +126,10 @@ export class SlotTable {
     this.#unserved.pinnedBytes += sign * pinnedBytes
   }
 
-  /** Accounts for an entry that takes the place of another: by how much count, bytes, hash (modulo 2^32) and pinned bytes differ. */
+  /**
+   * Updates the totals when an entry is added, replaced or removed. The arguments are deltas of the count, size, hash (modulo 2^32) and
+   * pinned size.
+   */
   replace(slot: number, count: number, bytes: number, low: number, high: number, pinned: number): void {
     const { state } = this.#ownership.ownerOf(slot)
     if (state === 'none') failInvariant(`this shard does not hold slot ${slot}`)
@@ -144,17 +144,14 @@ export class SlotTable {
     this.#pinnedBytes += pinned
   }
 
-  /** See `SlotOwnership`. */
   firstUnserved(slots: Uint8Array): number {
     return this.#ownership.firstUnserved(slots)
   }
 
-  /** See `SlotContents`. */
   nonEmptyIn(slots: Uint8Array, end: number, limit: number): number[] {
     return this.#contents.nonEmptyIn(slots, end, limit)
   }
 
-  /** See `SlotContents`. */
   nextNonEmpty(slot: number): ReturnType<SlotContents['nextNonEmpty']> {
     return this.#contents.nextNonEmpty(slot)
   }
@@ -172,7 +169,7 @@ export class SlotTable {
     this.#pinnedBytes += content.pinnedBytes
   }
 
-  /** Counts what is in slots that are not served, once all rows of a checkpoint are there. */
+  /** Computes the totals of the unserved slots. Call after all rows of a checkpoint have been restored. */
   restored(): void {
     for (const state of ['gone', 'arriving'] as const)
       for (const slot of this.slotsIn(state)) this.#countUnserved(slot, 1)
@@ -184,7 +181,7 @@ export class SlotTable {
     return sum
   }
 
-  /** Freezes the slots; returns the number of rows. */
+  /** Freezes the table for a checkpoint, and returns the number of rows to write. */
   freeze(): number {
     this.#ownership.freeze()
     this.#contents.freeze()

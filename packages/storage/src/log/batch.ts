@@ -1,4 +1,5 @@
-// Batches: records written at once, on block boundaries, under a header of their replicas (docs/internals/storage.md, "Log format").
+// A batch is a block-aligned set of records written together, with a header that lists their replicas (docs/internals/storage.md, "Log
+// format").
 import assert from 'node:assert/strict'
 import { checksum, seedAt } from './checksum.ts'
 import { BLOCK_BYTES } from './limits.ts'
@@ -19,7 +20,7 @@ export const FIXED_HEADER_BYTES = 64
 const GROUP_BYTES = 12
 const DIR_ID_BYTES = 16
 
-/** The directory that a log belongs to: every checksum starts from it. */
+/** Identifies the data directory that a log belongs to. Every checksum in the log is seeded with this identity. */
 export interface LogIdentity {
   readonly dirId: Uint8Array
   readonly seed: number
@@ -28,17 +29,17 @@ export interface LogIdentity {
 export interface BatchHeader {
   readonly segment: number
   readonly offset: number
-  /** True for the first batch of its segment; then `syncedUpTo` is the end of the segment before. */
+  /** True for the first batch of a segment. In that batch, `syncedUpTo` is the end of the previous segment. */
   readonly opensSegment: boolean
   /** How far the log was synced when this batch was written. */
   readonly syncedUpTo: number
-  /** In an opening batch: the oldest segment that the log still needs. */
+  /** The oldest segment that the log still needs. Meaningful only in a segment's first batch. */
   readonly firstSegment: number
   readonly groups: readonly ReplicaKey[]
   readonly headerBytes: number
   readonly hardStates: number
   readonly recordBytes: number
-  /** The offset behind the batch, on a block boundary. */
+  /** The block-aligned offset at which the batch ends. */
   readonly end: number
 }
 
@@ -52,9 +53,9 @@ export interface BatchPlan {
 }
 
 export interface BuiltBatch {
-  /** Whole blocks, as a view of the builder's buffer: valid until the next batch is built. */
+  /** The batch, padded to whole blocks. This is a view of the builder's buffer, valid only until the next batch is built. */
   readonly bytes: Buffer
-  /** The offset in the segment for each record; -1 for a hard state that a later one replaced. */
+  /** Each record's offset in the segment, or -1 for a hard state that was skipped because a later hard state supersedes it. */
   readonly offsets: readonly number[]
 }
 
@@ -74,7 +75,7 @@ export function batchBytesMax(recordCount: number, bytes: number, hardStates: nu
   return hardStates === 0 ? first : first + alignToBlock(hardStates * HARD_STATE_RECORD_BYTES)
 }
 
-/** Builds batches in one buffer, again and again: in one pass, without an allocation per record. */
+/** Encodes batches into a reusable buffer, in a single pass and without allocating per record. */
 export class BatchBuilder {
   readonly #identity: LogIdentity
   #buffer: Buffer = Buffer.allocUnsafeSlow(16 * BLOCK_BYTES)
@@ -149,8 +150,8 @@ export class BatchBuilder {
 }
 
 /**
- * Returns the length of the header at the start of `bytes`, as the header itself claims it; 0 if no header of this directory and place is
- * there. `readHeader` verifies it.
+ * Returns the unverified length of the header at the start of `bytes`, or 0 if `bytes` does not start with a header for this directory and
+ * position. `readHeader` verifies the checksum.
  */
 export function claimedHeaderBytes(
   bytes: Buffer,
@@ -165,7 +166,10 @@ export function claimedHeaderBytes(
   return FIXED_HEADER_BYTES + bytes.readUInt32LE(52) * GROUP_BYTES
 }
 
-/** Reads the header at `offset` of a segment from the start of `bytes`; null if no readable header of this directory is there. */
+/**
+ * Parses the batch header at the start of `bytes`, which were read from `offset` in `segment`. Returns null if there is no valid header for
+ * this directory.
+ */
 export function readHeader(
   bytes: Buffer,
   segment: number,
@@ -200,8 +204,9 @@ export function readHeader(
 }
 
 /**
- * Reads every record of the batch at the start of `bytes`. Hard states come last: if a batch holds the end of one replica and the
- * beginning of the next in the same group, each is then known. Null unless everything is intact; one copy of a hard state is enough.
+ * Parses all records of the batch at the start of `bytes`. Hard states are returned last, so that their replicas are already known even if
+ * the batch removes a replica and creates its successor. Returns null if any record is damaged, except that one intact copy of each hard
+ * state is enough.
  */
 export function readBatch(bytes: Buffer, header: BatchHeader, identity: LogIdentity): LocatedRecord[] | null {
   const start = (at: number): number => seedAt(identity.seed, header.segment, header.offset + at)
@@ -230,7 +235,7 @@ export function readBatch(bytes: Buffer, header: BatchHeader, identity: LogIdent
   return placed
 }
 
-/** Returns the checksum of the whole header but the checksum itself, at 60. */
+/** Returns the header's checksum, which covers everything except the checksum field at offset 60. */
 function headerChecksum(bytes: Buffer, headerBytes: number, start: number): number {
   return checksum(bytes.subarray(FIXED_HEADER_BYTES, headerBytes), checksum(bytes.subarray(0, 60), start))
 }
@@ -249,7 +254,7 @@ function groupsOf(records: readonly StoredRecord[]): ReplicaKey[] {
   return groups
 }
 
-/** Returns the positions of the newest hard state of each replica. */
+/** Returns the index in `records` of each replica's newest hard state. */
 function lastHardStates(records: readonly StoredRecord[]): number[] {
   const last = new Map<string, number>()
   records.forEach((record, index) => {

@@ -1,9 +1,9 @@
-// Checksums that depend on the place: a misplaced, foreign or left-over record is not valid (G11).
+// Checksums that are seeded with the directory and the position, so that a misdirected, foreign or stale record fails validation (G11).
 import zlib from 'node:zlib'
 
 /**
- * Returns the start value for a checksum at `offset` of `segment`. A CRC with another start value differs for certain, and both
- * multipliers are odd: within a segment no two offsets share one.
+ * Returns the checksum seed for `offset` in `segment`. The multipliers are odd, so every offset in a segment gets a distinct seed, and
+ * different seeds always give different CRCs for the same bytes.
  */
 export function seedAt(directorySeed: number, segment: number, offset: number): number {
   return (directorySeed ^ Math.imul(segment, 0x9e3779b1) ^ Math.imul(offset, 0x85ebca6b)) >>> 0

@@ -1,12 +1,12 @@
-// Durations counted in classes: a histogram that allocates nothing when a duration is added.
+// A histogram of durations that allocates nothing when a sample is added.
 
-/** Upper bounds of the classes, ms; longer durations are counted in one more class. */
+/** The upper bounds of the buckets, in ms. Longer durations fall into an extra overflow bucket. */
 export const durationBoundsMs: readonly number[] = [
   0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 60_000,
 ]
 
 export interface Durations {
-  /** One count for each bound and one for longer durations; not cumulative. */
+  /** The non-cumulative count of each bucket, ending with the overflow bucket. */
   readonly counts: readonly number[]
   readonly sumMs: number
 }

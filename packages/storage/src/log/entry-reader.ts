@@ -12,7 +12,7 @@ import type { SegmentFiles } from './segment-files.ts'
 export class EntryReader {
   readonly #identity: LogIdentity
   readonly #files: SegmentFiles
-  /** The record that was read last: a follower that lags takes one record in several pieces. */
+  /** Caches the most recently read record, because a lagging follower is sent one record's entries in several pieces. */
   #lastRead: {
     readonly run: EntryRun
     readonly location: EntryRun['location']
@@ -24,7 +24,7 @@ export class EntryReader {
     this.#files = files
   }
 
-  /** As `WriteAheadLog.entries`. */
+  /** Implements `WriteAheadLog.entries`. */
   read(replica: ReplicaLog, from: number, to: number, bytesMax: number): LogEntry[] | null {
     if (replica.state === 'removed' || from < replica.firstIndex || from > replica.lastIndex) return null
     const found: LogEntry[] = []
@@ -43,7 +43,7 @@ export class EntryReader {
     return found
   }
 
-  /** Reads every entry of the run's record. Entries outside of the run are no longer in the group's log. */
+  /** Returns all entries in the run's record. Entries outside the run's index range have been truncated from the group's log. */
   entriesOf(replica: ReplicaLog, run: EntryRun): readonly LogEntry[] {
     if (run.entries !== null) return run.entries
     if (this.#lastRead?.run === run && this.#lastRead.location === run.location) return this.#lastRead.entries

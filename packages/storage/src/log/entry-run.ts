@@ -1,7 +1,7 @@
-// A run: the part of one record of entries that its group's log still holds.
+// An entry run is the range of entries in one log record that is still part of the group's Raft log.
 import type { LogEntry } from './record.ts'
 
-/** The place of a record in the log. */
+/** The location of a record on disk. */
 export interface RecordLocation {
   readonly segment: number
   readonly offset: number
@@ -13,18 +13,18 @@ export interface EntryRun {
   lastIndex: number
   /** Null until the record is written; until then its entries are in memory. */
   location: RecordLocation | null
-  /** The record's entries while they are in memory. The run may be a part of them. */
+  /** All entries of the record, while they are cached in memory. The run may cover only some of them. */
   entries: readonly LogEntry[] | null
-  /** True while the run is queued to be written again into the current segment. */
+  /** True while the run is queued for relocation to the current segment. */
   moving: boolean
-  /** What recovery reports of the entries; null afterwards. */
+  /** The entry metadata collected during recovery. Null once recovery has reported it. */
   metadata: EntryMetadata | null
-  /** The neighbours in the tail cache, for that cache alone. */
+  /** The links of the tail cache's list. Only the tail cache uses them. */
   older: EntryRun | null
   newer: EntryRun | null
 }
 
-/** One value per entry of a record, in their order. */
+/** Metadata about a record's entries. `terms` and `stamps` have one element per entry, in log order. */
 export interface EntryMetadata {
   readonly firstIndex: number
   readonly terms: readonly number[]
@@ -46,7 +46,7 @@ export function createRun(entries: readonly LogEntry[], location: RecordLocation
   }
 }
 
-/** Copies what recovery reports later, as the entries themselves are views of a whole segment. */
+/** Copies the metadata that recovery reports later, because the entries themselves are views of the segment's read buffer. */
 export function metadataOf(entries: readonly LogEntry[]): EntryMetadata {
   return {
     firstIndex: entries[0]?.index ?? 0,
@@ -56,7 +56,7 @@ export function metadataOf(entries: readonly LogEntry[]): EntryMetadata {
   }
 }
 
-/** Returns the entry with bytes of its own. */
+/** Returns a copy of the entry that owns its payload. */
 export function copyEntry({ index, term, type, stamp, payload }: LogEntry): LogEntry {
   return { index, term, type, stamp, payload: Uint8Array.from(payload) }
 }

@@ -1,43 +1,47 @@
-// All numbers of the write-ahead log.
+// The sizes and limits of the write-ahead log.
 
-/** Batches start and end on a block: a torn write never touches an older batch, and a scan finds the next one. */
+/** Batches are aligned to blocks of this size, so that a torn write never affects an older batch and a scan can find the next batch. */
 export const BLOCK_BYTES = 4096
 /** Default size of a segment. */
 export const SEGMENT_BYTES: number = 64 * 1024 * 1024
 export const SEGMENT_BYTES_MIN: number = 64 * 1024
 /**
- * The first segment of a boot is at most this long, as a restart waits for its zeros. Zeros are also written and synced in slices of at
- * most this size, so that they do not hold up the log's own syncs.
+ * The maximum size of the first segment after a restart, because startup waits for that segment to be zero-filled. Zeros are written and
+ * synced in slices of at most `ZERO_SLICE_BYTES`, so that they do not delay the log's own syncs.
  */
 export const BOOT_SEGMENT_BYTES: number = 4 * 1024 * 1024
 export const ZERO_SLICE_BYTES: number = 1024 * 1024
 /**
- * Recovery reads this much at once, and more only for a longer batch. The calls cost little next to it, and it comes from the processor's
- * cache.
+ * Recovery reads in chunks of this size, unless a batch is longer. A chunk is large enough to amortize the system call, and small enough to
+ * stay in the CPU cache.
  */
 export const READ_CHUNK_BYTES: number = 256 * 1024
-/** The size of one batch, which holds at least one record. Further records go into further batches of the same sync. */
+/**
+ * The size limit of a batch, although a batch always holds at least one record. Excess records are written as additional batches before the
+ * same sync.
+ */
 export const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
 /**
- * Payloads and costs of entries kept in memory, over all groups; entries not yet written are kept beyond it. This is enough for peers and
- * for an apply that keep up. More would be copied by the garbage collector and push the state out of the processor's cache.
+ * The memory budget for cached log entries across all groups. Unwritten entries are kept even if they exceed it. The budget is enough as
+ * long as followers and apply keep up. A larger cache would add copying work for the garbage collector and push the state out of the CPU
+ * cache.
  */
 export const TAIL_BYTES_MAX: number = 4 * 1024 * 1024
-/** The memory that an entry takes besides its payload, for the limit above. */
+/** The per-entry overhead that is charged against `TAIL_BYTES_MAX` in addition to the payload. */
 export const ENTRY_COST_BYTES = 120
-/** The pause after the last sync before a marker tells the next recovery of it. */
+/** After being idle for this long, the log writes a marker that records its last sync for the next recovery. */
 export const IDLE_MARKER_MS = 10
-/** The part of each segment that may be spent on records written again. */
+/** The fraction of each segment that may be used for records relocated from older segments. */
 export const REWRITE_FRACTION = 0.25
-/** The most records that are written again at once: each is a synchronous read. */
+/** The maximum number of records relocated at once, because each record needs a synchronous read. */
 export const REWRITE_RUNS_MAX = 4096
-/** Records are written again only if the log is this many segments longer than it should be: compaction comes first. */
+/** Records are relocated only once the log exceeds its target size by this many segments, so that compaction gets a chance first. */
 export const REWRITE_AFTER_SEGMENTS = 2
-/** A file that is deleted when space runs out, so that a checkpoint can still free log. */
+/** The size of the ballast file, which is deleted when space runs out so that a checkpoint can still complete and free log segments. */
 export const BALLAST_BYTES: number = 16 * 1024 * 1024
-/** With less free space, or a part of a smaller disk, nodes refuse what needs space. */
+/** Below this much free space, a node refuses work that needs space. Small disks use a fraction of their size instead. */
 export const LOW_SPACE_BYTES: number = 1024 * 1024 * 1024
-/** The free space is asked for at most this often, and once for each segment. */
+/** The minimum interval between checks of the free disk space. An extra check is made for each new segment. */
 export const SPACE_CHECK_MS = 1000
-/** A larger record is refused; the largest real one is a Raft entry of a few MiB. */
+/** Larger records are rejected. In practice, the largest record is a Raft entry of a few MiB. */
 export const RECORD_BYTES_MAX: number = 256 * 1024 * 1024

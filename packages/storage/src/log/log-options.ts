@@ -1,4 +1,4 @@
-// What the log needs from its surroundings.
+// The dependencies and settings of the write-ahead log.
 import type { Clock, Disk, Timers } from '@quorate/runtime'
 import type { LogPosition } from './log.ts'
 
@@ -12,10 +12,12 @@ export interface LogOptions {
   readonly retainBytes: number
   readonly onSynced: (ticket: number, position: LogPosition) => void
   readonly onFailure: (error: Error) => void
-  /** The log goes on in a new segment and is synced up to `position`, which has to be remembered outside of the log. */
+  /**
+   * Called when the log has moved on to a new segment and is synced up to `position`. The host must persist that position outside the log.
+   */
   readonly onSegment: (position: LogPosition) => void
-  /** Frees the space that was reserved for this moment; false if nothing was left. */
+  /** Called when the disk is full, to free the reserved space. Returns false if the reserve was already freed. */
   readonly releaseSpace: () => boolean
-  /** There is no room for the next segment, which is not needed yet. */
+  /** Called when there is no space to preallocate the next segment, before the log actually needs that segment. */
   readonly onLowSpace: () => void
 }

@@ -3,19 +3,19 @@ import type { HardState } from '@quorate/raft'
 import type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './record.ts'
 
 /**
- * A place in the write-ahead log: segment number * 2^32 + offset. It grows over all boots of a data directory, so that the state store
- * and peers can say how far the log once reached.
+ * A position in the write-ahead log: segment number * 2^32 + offset. Positions keep increasing across restarts, so the state store and
+ * peers can record how far the log once reached.
  */
 export type LogPosition = number
 
-/** The one write-ahead log of a node, for all its groups (docs/internals/storage.md). It has a single writer. */
+/** A node's write-ahead log, shared by all its groups (docs/internals/storage.md). It has a single writer. */
 export interface WriteAheadLog {
   /**
-   * Queues a record behind all earlier ones and returns its ticket (from 1, strictly increasing in this boot). The record can be read
-   * back at once; it is on disk after the `onSynced` callback with this ticket or a later one.
+   * Queues a record and returns its ticket, a sequence number that starts at 1 on each boot. The record can be read back immediately. It is
+   * durable once `onSynced` reports this ticket or a higher ticket.
    */
   append(record: LogRecord): number
-  /** Writes and syncs the queued records, now or when the sync in flight ends. Called once per turn. */
+  /** Writes and syncs the queued records, immediately or after the sync in flight completes. Called once per event loop turn. */
   flush(): void
   readonly syncedTicket: number
   /** End of the newest synced batch. */
@@ -26,12 +26,12 @@ export interface WriteAheadLog {
    */
   entries(group: number, from: number, to: number, maxBytes: number): LogEntry[] | null
   /**
-   * Returns the groups whose entries keep the log above `retainBytes` (oldest segment first), each with the index up to which it would
-   * have to compact. The host answers with `compacted` records, as far as a checkpoint reaches, or does nothing.
+   * Returns the groups whose entries keep the log larger than `retainBytes`, oldest segment first, each with the index up to which it
+   * should compact. The host may respond by appending `compacted` records, up to its latest checkpoint.
    */
   compactionWanted(): readonly { readonly group: number; readonly index: number }[]
   readonly stats: LogStats
-  /** How long the writes took, each with its sync, since the start. */
+  /** A histogram of write latencies since startup, including the sync. */
   readonly durations: Durations
   /** Syncs what is queued and releases the files. */
   close(): Promise<void>
@@ -42,33 +42,36 @@ export interface LogStats {
   readonly syncs: number
   readonly bytesWritten: number
   readonly segments: number
-  /** Monotonic ms at which the write or sync in flight began; null if idle (for the disk watchdog). */
+  /** When the write or sync in flight started, in monotonic ms, or null if the log is idle. Used by the disk watchdog. */
   readonly busySince: number | null
 }
 
 /**
- * One replica as recovery found it. Everything in it is durable again before `openStorage` resolves (docs/internals/storage.md,
+ * A replica's state as found by recovery. All of this state is synced again before `openStorage` resolves (docs/internals/storage.md,
  * "Recovery").
  */
 export interface RecoveredReplica extends ReplicaKey {
   readonly state: 'live' | 'removed' | 'condemned'
-  /** Why the replica is condemned. */
+  /** The reason why the replica is quarantined, if it is. */
   readonly reason: string | null
   readonly hardState: HardState
   readonly initialConfiguration: Uint8Array
   readonly compacted: CompactionPoint | null
   readonly lastIndex: number
-  /** Runs of equal term over the entries present, ascending. */
+  /** The first index of each term among the entries in the log, in ascending order. */
   readonly terms: readonly { readonly firstIndex: number; readonly term: number }[]
-  /** Every `configuration` entry present, ascending. */
+  /** All `configuration` entries in the log, in index order. */
   readonly configurationEntries: readonly LogEntry[]
-  /** The highest stamp of the entries present, 0 if there are none. */
+  /** The highest stamp of any entry in the log, or 0 if the log is empty. */
   readonly lastStamp: number
 }
 
-/** Synced bytes are not what was written. They never become a shorter log that votes: it would forget what it acknowledged (rule 12). */
+/**
+ * Thrown when synced data is corrupt. A replica must never truncate the damage and vote with the shorter log, because it would forget
+ * entries that it has acknowledged (rule 12).
+ */
 export class DamageError extends Error {
   override readonly name = 'DamageError'
-  /** The code of a start that fails with it: a restart does not help. */
+  /** The error code reported if startup fails with this error. Restarting does not help. */
   readonly code = 'DAMAGED'
 }

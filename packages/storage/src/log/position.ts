@@ -2,7 +2,7 @@
 import type { LogPosition } from './log.ts'
 
 const OFFSETS = 2 ** 32
-/** 2^21 segments of 64 MiB each are 128 TiB written. */
+/** With 64 MiB segments, this limit is reached after writing 128 TiB. */
 export const SEGMENT_MAX: number = 2 ** 21 - 1
 
 export function positionOf(segment: number, offset: number): LogPosition {

@@ -1,4 +1,4 @@
-// Decides which segments the log still needs, which groups keep them, and which records are worth writing again.
+// Determines which segments the log still needs, which groups prevent their deletion, and which records are worth relocating.
 import { REWRITE_RUNS_MAX } from './limits.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import type { EntryRun } from './entry-run.ts'
@@ -6,7 +6,7 @@ import type { Segment } from './segment-files.ts'
 
 export interface PinningGroup {
   readonly group: number
-  /** The group's last index in the segments up to the limit. */
+  /** The group's highest log index in the segments that should be deleted. */
   readonly index: number
   readonly firstSegment: number
 }
@@ -22,8 +22,8 @@ export function oldestNeeded(replicas: Iterable<ReplicaLog>, newest: number): nu
 }
 
 /**
- * Returns the number of the newest segment that makes the log longer than `retainBytes`; 0 if none does. The newest segment counts as far
- * as it is filled, and every other by its size on disk: each start leaves one behind that holds next to nothing.
+ * Returns the newest segment that must be deleted to shrink the log to `retainBytes`, or 0 if the log is small enough. The current segment
+ * is measured by the bytes used. Older segments are measured by their file size, because every restart abandons a nearly empty segment.
  */
 export function excessUpTo(segments: readonly Segment[], retainBytes: number): number {
   const older = segments.slice(0, -1)
@@ -58,12 +58,12 @@ export function pinningGroups(replicas: Iterable<ReplicaLog>, upTo: number): Pin
 }
 
 /**
- * Chooses records to write again into the current segment, so that the oldest segments can be deleted: oldest first, at most `bytesMax`
- * and `REWRITE_RUNS_MAX`.
+ * Selects records to copy into the current segment, so that the oldest segments can be deleted. Selects the oldest records first, up to
+ * `bytesMax` bytes and `REWRITE_RUNS_MAX` records.
  *
- * It takes only whole segments, unless the records in use are less than half of what the log keeps: then it takes a part. Otherwise one
- * group with more than `bytesMax` in the oldest segment would keep the log for ever. A log that is in use as a whole, since a follower
- * lags behind all of it, is not copied to its own end.
+ * Normally, a segment is selected only if all its live records fit. Partial segments are allowed if at most half of the excess log is live,
+ * because otherwise a group with more than `bytesMax` in the oldest segment would pin the log forever. This threshold avoids pointlessly
+ * copying a log that is entirely live because a follower is lagging.
  */
 export function selectRunsToRelocate(
   replicas: Iterable<ReplicaLog>,
@@ -92,7 +92,10 @@ export function selectRunsToRelocate(
   return chosen
 }
 
-/** Counts and makes no list: there may be hundreds of thousands of runs, and this happens between two heartbeats. */
+/**
+ * Totals the live records per segment without building a list, because there may be hundreds of thousands of runs and this work must not
+ * delay heartbeats.
+ */
 function liveDataBySegment(
   replicas: readonly ReplicaLog[],
   upTo: number,

@@ -1,4 +1,4 @@
-// Records as bytes: `checksum | length | kind | group | incarnation | payload` (docs/internals/storage.md, "Log format").
+// Encodes and decodes log records: `checksum | length | kind | group | incarnation | payload` (docs/internals/storage.md, "Log format").
 import assert from 'node:assert/strict'
 import { checksum } from './checksum.ts'
 import { RECORD_BYTES_MAX } from './limits.ts'
@@ -8,9 +8,9 @@ import type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './record.
 export type InternalRecord = ReplicaKey &
   (
     | { readonly kind: 'moved'; readonly entries: readonly LogEntry[] }
-    /** A replica as of the start of a segment. Its hard state is a record of its own. */
+    /** A replica's state at the start of a segment. The hard state is stored in a separate record. */
     | ({ readonly kind: 'replica' } & ReplicaRow)
-    /** The whole node is damaged: a header was unreadable, and the replicas in it are not known. */
+    /** Marks the whole node as damaged, because a batch header was unreadable and the affected replicas are unknown. */
     | { readonly kind: 'nodeDamaged'; readonly reason: string }
   )
 
@@ -44,12 +44,12 @@ const KINDS = [
 const ENTRY_TYPES = ['noop', 'commands', 'configuration'] as const
 const STATES = ['live', 'removed', 'condemned'] as const
 
-/** Returns the bytes that `record` will take. */
+/** Returns the encoded size of `record`. */
 export function recordBytes(record: StoredRecord): number {
   return RECORD_HEADER_BYTES + payloadBytes(record)
 }
 
-/** Writes `record` at `at` and returns its end. `start` is the checksum's start value for its place on disk. */
+/** Writes `record` at offset `at` and returns its end offset. `start` is the checksum seed for the record's position on disk. */
 export function writeRecord(out: Buffer, at: number, start: number, record: StoredRecord): number {
   const payload = at + RECORD_HEADER_BYTES
   const end = writePayload(out, payload, record)
@@ -72,7 +72,7 @@ export function intactRecordBytes(bytes: Buffer, at: number, limit: number, star
   return checksum(bytes.subarray(at + 4, at + length), start) === bytes.readUInt32LE(at) ? length : 0
 }
 
-/** Reads a record whose checksum held; null if its content is invalid all the same. Payloads are views of `bytes`. */
+/** Decodes a record whose checksum has been verified. Returns null if its content is still invalid. Payloads are views of `bytes`. */
 export function readRecord(bytes: Buffer, at: number): StoredRecord | null {
   const length = bytes.readUInt32LE(at + 4)
   const kind = KINDS[(bytes[at + 8] ?? 0) - 1]

@@ -1,38 +1,48 @@
 import type { HardState } from '@quorate/raft'
 
-/** The replica that a record belongs to. Every record names it, so that nothing of another incarnation is taken for this one's. */
+/**
+ * Identifies the replica that a record belongs to. Every record includes this key, so that records of different incarnations are never
+ * confused.
+ */
 export interface ReplicaKey {
   readonly group: number
   readonly incarnation: number
 }
 
-/** A Raft log entry as it is stored and sent. `payload` is opaque here. */
+/** A Raft log entry as it is stored and sent. This package treats `payload` as opaque. */
 export interface LogEntry {
   readonly index: number
   readonly term: number
   readonly type: 'noop' | 'commands' | 'configuration'
-  /** Log clock stamp, ms. */
+  /** The leader's timestamp for the log clock, in ms. */
   readonly stamp: number
   readonly payload: Uint8Array
 }
 
 export type LogRecord = ReplicaKey &
-  /** Consecutive entries. On replay they replace everything that the group has from the first index on. */
+  /** An `entries` record holds consecutive entries. On replay, they replace the group's log from their first index onwards. */
   (
     | { readonly kind: 'entries'; readonly entries: readonly LogEntry[] }
-    /** Term and vote in one record, written twice in two blocks. */
+    /** The term and vote in a single record, which is written twice, to separate blocks. */
     | { readonly kind: 'hardState'; readonly hardState: HardState }
-    /** The log now begins behind `index`, which is covered by a durable checkpoint with this number or a later one. */
+    /**
+     * The log now starts after `index`. The discarded entries are covered by the durable checkpoint numbered `checkpoint`, or by a later
+     * checkpoint.
+     */
     | ({ readonly kind: 'compacted' } & CompactionPoint)
-    /** As `compacted`; in addition every entry of the group is discarded, as a snapshot replaced the log. */
+    /** Like `compacted`, but discards all of the group's entries, because a snapshot has replaced the log. */
     | ({ readonly kind: 'reset' } & CompactionPoint)
     /**
-     * The first record of a replica, synced before the replica says anything. `configuration` is the initial one, encoded by the host.
+     * A replica's first record, synced before the replica sends any message. `configuration` is the initial configuration, encoded by the
+     * host.
      */
     | { readonly kind: 'created'; readonly configuration: Uint8Array }
     /** The last record of a replica: a tombstone that outlives its data. */
     | { readonly kind: 'removed' }
-    /** The replica is damaged, has diverged or lost what it acknowledged. The record is synced before the replica's next message. */
+    /**
+     * Quarantines a replica that is damaged, has diverged or has lost acknowledged data. The record is synced before the replica's next
+     * message.
+     */
     | { readonly kind: 'condemned'; readonly reason: string }
   )
 

@@ -1,4 +1,4 @@
-// Reads the log at a start and writes nothing: docs/internals/storage.md, "Recovery".
+// Reads the log at startup, without writing anything: docs/internals/storage.md, "Recovery".
 import type { Disk } from '@quorate/runtime'
 import type { LogIdentity } from './batch.ts'
 import { TAIL_BYTES_MAX } from './limits.ts'
@@ -14,7 +14,7 @@ import { SegmentPreamble } from './segment-preamble.ts'
 import { findChain, scanLog, type ScannedSegment } from './scan-log.ts'
 import { TailCache } from './tail-cache.ts'
 
-/** The log as it was read. The records in `tail` may still be lost: `startLog` writes them again. */
+/** The result of reading the log. The records in `tail` may not be durable yet, so `startLog` rewrites them. */
 export interface RecoveredLog {
   readonly identity: LogIdentity
   readonly table: ReplicaTable
@@ -24,15 +24,18 @@ export interface RecoveredLog {
   /** The segments that the log consists of, up to `syncedUpTo`. */
   readonly files: SegmentFiles
   readonly syncedUpTo: LogPosition
-  /** How far anything could be read. */
+  /** The end of the newest batch with a readable header. */
   readonly readUpTo: LogPosition
-  /** Segments of earlier boots that are no part of the log: prepared and never used, or written again. */
+  /**
+   * Segments from earlier boots that are not part of the log, because they were preallocated but never used, or their records are rewritten
+   * elsewhere.
+   */
   readonly discarded: readonly ScannedSegment[]
-  /** Replicas that were condemned before. Only the others need a record of it. */
+  /** Replicas whose quarantine is already recorded in the log. Only newly quarantined replicas need a new record. */
   readonly quarantinedBefore: ReadonlySet<ReplicaLog>
   readonly hasSegments: boolean
   readonly nextSegment: number
-  /** Called for runs that leave a log; the log sets it when it starts. */
+  /** Holds the callback for runs that are dropped from a replica's log. The write-ahead log sets the callback when it starts. */
   readonly droppedRuns: { onDropped: (run: EntryRun) => void }
 }
 
@@ -81,13 +84,13 @@ export function recoverLog(
   }
 }
 
-/** Closes the files of a log that was read and does not start. */
+/** Closes the files of a recovered log that will not be started. */
 export function closeLog({ files, discarded }: RecoveredLog): void {
   files.closeAll()
   for (const { file } of discarded) file.close()
 }
 
-/** Describes a replica to the host. That happens once; afterwards the facts about its entries are dropped. */
+/** Summarizes a recovered replica for the host. Call it only once per replica, because it discards the entry metadata. */
 export function describeReplica(replica: ReplicaLog): RecoveredReplica {
   const { group, incarnation, state, reason, hardState, configuration, compacted, lastIndex } = replica
   const terms: { firstIndex: number; term: number }[] = []

@@ -1,4 +1,4 @@
-// Reads the log back: intact records are applied, synced records that are not intact are damage, and a torn tail is dropped.
+// Replays the log: applies intact records, reports corrupt synced records as damage, and drops a torn tail.
 import type { BatchHeader, LogIdentity, LocatedRecord } from './batch.ts'
 import { BLOCK_BYTES } from './limits.ts'
 import { offsetOf, positionOf, segmentOf } from './position.ts'
@@ -10,7 +10,7 @@ import { SegmentReader } from './segment-reader.ts'
 import type { SegmentPreamble } from './segment-preamble.ts'
 import type { SegmentChain, SegmentLink, LogScan } from './scan-log.ts'
 
-/** A record above the known end of the synced log: it is written again before the node says anything. */
+/** A record past the last position known to be synced. It is rewritten before the node sends any message. */
 export interface TailRecord {
   readonly record: LogRecord | (InternalRecord & { readonly kind: 'moved' })
   readonly run: EntryRun | null
@@ -18,13 +18,13 @@ export interface TailRecord {
 
 export interface ReplayResult {
   readonly tail: readonly TailRecord[]
-  /** Replicas of which synced records are lost, with the reason. */
+  /** The replicas that have lost synced records, each with a reason. */
   readonly quarantined: readonly { readonly key: ReplicaKey; readonly reason: string }[]
 }
 
 type Batch = { readonly header: BatchHeader; readonly records: readonly LocatedRecord[] | null }
 
-/** Fills `table` with everything that the chain holds, and `rows` with the part that was known to be synced. */
+/** Loads all records of the segment chain into `table`, and the replica state that is known to be synced into `rows`. */
 export class Replayer {
   readonly #identity: LogIdentity
   readonly #table: ReplicaTable
@@ -33,7 +33,10 @@ export class Replayer {
   readonly #tail: TailRecord[] = []
   readonly #quarantined: { key: ReplicaKey; reason: string }[] = []
   #rowsLoaded = false
-  /** Why a header could not be read: everything on this node up to the next segment's beginning is suspect. */
+  /**
+   * Set to the reason when a batch header is unreadable. Every replica that exists by the start of the next segment may then have lost
+   * records.
+   */
   #unreadable: string | null = null
 
   constructor(scan: LogScan, identity: LogIdentity, table: ReplicaTable, rows: SegmentPreamble) {
@@ -58,7 +61,7 @@ export class Replayer {
     const reader = new SegmentReader(file, number, this.#identity)
     const claimed = segmentOf(this.#syncedUpTo) === number ? offsetOf(this.#syncedUpTo) : 0
     const required = end ?? claimed
-    // Behind the end that the next segment names there are only records that were dropped or written again.
+    // Stop at the end offset recorded in the next segment. Any records past that offset were dropped or rewritten.
     const limit = end === null ? reader.size : Math.min(end, reader.size)
     let at = 0
     while (at < limit) {
@@ -84,7 +87,8 @@ export class Replayer {
       for (const key of header.groups) this.#quarantined.push({ key, reason })
     }
     for (const { record, offset, bytes } of records ?? []) {
-      // A preamble tells the state at the beginning of its segment. It lies above the known end, but is no part of the tail.
+      // Preamble records describe the state at the start of their segment. They are never part of the tail, even if they lie past the last
+      // known sync.
       const isRow = record.kind === 'replica' || record.kind === 'nodeDamaged'
       const location = { segment: header.segment, offset, bytes }
       const refused =
@@ -94,7 +98,7 @@ export class Replayer {
     if (header.opensSegment) this.#quarantineAll()
   }
 
-  /** Applies a record above the known end of the synced log. It gets bytes of its own, as it is written again. */
+  /** Applies a record past the last known sync. Its entries are copied, because the record will be rewritten later. */
   #replayTail(record: Exclude<StoredRecord, { readonly kind: 'replica' | 'nodeDamaged' }>): string | null {
     this.#loadRows()
     const own =
@@ -118,8 +122,8 @@ export class Replayer {
   }
 
   /**
-   * Condemns every replica that existed at that time, as each may have lost something. Replicas made in later segments are spared, so
-   * that the same damage, read again at each boot, does not condemn their successors.
+   * After an unreadable header, quarantines every replica replayed so far, because any of them may have lost records. Replicas created in
+   * later segments are not affected, so that rereading the same damage at each boot does not quarantine the replacements.
    */
   #quarantineAll(): void {
     const reason = this.#unreadable

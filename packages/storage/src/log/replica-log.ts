@@ -1,4 +1,4 @@
-// What the log holds of one replica: identity, term and vote, compaction point, and where its entries lie.
+// One replica's state in the write-ahead log: its identity, term and vote, compaction point, and the locations of its entries.
 import type { HardState } from '@quorate/raft'
 import type { CompactionPoint, ReplicaKey } from './record.ts'
 import type { ReplicaRow } from './record-codec.ts'
@@ -9,11 +9,11 @@ export class ReplicaLog implements ReplicaKey {
   readonly incarnation: number
   state: 'live' | 'removed' | 'condemned' = 'live'
   reason: string | null = null
-  /** The term never goes back, and within a term the vote never changes (rule 1). */
+  /** The term never decreases, and a vote never changes within a term (rule 1). */
   hardState: HardState = { currentTerm: 0, votedFor: null }
   configuration: Uint8Array
   compacted: CompactionPoint | null = null
-  /** Ascending and without overlap. There are no gaps either, except while recovery has read only a part of the log. */
+  /** Sorted by index and non-overlapping. Gaps can exist only while recovery is still reading the log. */
   runs: EntryRun[] = []
 
   constructor(key: ReplicaKey, configuration: Uint8Array) {
@@ -35,7 +35,7 @@ export class ReplicaLog implements ReplicaKey {
     return { state, reason, configuration, compacted }
   }
 
-  /** The first missing index below later entries or the compaction point; null if there is none. */
+  /** The first index that is missing between the compaction point and the last entry, or null if there is no gap. */
   get gapAt(): number | null {
     let next = this.firstIndex
     for (const run of this.runs) {
@@ -48,7 +48,8 @@ export class ReplicaLog implements ReplicaKey {
   /** Returns the run that holds `index`. */
   runAt(index: number): EntryRun | null {
     let high = this.runs.length - 1
-    // A run holds at least one entry, and most requests are for the newest.
+    // Each run holds at least one entry, which bounds how far back `index` can be. This narrows the search, because most lookups are for
+    // recent entries.
     let low = Math.max(0, high - Math.max(0, this.lastIndex - index))
     while (low <= high) {
       const middle = (low + high) >> 1
@@ -61,7 +62,7 @@ export class ReplicaLog implements ReplicaKey {
     return null
   }
 
-  /** Drops the entries at `index` and above; returns the runs that went with them (B8, B9). */
+  /** Drops the entries at `index` and above, and returns the runs that were removed entirely (B8, B9). */
   truncateFrom(index: number): EntryRun[] {
     let keep = this.runs.length
     while (keep > 0 && (this.runs[keep - 1]?.firstIndex ?? 0) >= index) keep -= 1
@@ -80,7 +81,7 @@ export class ReplicaLog implements ReplicaKey {
     return this.runs.splice(0, dropped)
   }
 
-  /** Puts `run`, a record written again, in the place of the runs that cover its indexes; the others stay as they are. */
+  /** Inserts a relocated run in place of the runs that cover the same indexes, and returns the replaced runs. */
   overlay(run: EntryRun): EntryRun[] {
     const inside = (old: EntryRun): boolean =>
       old.firstIndex >= run.firstIndex && old.lastIndex <= run.lastIndex
@@ -88,7 +89,7 @@ export class ReplicaLog implements ReplicaKey {
     const kept = this.runs.filter((old) => !inside(old))
     for (const old of kept) {
       if (old.lastIndex < run.firstIndex || old.firstIndex > run.lastIndex) continue
-      // Records are written again whole, so this does not happen; if it did, a gap would remain and be found.
+      // A partial overlap should not occur, because records are relocated whole. If it did, any resulting gap would be detected.
       if (old.firstIndex < run.firstIndex) old.lastIndex = run.firstIndex - 1
       else old.firstIndex = run.lastIndex + 1
     }

@@ -1,4 +1,4 @@
-// All replicas of the log. Records change the table by the same rules when they are appended and when they are read back.
+// The table of all replicas in the log. The same rules apply to a record when it is appended and when it is replayed.
 import assert from 'node:assert/strict'
 import type { HardState } from '@quorate/raft'
 import type { LogEntry, ReplicaKey } from './record.ts'
@@ -7,7 +7,7 @@ import { ReplicaLog } from './replica-log.ts'
 import { createRun, metadataOf, type RecordLocation, type EntryRun } from './entry-run.ts'
 import type { TailCache } from './tail-cache.ts'
 
-/** The result of a record: why it is refused, or the run of its entries. */
+/** The result of applying a record: either the reason for refusing it, or the entry run that it created, if any. */
 export type ApplyResult =
   | { readonly refused: string }
   | { readonly refused: null; readonly run: EntryRun | null }
@@ -15,15 +15,15 @@ export type ApplyResult =
 const DONE: ApplyResult = { refused: null, run: null }
 
 export class ReplicaTable {
-  /** Why nothing on this node can be trusted; null if all is well. */
+  /** Describes damage that may affect any replica on this node. Null if there is no such damage. */
   nodeDamage: string | null = null
-  /** True while recovery reads: entries may come with gaps, and facts about them are kept. */
+  /** True during recovery, when gaps between entries are tolerated and entry metadata is collected. */
   recovering = false
   readonly #replicas = new Map<number, ReplicaLog>()
   readonly #tail: TailCache
   readonly #dropped: (run: EntryRun) => void
 
-  /** `dropped` is called for every run that leaves a log. */
+  /** `dropped` is called for every run that is removed from a replica's log. */
   constructor(tail: TailCache, dropped: (run: EntryRun) => void) {
     this.#tail = tail
     this.#dropped = dropped
@@ -42,7 +42,7 @@ export class ReplicaTable {
     return this.#replicas.values()
   }
 
-  /** Applies a record that lies at `location` (null: still to be written). A refused record changes nothing. */
+  /** Applies the record stored at `location`, which is null if the record has not been written yet. A refused record changes nothing. */
   apply(record: StoredRecord, location: RecordLocation | null): ApplyResult {
     switch (record.kind) {
       case 'created':
@@ -65,7 +65,7 @@ export class ReplicaTable {
     }
   }
 
-  /** Condemns a replica, known or not. A removed replica, or one with a successor, stays as it is. */
+  /** Quarantines a replica, adding it to the table if it is unknown. Does nothing if the replica was removed or has a newer incarnation. */
   quarantine(key: ReplicaKey, reason: string): void {
     const known = this.#replicas.get(key.group)
     if (known !== undefined && known.incarnation > key.incarnation) return
@@ -95,7 +95,8 @@ export class ReplicaTable {
   }
 
   /**
-   * Applies a replica's state at the start of a segment. It is news only if recovery begins with this segment; otherwise it must agree.
+   * Applies a replica's state from a segment's preamble. The state is new only if recovery starts with this segment. Otherwise it must
+   * agree with the records already replayed.
    */
   #applyRow(row: StoredRecord & { readonly kind: 'replica' }): ApplyResult {
     const known = this.#replicas.get(row.group)
@@ -124,7 +125,7 @@ export class ReplicaTable {
   ): ApplyResult {
     const replica = this.#replicas.get(record.group)
     if (replica?.incarnation !== record.incarnation) {
-      // Hard states come last in a batch: their replica may have ended in the same batch.
+      // Hard states are applied last within a batch, so their replica may already have been replaced in the same batch.
       const over =
         record.kind === 'hardState' && replica !== undefined && replica.incarnation > record.incarnation
       return over ? DONE : refused(`${name(record)} is unknown to a record of kind ${record.kind}`)
@@ -174,7 +175,7 @@ export class ReplicaTable {
       return refused(`${name(replica)}: indexes with gaps`)
     if (first < replica.firstIndex)
       return refused(`${name(replica)}: entry ${first} lies behind the compaction point`)
-    // The entries between may come later, written again (`moved`): recovery looks for gaps at the end.
+    // Recovery checks for gaps only at the end, because the missing entries may appear later in a relocated (`moved`) record.
     if (first > replica.lastIndex + 1 && !this.recovering) {
       return refused(`${name(replica)}: entry ${first} does not follow ${replica.lastIndex}`)
     }

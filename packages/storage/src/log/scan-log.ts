@@ -1,4 +1,4 @@
-// The first look at a log: its segments, how each begins, and up to where anything claims that the log was synced.
+// The first pass of recovery: finds the log's segments, their first batches, and the highest position recorded as synced.
 import assert from 'node:assert/strict'
 import type { Disk, DiskFile } from '@quorate/runtime'
 import type { BatchHeader, LogIdentity } from './batch.ts'
@@ -14,13 +14,13 @@ export interface ScannedSegment {
   /** The header of the first batch; null if it cannot be read. */
   readonly opening: BatchHeader | null
   readonly openingIntact: boolean
-  /** The disk cannot read the segment's beginning, and there is something behind it. */
+  /** True if reading the start of the segment fails with a disk error, although the segment contains batches. */
   readonly openingUnreadable: boolean
 }
 
 export interface LogScan {
   readonly segments: readonly ScannedSegment[]
-  /** The highest position up to which anything claims that the log was synced. */
+  /** The highest position that any batch header or other file records as synced. */
   readonly syncedUpTo: LogPosition
   /**
    * The end of the newest batch with a readable header. Every position that was ever reported as synced lies at or below it, unless the
@@ -32,20 +32,20 @@ export interface LogScan {
 /** One segment of the log's chain. */
 export interface SegmentLink {
   readonly segment: ScannedSegment
-  /** The segment's end according to the next one; null for the newest, and if the next one cannot be read. */
+  /** The segment's end offset, as recorded in the next segment. Null if this is the newest segment or the next segment is unreadable. */
   readonly end: number | null
-  /** Why something before this segment is missing. */
+  /** Describes the gap in the log before this segment, or null if there is no gap. */
   readonly gapBefore: string | null
 }
 
 export interface SegmentChain {
   /** Oldest first. */
   readonly links: readonly SegmentLink[]
-  /** Why something behind the newest segment is missing. */
+  /** Describes the synced data that is missing after the newest segment, or null if nothing is missing. */
   readonly gapAtEnd: string | null
 }
 
-/** Surveys a log. `syncedPositions` are positions up to which the log was synced according to other files. */
+/** Scans the batch headers of all segments. `syncedPositions` are the positions that files outside the log record as synced. */
 export function scanLog(
   disk: Disk,
   directory: string,
@@ -82,8 +82,8 @@ export function scanLog(
 }
 
 /**
- * Follows the segments from the newest back to the oldest that it needs. A segment with a torn beginning, which nothing claims to be
- * synced, never became a part of the log.
+ * Follows the chain of segments from the newest back to the oldest that is still needed. A segment whose first batch is torn and was never
+ * recorded as synced is not part of the log.
  */
 export function findChain(scan: LogScan): SegmentChain {
   const { segments, syncedUpTo } = scan
@@ -107,13 +107,13 @@ export function findChain(scan: LogScan): SegmentChain {
     if (before === undefined) return { links, gapAtEnd }
     assert(before.number < number, `segment ${number} follows segment ${before.number}`)
     end = named ? offsetOf(opening.syncedUpTo) : null
-    // Only the newest readable beginning knows what is still needed.
+    // If the newest segment's first header is unreadable, take the oldest needed segment from the newest readable first header.
     if (newest.opening === null) oldestNeeded = Math.max(oldestNeeded, before.opening?.firstSegment ?? 1)
     current = before
   }
 }
 
-/** Returns the segment that `segment` names as the one before it, else the nearest older one that can be read. */
+/** Returns the predecessor recorded in `segment`, or failing that, the nearest older segment that is readable. */
 function predecessor(
   segments: readonly ScannedSegment[],
   segment: ScannedSegment,

@@ -1,4 +1,4 @@
-// The files of the segments: their names and their open handles.
+// Manages the names and open handles of the log's segment files.
 import path from 'node:path'
 import type { Disk, DiskFile } from '@quorate/runtime'
 import { SEGMENT_MAX } from './position.ts'
@@ -9,7 +9,7 @@ export function segmentName(segment: number): string {
   return `log-${String(segment).padStart(8, '0')}.seg`
 }
 
-/** Returns the numbers of the segments in `directory`, ascending. */
+/** Returns the numbers of the segments in `directory`, in ascending order. */
 export function listSegments(disk: Disk, directory: string): number[] {
   return disk
     .list(directory)
@@ -27,13 +27,13 @@ export interface Segment {
   readonly file: DiskFile
   /** The length of the file when it was opened. */
   readonly bytes: number
-  /** The end of the segment's records. It grows in the newest segment only. */
+  /** The offset at which the segment's records end. Only the newest segment grows. */
   end: number
 }
 
 /**
- * Takes over the file of a segment that left the log; `rename` gives it its new number for good. Returns null if the file is
- * not wanted.
+ * Reuses the file of a segment that the log no longer needs. `rename` durably gives the file its new segment number. Returns null if the
+ * file will not be reused.
  */
 export type RecycleSegment = (
   file: DiskFile,
@@ -68,8 +68,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Removes the oldest segment from the log; its name is gone for good when the promise resolves. `recycle` may take over the file under
-   * another number.
+   * Removes the oldest segment from the log. The removal is durable when the promise resolves. `recycle` may reuse the file under a new
+   * number instead of having it deleted.
    */
   async releaseOldest(recycle: RecycleSegment): Promise<void> {
     const oldest = this.#segments.shift()

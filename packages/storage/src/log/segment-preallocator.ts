@@ -1,4 +1,4 @@
-// Prepares the next segment before the log needs it: an old segment under a new name, or else a new file of zeros.
+// Prepares the next segment before the log needs it, by renaming an old segment or else by creating a zero-filled file.
 import { asError, type Clock, type Disk, type DiskFile } from '@quorate/runtime'
 import { isDiskFullError, StorageRefusedError } from '../failure.ts'
 import { BOOT_SEGMENT_BYTES, SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './limits.ts'
@@ -17,33 +17,38 @@ export interface SegmentPreallocatorOptions {
   readonly directory: string
   readonly segmentBytes: number
   readonly firstNumber: number
-  /** Space ran out while a segment was made: frees what was reserved, and returns whether there was anything. */
+  /** Called when space runs out while creating a segment. Frees the reserved space, and returns false if it was already freed. */
   readonly releaseSpace: () => boolean
-  /** There is no room to prepare a segment. */
+  /** Called when there is not enough space to prepare a segment. */
   readonly onLowSpace: () => void
   readonly ready: () => void
-  /** There is no space for a segment that the log needs; `refill` tries again. */
+  /** Called when there is no space for a segment that the log needs now. A later `refill` retries. */
   readonly noSpace: () => void
   readonly failed: (error: Error) => void
 }
 
 /**
- * Keeps one prepared segment. Its blocks exist, which makes a sync cheap (Node has no fallocate), and a full disk is noticed here, a
- * whole segment before it would stop a record.
+ * Keeps one preallocated segment ready. Its blocks have already been written (Node has no fallocate), which makes syncs cheap. A full disk
+ * is also detected a whole segment before it would block a record.
  *
- * On a nearly full disk the state store comes first, as its checkpoints free the log: a segment is prepared only if another whole one
- * would fit beside it. If that is impossible, the prepared one is shorter, or there is none until the log needs it.
+ * On a nearly full disk, the state store has priority, because its checkpoints free log space. A segment is therefore preallocated only if
+ * a full segment's worth of space remains free afterwards. Otherwise the segment is made smaller, or is not created until the log needs it.
  */
 export class SegmentPreallocator {
   readonly #options: SegmentPreallocatorOptions
   #next: number
-  /** Size of the next segment: twice the last one's, up to a whole segment, so that a boot writes few zeros before it has much to log. */
+  /**
+   * The size of the next segment. It doubles each time, up to the full size, so that a freshly started node writes few zeros until it has
+   * much to log.
+   */
   #bytes: number
   #prepared: PreparedSegment | null = null
   #working: Promise<void> | null = null
-  /** The log needs a segment to go on, or to delete old ones. */
+  /** True if the log needs a new segment now, either to continue writing or to delete old segments. */
   #isNeeded = false
-  /** When a write failed for want of space although the file system reported some, as at the end of a quota; monotonic ms. */
+  /**
+   * When a write last failed for lack of space although the file system reported free space, as with an exhausted quota. In monotonic ms.
+   */
   #fullAt: number = Number.NEGATIVE_INFINITY
   #closed = false
 
@@ -53,12 +58,14 @@ export class SegmentPreallocator {
     this.#bytes = Math.min(options.segmentBytes, 2 * BOOT_SEGMENT_BYTES)
   }
 
-  /** True if a segment is prepared. */
   get isReady(): boolean {
     return this.#prepared !== null
   }
 
-  /** Takes the prepared segment; null if it is not ready (`ready` is called then). `recycle` or `refill` provide the next one. */
+  /**
+   * Takes the prepared segment. Returns null if no segment is ready, in which case `ready` is called later. Use `recycle` or `refill` to
+   * prepare the following segment.
+   */
   take(): PreparedSegment | null {
     const taken = this.#prepared
     this.#prepared = null
@@ -67,9 +74,9 @@ export class SegmentPreallocator {
   }
 
   /**
-   * Takes over a whole segment that left the log: its blocks exist, and nothing has to be written. Its old records were sealed for
-   * another number and are not valid here (batch.ts). `rename` gives the file its new number for good. Returns null if no segment is
-   * wanted, or not this one.
+   * Reuses a full-size segment that the log no longer needs, which avoids writing zeros. Its old records become invalid, because their
+   * checksums depend on the old segment number (batch.ts). `rename` durably gives the file its new number. Returns null if no segment is
+   * needed or this file is unsuitable.
    */
   recycle(file: DiskFile, rename: (number: number) => Promise<void>): Promise<void> | null {
     const { segmentBytes, ready } = this.#options
@@ -82,18 +89,18 @@ export class SegmentPreallocator {
       this.#prepared = { number, file, bytes: segmentBytes }
       ready()
     })
-    // The caller gets the failure too, and ends the log.
+    // Ignore a failure on this branch, because the caller receives it through `renamed` and stops the log.
     this.#working = renamed.catch(() => {})
     return renamed
   }
 
-  /** As `refill`, and uses the space that is kept free for others if it has to. */
+  /** Like `refill`, but may also use the space that is normally kept free for the state store. */
   demand(): void {
     this.#isNeeded = true
     this.refill()
   }
 
-  /** Begins to make a segment, unless one is ready or being made. */
+  /** Starts creating a segment, unless a segment is already ready or being created. */
   refill(): void {
     if (this.#closed || this.#prepared !== null || this.#working !== null) return
     const wasNeeded = this.#isNeeded
@@ -101,7 +108,8 @@ export class SegmentPreallocator {
       (prepared) => {
         this.#working = null
         if (prepared === null) {
-          // The log came to need the segment meanwhile, so the space that is kept free for others may be used now.
+          // Retry if the log has started to need the segment in the meantime, because the space kept free for the state store may now be
+          // used.
           if (this.#isNeeded !== wasNeeded) return this.refill()
           if (!wasNeeded) return
           this.#isNeeded = false
@@ -118,7 +126,7 @@ export class SegmentPreallocator {
     )
   }
 
-  /** Ends. A prepared segment stays behind as a file of zeros, which the next boot deletes. */
+  /** Stops preallocating. An unused prepared segment remains on disk until the next startup deletes it. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#working
@@ -126,7 +134,7 @@ export class SegmentPreallocator {
     this.#prepared = null
   }
 
-  /** Returns null if there is no space for the segment, or none that may be used before the log needs it. */
+  /** Returns null if there is no space for a segment. Reserved space is used only once the log needs the segment. */
   async #prepare(): Promise<PreparedSegment | null> {
     const { disk, clock, directory, segmentBytes, releaseSpace, onLowSpace } = this.#options
     for (;;) {
@@ -143,13 +151,14 @@ export class SegmentPreallocator {
         this.#bytes = Math.min(segmentBytes, 2 * bytes)
         return made
       } catch (error) {
-        // Nothing was promised about this file yet, so a new file is no retry of a failed write. A failed sync is final.
+        // A full disk is recoverable at this point: the file holds no acknowledged data, so creating another file does not retry a failed
+        // write. A failed sync is always fatal.
         if (!isDiskFullError(error)) throw error
         const file = `${directory}/${segmentName(number)}`
         if (disk.exists(file)) disk.unlink(file)
         this.#fullAt = clock.monotonicMs()
         this.#bytes = Math.min(this.#bytes, BOOT_SEGMENT_BYTES)
-        // The ballast is only for a segment that the log needs.
+        // Delete the ballast file only if the log needs the segment now.
         if (this.#isNeeded && releaseSpace()) continue
         if (!this.#isNeeded) onLowSpace()
         return null
@@ -157,7 +166,10 @@ export class SegmentPreallocator {
     }
   }
 
-  /** Returns the size of the next segment, halved until it leaves enough room; 0 if not even a short one may be made. */
+  /**
+   * Returns the size for the next segment, halved as often as needed to keep enough space free. Returns 0 if even the smallest size does
+   * not fit.
+   */
   #nextSegmentBytes(): number {
     const { disk, clock, directory, segmentBytes } = this.#options
     if (!this.#isNeeded && clock.monotonicMs() - this.#fullAt < SPACE_CHECK_MS) return 0
@@ -170,8 +182,8 @@ export class SegmentPreallocator {
 }
 
 /**
- * Makes a file of zeros whose blocks exist and whose name is durable. `isAbandoned` is asked between slices; if it returns true, the
- * unfinished file stays, and the promise rejects.
+ * Creates a zero-filled segment file, and syncs the file and its directory. `isAbandoned` is checked between slices. If it returns true,
+ * the promise rejects and the unfinished file remains on disk.
  */
 export async function makeSegment(
   disk: Disk,
@@ -180,7 +192,7 @@ export async function makeSegment(
   bytes: number,
   isAbandoned: () => boolean = () => false,
 ): Promise<PreparedSegment> {
-  // Positions in such a segment would be no safe integers: it could be written and not be found again.
+  // Positions in such a segment would not be safe integers, so its records could be written but never found again.
   if (number > SEGMENT_MAX)
     throw new StorageRefusedError(
       'LOG_ENDED',
@@ -203,7 +215,7 @@ export async function makeSegment(
   }
 }
 
-/** Drops the system's code: a failed sync is never tried again, whatever its reason. */
+/** Rethrows without the system error code, so that callers never retry a failed sync, whatever its cause. */
 function failedSync(cause: unknown): never {
   throw new Error(`a new segment could not be synced: ${String(cause)}`, { cause })
 }

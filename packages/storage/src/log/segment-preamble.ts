@@ -1,4 +1,4 @@
-// The preamble of the next segment: every replica as the records written so far left it.
+// Builds the preamble that starts each segment: the state of every replica after all records written so far.
 import type { HardState } from '@quorate/raft'
 import type { ReplicaKey } from './record.ts'
 import type { ReplicaRow, StoredRecord } from './record-codec.ts'
@@ -14,14 +14,15 @@ const NO_VOTE: HardState = { currentTerm: 0, votedFor: null }
 const NEW_ROW: ReplicaRow = { state: 'live', reason: null, configuration: new Uint8Array(0), compacted: null }
 
 /**
- * Follows the written records, while the table already knows the queued ones: a preamble that ran ahead of the records behind it would
- * contradict them after a crash. Without a preamble, deleting a segment would delete the term and the vote of a quiet group (A4).
+ * Tracks replica state from written records only, unlike `ReplicaTable`, which also includes queued records. A preamble that included
+ * queued records would contradict those records when they are replayed after it. Without preambles, deleting an old segment would delete
+ * the term and vote of an idle group (A4).
  */
 export class SegmentPreamble {
   readonly #rows = new Map<number, Row>()
   #nodeDamage: string | null = null
 
-  /** Takes over the state that recovery found. */
+  /** Loads the replica state that recovery found. */
   load(replicas: Iterable<ReplicaLog>, nodeDamage: string | null): void {
     this.#nodeDamage = nodeDamage
     for (const { group, incarnation, row, hardState } of replicas) {
@@ -29,7 +30,7 @@ export class SegmentPreamble {
     }
   }
 
-  /** Notes a record that was written. */
+  /** Updates the state with a record that has been written. */
   apply(record: StoredRecord): void {
     switch (record.kind) {
       case 'entries':

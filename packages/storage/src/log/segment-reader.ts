@@ -1,5 +1,5 @@
-// Finds and reads the batches of a segment. Recovery goes through the whole log twice, first for the headers alone. It reads the bytes in
-// pieces: new memory for a whole segment would cost several times more than the reading.
+// Finds and reads the batches of a segment. Recovery makes two passes over the log, the first for headers only. The file is read in chunks,
+// because allocating a buffer for a whole segment would cost several times more than reading it.
 import type { DiskFile } from '@quorate/runtime'
 import {
   type BatchHeader,
@@ -20,13 +20,13 @@ export class SegmentReader {
   readonly #number: number
   readonly #identity: LogIdentity
   readonly #memory: Uint8Array | undefined
-  /** The piece that was read last, and its place. Its memory is written to again only if it was given, as records may be views of it. */
+  /** The most recently read chunk. Records may be views of it, so its buffer is reused only if the caller supplied `memory`. */
   #chunk: Buffer = Buffer.alloc(0)
   #chunkOffset = 0
   /** Blocks that the disk could not read. */
   readonly #unreadableBlocks = new Set<number>()
 
-  /** `memory` is for pieces of whose records nothing is kept. */
+  /** `memory` is a reusable read buffer. Pass it only if no returned records will be kept. */
   constructor(file: DiskFile, number: number, identity: LogIdentity, memory?: Uint8Array) {
     this.#file = file
     this.#memory = memory
@@ -35,7 +35,7 @@ export class SegmentReader {
     this.size = file.size()
   }
 
-  /** Returns the header at `offset`; null if no readable header of this directory is there. */
+  /** Returns the batch header at `offset`, or null if there is no valid header for this data directory. */
   headerAt(offset: number): BatchHeader | null {
     const fixed = this.#bytes(offset, FIXED_HEADER_BYTES)
     const headerBytes = claimedHeaderBytes(fixed, this.#number, offset, this.#identity)
@@ -43,15 +43,15 @@ export class SegmentReader {
     return readHeader(this.#bytes(offset, headerBytes), this.#number, offset, this.#identity)
   }
 
-  /** As `readBatch`. */
+  /** Reads a batch's records, or returns null if the batch is damaged. See `readBatch`. */
   recordsOf(header: BatchHeader): readonly LocatedRecord[] | null {
     const bytes = this.#bytes(header.offset, header.end - header.offset)
     return readBatch(bytes, header, this.#identity)
   }
 
   /**
-   * True if the disk refused a block of the batch at `offset`, or of its header if nothing more is known of the batch. A torn write
-   * cannot be the reason.
+   * Returns true if the disk reported a read error for a block of the batch at `offset`, which a torn write cannot cause. If `header` is
+   * null, only the first block is checked.
    */
   isUnreadableAt(offset: number, header: BatchHeader | null): boolean {
     const end = header?.end ?? offset + 1
@@ -60,7 +60,7 @@ export class SegmentReader {
     return false
   }
 
-  /** Returns every readable header, also behind bytes that cannot be read. */
+  /** Yields every valid header, including headers that follow unreadable data. */
   *headers(): Iterable<BatchHeader> {
     for (let at = 0; at < this.size;) {
       const header = this.#isBlankAt(at) ? null : this.headerAt(at)
@@ -69,20 +69,20 @@ export class SegmentReader {
     }
   }
 
-  /** True for a block that is known to begin with zeros, as most of a new segment does. Nothing is read for that. */
+  /** Returns true if the block is in the current chunk and starts with zeros, like most blocks of a new segment. Does no I/O. */
   #isBlankAt(offset: number): boolean {
     const at = offset - this.#chunkOffset
     return at >= 0 && at + 4 <= this.#chunk.length && this.#chunk.readUInt32LE(at) === 0
   }
 
-  /** Returns the offset of the next readable header at or behind `from`; the segment's size if there is none. */
+  /** Returns the offset of the first valid header at or after `from`, or the segment's size if there is no such header. */
   nextHeaderAt(from: number): number {
     let at = from
     while (at < this.size && this.headerAt(at) === null) at += BLOCK_BYTES
     return Math.min(at, this.size)
   }
 
-  /** Returns `length` bytes from `offset` on, fewer only at the end of the segment. */
+  /** Returns `length` bytes starting at `offset`, or fewer at the end of the segment. */
   #bytes(offset: number, length: number): Buffer {
     const end = Math.min(offset + length, this.size)
     if (offset < this.#chunkOffset || end > this.#chunkOffset + this.#chunk.length) {
@@ -93,7 +93,9 @@ export class SegmentReader {
     return this.#chunk.subarray(offset - this.#chunkOffset, end - this.#chunkOffset)
   }
 
-  /** Reads block by block a piece that cannot be read as a whole. Unreadable blocks become zeros, which are no valid header or record. */
+  /**
+   * Rereads a chunk block by block after a read error. Unreadable blocks are filled with zeros, which never form a valid header or record.
+   */
   #readBlocks(offset: number, length: number): Buffer {
     const end = Math.min(offset + length, this.size)
     const chunk = Buffer.alloc(end - offset)

@@ -1,5 +1,4 @@
-// Step 3 of the recovery (docs/internals/storage.md, "Recovery"): what was read is written again, in a new segment, before anything
-// relies on it.
+// Step 3 of recovery (docs/internals/storage.md, "Recovery"): rewrites the recovered state to a new segment before the node relies on it.
 import type { Disk } from '@quorate/runtime'
 import { isDiskFullError } from '../failure.ts'
 import { BatchBuilder } from './batch.ts'
@@ -14,9 +13,9 @@ import { makeSegment, type PreparedSegment, SegmentPreallocator } from './segmen
 import { capacityOf, SegmentedLog } from './write-ahead-log.ts'
 
 /**
- * Opens the segment of this boot. Its first batch is valid only as a whole: the preamble with the state up to the known end of the synced
- * log, every record above that end, and the replicas that were condemned. Nothing is ever appended to an older segment: what a torn tail
- * left there would come back as entries. Rejects with `DiskError`.
+ * Starts the log in a new segment. The segment's first batch is atomic. It contains the preamble with the state as of the last known sync,
+ * every record past that sync, and records for newly quarantined replicas. The log never appends to a segment from an earlier boot, because
+ * the remains of a torn tail could then reappear as entries. Rejects with `DiskError`.
  */
 export async function startLog(recovered: RecoveredLog, options: LogOptions): Promise<SegmentedLog> {
   const { disk, directory, segmentBytes } = options
@@ -73,7 +72,7 @@ async function makeFirstSegment(
   try {
     return await makeSegment(disk, directory, number, bytes)
   } catch (error) {
-    // The file holds only zeros. If it stayed, each further start would take more of the little space.
+    // Delete the partial file, which holds only zeros. Otherwise each failed startup would use up more of the remaining space.
     removeIfPossible(disk, `${directory}/${segmentName(number)}`)
     if (!isDiskFullError(error) || !releaseSpace()) throw error
     return makeFirstSegment(options, number + 1, bytes)
@@ -84,11 +83,11 @@ function removeIfPossible(disk: Disk, file: string): void {
   try {
     if (disk.exists(file)) disk.unlink(file)
   } catch {
-    // The caller gets the first error, which matters more.
+    // Ignore this error, so that the caller reports the original error, which matters more.
   }
 }
 
-/** Writes and syncs the first batch; returns its end. */
+/** Writes and syncs the segment's first batch, and returns its end offset. */
 async function writeOpening(
   recovered: RecoveredLog,
   { file, number }: PreparedSegment,
@@ -119,7 +118,7 @@ async function writeOpening(
   return bytes.length
 }
 
-/** Returns records of the replicas that this start condemned, and of the node if it was. */
+/** Returns a record for each replica quarantined during this startup, and a `nodeDamaged` record if the whole node is damaged. */
 function quarantineRecords({ table, quarantinedBefore }: RecoveredLog): StoredRecord[] {
   const records: StoredRecord[] = []
   if (table.nodeDamage !== null) {

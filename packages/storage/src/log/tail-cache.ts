@@ -1,8 +1,8 @@
-// The newest entries of all groups in memory, up to a limit.
+// A size-limited in-memory cache of the newest log entries of all groups.
 import { ENTRY_COST_BYTES } from './limits.ts'
 import type { EntryRun } from './entry-run.ts'
 
-/** Runs whose entries are in memory, oldest first. The list goes through the runs themselves, so that a dropped run leaves it at once. */
+/** The runs whose entries are in memory, oldest first. The list is intrusive, so a dropped run is unlinked in constant time. */
 export class TailCache {
   readonly #bytesMax: number
   #oldest: EntryRun | null = null
@@ -33,7 +33,7 @@ export class TailCache {
     this.trim()
   }
 
-  /** Removes a run that left its log: its entries are not read again. */
+  /** Removes a run from the cache and releases its entries. */
   drop(run: EntryRun): void {
     if (run.entries === null) return
     this.#unlink(run)
@@ -41,7 +41,9 @@ export class TailCache {
     run.entries = null
   }
 
-  /** Drops the oldest entries above the limit. Entries not yet written exist only here, and stay. */
+  /**
+   * Evicts the oldest runs until the cache is within its limit. Unwritten runs are never evicted, because the cache holds their only copy.
+   */
   trim(): void {
     while (this.#bytes > this.#bytesMax && this.#oldest !== null && this.#oldest.location !== null)
       this.drop(this.#oldest)

@@ -1,7 +1,7 @@
-// Bytes that a disk cannot read are damage of the replicas that own them, and no failure of the whole disk (rule 12).
+// A read error is treated as damage to the replicas that own the unreadable bytes, not as a failure of the whole disk (rule 12).
 import { DiskError, type DiskFile } from '@quorate/runtime'
 
-/** As `file.read`; null if the disk reports that it cannot read all of it. */
+/** Like `file.read`, but returns null if the disk reports an I/O error. */
 export function tryRead(
   file: DiskFile,
   position: number,

@@ -1,4 +1,5 @@
-// The one writer of the log: while a sync is in flight the next batch collects (docs/internals/storage.md, "The write-ahead log").
+// The log's single writer. While a sync is in flight, new records accumulate for the next batch (docs/internals/storage.md, "The
+// write-ahead log").
 import assert from 'node:assert/strict'
 import { asError, DiskError, type Timer } from '@quorate/runtime'
 import { type BatchBuilder, batchBytesMax } from './batch.ts'
@@ -33,7 +34,7 @@ export interface LogDeps {
   readonly reader: EntryReader
   readonly builder: BatchBuilder
   readonly preallocator: SegmentPreallocator
-  /** The segment of this boot, opened and synced, and below how far it may be filled. */
+  /** The segment created at startup, already opened and synced. `capacity` is how many bytes it may hold. */
   readonly current: Segment
   readonly capacity: number
 }
@@ -55,24 +56,27 @@ export class SegmentedLog implements WriteAheadLog {
   #syncing = false
   #flushPending = false
   /**
-   * The groups in segments up to `upTo`. They are asked for often, and finding them takes a walk over all runs. Old segments get no new
-   * runs, so the list holds until runs are dropped or written again.
+   * Caches the groups that have entries in segments up to `upTo`, because the list is requested often and computing it walks all runs. Old
+   * segments never gain runs, so the list stays valid until runs are dropped or relocated.
    */
   #compactionCandidates: { readonly upTo: number; readonly of: readonly PinningGroup[] } | null = null
-  /** A batch waits for the next segment. */
+  /** True while a batch is waiting for the next segment to be prepared. */
   #waiting = false
   #markerTimer: Timer | null = null
-  /** A later boot can read that everything written is synced. */
+  /** True if a marker on disk shows the next recovery that all written records were synced. */
   #marked = true
   #segmentOpened = false
   /**
-   * The oldest segment that the newest preamble names, and below the one that the newest synced preamble names. Older segments may be
-   * deleted.
+   * The oldest needed segment according to the latest written preamble (`#preambleFrom`) and the latest synced preamble (`#neededFrom`).
+   * Segments older than `#neededFrom` may be deleted.
    */
   #preambleFrom: number
   #neededFrom: number
   #deleting: Promise<void> | null = null
-  /** The oldest segment with runs that were dropped by records still in the queue: on disk these runs still exist. */
+  /**
+   * The oldest segment that holds a run dropped by a record that is still queued. Until that record is written, the run is still live on
+   * disk.
+   */
   #droppedFrom: number = Number.POSITIVE_INFINITY
   #failed = false
   #closing = false
@@ -137,7 +141,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.flush()
     await this.#idle()
     if (!this.#marked && !this.#failed) this.#write(() => this.#writeMarker())
-    // Records may have been appended since without a flush; a queue that is not empty would keep this from ending.
+    // Flush any records appended while waiting, because `#idle` resolves only once the queue is empty.
     this.flush()
     await this.#idle()
     this.#closed = true
@@ -146,7 +150,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.#deps.files.closeAll()
   }
 
-  /** Called by the table when a run leaves a log. */
+  /** Called by the replica table when a run is dropped from a replica's log. */
   runDropped({ location }: EntryRun): void {
     this.#compactionCandidates = null
     if (location !== null && location.segment < this.#droppedFrom) this.#droppedFrom = location.segment
@@ -160,12 +164,12 @@ export class SegmentedLog implements WriteAheadLog {
     } else this.#scheduleReclaim()
   }
 
-  /** No segment can be made. Only a log that already waits for one has nowhere to write. */
+  /** Called when there is no space for a new segment. This is fatal only if a batch is already waiting for that segment. */
   noSpace(): void {
     if (this.#waiting) this.fail(new DiskError('ENOSPC', 'there is no space for another segment of the log'))
   }
 
-  /** Ends all writing at the first failure: what a failed write or sync left behind is unknown (rule 11). */
+  /** Permanently stops writing after the first failure, because a failed write or sync puts the file in an unknown state (rule 11). */
   fail(error: Error): void {
     if (this.#failed) return
     this.#failed = true
@@ -185,7 +189,7 @@ export class SegmentedLog implements WriteAheadLog {
     }
   }
 
-  /** Writes the queue as far as the segment reaches; the rest follows after this sync. */
+  /** Writes as many queued records as fit in the segment, then syncs. Any remaining records are written after that sync. */
   #writeQueued(): void {
     let written = false
     while (!this.#queue.isEmpty) {
@@ -216,7 +220,8 @@ export class SegmentedLog implements WriteAheadLog {
       this.#deps.rows.apply(record)
       this.#writtenTicket = ticket
       if (run === null) return
-      // The run was dropped while it waited, and the record that dropped it may reach the disk only behind the next preamble.
+      // If the run was dropped while queued, keep this segment, because the record that dropped the run may not be written until after the
+      // next preamble.
       if (run.location === null && run.entries === null)
         this.#droppedFrom = Math.min(this.#droppedFrom, number)
       run.location = { segment: number, offset: offsets[index] ?? end, bytes }
@@ -244,7 +249,10 @@ export class SegmentedLog implements WriteAheadLog {
     return offsets
   }
 
-  /** Returns false if the next segment is not ready; `segmentReady` goes on then. Nothing is in flight when this is called. */
+  /**
+   * Switches to the next segment. Returns false if that segment is not ready, in which case `segmentReady` resumes writing later. No sync
+   * may be in flight.
+   */
   #openNextSegment(): boolean {
     const { files, preallocator, table, rows } = this.#deps
     const prepared = preallocator.take()
@@ -262,7 +270,9 @@ export class SegmentedLog implements WriteAheadLog {
     return true
   }
 
-  /** Writes records again that alone keep the oldest segments. Those segments leave the log with the preamble after this one. */
+  /**
+   * Relocates the few live records that keep the oldest segments from being deleted. Those segments can be deleted after the next preamble.
+   */
   #relocateOldRecords(): void {
     const { files, table, reader } = this.#deps
     const { retainBytes, segmentBytes } = this.#options
@@ -279,7 +289,8 @@ export class SegmentedLog implements WriteAheadLog {
       try {
         entries = reader.entriesOf(replica, run)
       } catch {
-        // The host gets the error when it reads these entries. A condemned replica does not vote, so they need not be kept for it.
+        // Skip the unreadable run. The host gets the error when it reads these entries. A quarantined replica never votes, so its run can
+        // be discarded.
         if (state === 'condemned') replica.runs = replica.runs.filter((other) => other !== run)
         continue
       }
@@ -292,7 +303,7 @@ export class SegmentedLog implements WriteAheadLog {
   #writeMarker(): void {
     const fits = this.#current.end + batchBytesMax(0, 0, 0) <= this.#capacity
     if (fits && !this.#canReclaimSegments()) this.#writeBatch([])
-    // A preamble says everything that a marker says.
+    // Otherwise start a new segment, whose preamble also serves as a marker.
     else if (!this.#openNextSegment()) {
       this.#waiting = false
       this.#busySince = null
@@ -303,8 +314,8 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   /**
-   * True if the log is too long and its oldest segments could go, if only a preamble said that nobody needs them. An idle log does not
-   * wait for that until its segment is full: on a nearly full disk nothing more might be written before they go.
+   * Returns true if the log is too long and writing a new preamble would allow its oldest segments to be deleted. An idle log does not wait
+   * for its segment to fill up first, because on a nearly full disk no more writes may be accepted until those segments are deleted.
    */
   #canReclaimSegments(): boolean {
     const { files, preallocator, table } = this.#deps
@@ -336,7 +347,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.syncedPosition = position
     this.#neededFrom = this.#preambleFrom
     this.#deleteUnneeded()
-    // No old segment became the next one, so one is made.
+    // No old segment is being recycled as the next segment, so create a new file.
     if (this.#deleting === null) this.#deps.preallocator.refill()
     if (!this.#closing) this.#armMarker()
     if (this.#segmentOpened) this.#options.onSegment(position)
@@ -358,7 +369,7 @@ export class SegmentedLog implements WriteAheadLog {
     })
   }
 
-  /** Writes another preamble if segments were compacted while none could be written, so that they can be deleted now. */
+  /** Schedules a new preamble if segments were compacted while no preamble could be written, so that those segments can now be deleted. */
   #scheduleReclaim(): void {
     if (this.#closing || !this.#canReclaimSegments()) return
     this.#marked = false
@@ -366,8 +377,8 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   /**
-   * Deletes segments strictly from the oldest on, after a synced preamble that no longer needs them. Each name is gone for good before
-   * the next segment follows.
+   * Deletes the segments that the latest synced preamble no longer needs, strictly oldest first. Each deletion is durable before the next
+   * starts.
    */
   #deleteUnneeded(): void {
     const oldest = this.#deps.files.all[0]
@@ -402,7 +413,7 @@ export class SegmentedLog implements WriteAheadLog {
   }
 }
 
-/** Returns how far a segment may be filled: at least half a segment of records follows the preamble, however long that is. */
+/** Returns how many bytes a segment may hold. At least half a segment of records fits after the preamble, however large the preamble is. */
 export function capacityOf(segmentBytes: number, preambleBytes: number): number {
   return Math.max(segmentBytes, preambleBytes + Math.floor(segmentBytes / 2))
 }

@@ -1,4 +1,4 @@
-// Records on their way to the disk, in their order.
+// A FIFO queue of the records waiting to be written to disk.
 import { BATCH_BYTES_MAX } from './limits.ts'
 import { recordBytes, type StoredRecord } from './record-codec.ts'
 import type { EntryRun } from './entry-run.ts'
@@ -6,7 +6,7 @@ import type { EntryRun } from './entry-run.ts'
 export interface QueuedRecord {
   readonly ticket: number
   readonly record: StoredRecord
-  /** The run that gets the record's place. */
+  /** The entry run whose `location` is set when the record is written. */
   readonly run: EntryRun | null
   readonly bytes: number
 }

@@ -1,4 +1,4 @@
-// The rules of the state store over any engine: which rows are checksummed, numbered, written together and refused
+// Implements the state store on top of any key-value engine, adding checksums, numbered atomic batches and validation
 // (docs/internals/storage.md, "The state store").
 import assert from 'node:assert/strict'
 import type { LogPosition } from '../log/log.ts'
@@ -24,20 +24,20 @@ import {
 import { type HeadChanges, StoredGroups } from './stored-groups.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
-/** What one turn puts into a batch: well under a millisecond of work (measured 2-3 us per small row). */
+/** How much is added to a batch per event loop turn. This is well under 1 ms of work (measured at 2-3 us per small row). */
 const SLICE_BYTES = 64 * 1024
-/** The fixed cost of a row, in bytes that would cost as much. */
+/** The fixed processing cost of a row, expressed as an equivalent number of bytes. */
 const ROW_COST_BYTES = 192
 const DROP_ROWS = 1_000
 /** The size of one page of a scan. */
 const SCAN_BYTES = 64 * 1024
-/** Kinds up to this one are the state machine's; the others are the store's. */
+/** Row kinds up to this value belong to the state machine. Higher kinds are reserved for the store. */
 const KIND_MAX = 250
 const SLOT_MAX = 16_383
 
 type RowId = Pick<StateRow, 'kind' | 'slot' | 'key'>
 
-/** What a batch changes in the store's own numbers, once it is written. */
+/** The updates to the store's own metadata that take effect once a batch is written. */
 interface Commit extends HeadChanges {
   readonly position?: LogPosition
   readonly lastGeneration?: number
@@ -57,11 +57,11 @@ export class CheckedStateStore implements StateStore {
   #writeNumber: number
   #lastGeneration: number
   readonly #groups: StoredGroups
-  /** Batches are written one after another, so that their numbers are in the order of the writes. */
+  /** Serializes batch writes, so that batches are numbered in the order they are written. */
   #lastWrite: Promise<void> = Promise.resolve()
-  /** The generation of each group in the checkpoint under way; null without one. */
+  /** Maps each group in the current checkpoint to its generation. Null if no checkpoint is in progress. */
   #checkpointing: ReadonlyMap<number, number> | null = null
-  /** Generations whose rows are being deleted, slice by slice. Meanwhile no head may name them, and no row may be added. */
+  /** The generations whose rows are being deleted incrementally. They must not be referenced by a checkpoint or receive new rows. */
   readonly #dropping: Set<string> = new Set()
   #failure: StoreFailedError | null = null
   #closed = false
@@ -165,7 +165,7 @@ export class CheckedStateStore implements StateStore {
     for (const { head } of replicas) this.#assertGeneration(head.group, head.generation)
     this.#checkpointing = groups
     try {
-      // The caller may change the machine's bytes later, so they are encoded now.
+      // Encode the heads now, because the caller may modify their `machine` bytes later.
       const encoded = replicas.map(({ head }) => encodeHead(head))
       const number = await this.#batch(
         async (batch) => {
@@ -299,7 +299,7 @@ export class CheckedStateStore implements StateStore {
     await this.#engine.close()
   }
 
-  /** Fills a batch, then writes it after all earlier ones; resolves with the newest checkpoint's number. */
+  /** Fills a batch and writes it after all earlier batches. Resolves with the latest checkpoint number. */
   async #batch(fill: (batch: RowBatch) => Promise<void>, commit: Commit | (() => Commit)): Promise<number> {
     const batch = this.#engine.newBatch()
     try {
@@ -336,7 +336,7 @@ export class CheckedStateStore implements StateStore {
     this.checkpointNumber = checkpointNumber
     this.checkpointPosition = position
     this.#lastGeneration = lastGeneration
-    // Memory follows the disk and never runs ahead of it: the write could fail (G9).
+    // Update the in-memory state only after the write has succeeded, so that it never gets ahead of the disk (G9).
     this.#groups.apply(commit)
     return checkpointNumber
   }
@@ -393,7 +393,7 @@ export class CheckedStateStore implements StateStore {
 
   #assertWritable(): void {
     this.#assertUsable()
-    // Another batch would hide the hole below it.
+    // Refuse to write to a damaged store, because new batches would hide the gap left by the lost writes.
     if (this.damage !== null) throw new StoreFailedError(`the state store is damaged: ${this.damage}`)
   }
 
@@ -429,7 +429,7 @@ function assertPosition(position: LogPosition): void {
   assert(Number.isSafeInteger(position) && position >= 0, `not a log position: ${position}`)
 }
 
-/** Resolves when the write has ended, well or not: its own caller gets the error. */
+/** Resolves when the write settles, even if it fails. The caller that started the write receives the error. */
 async function settled(write: Promise<unknown>): Promise<void> {
   await Promise.allSettled([write])
 }

@@ -1,17 +1,17 @@
-// CRC-32C (Castagnoli), which LevelDB's files use and node:zlib lacks. It uses tables and takes eight bytes at a step, as every start
-// computes it over the whole state store.
+// CRC-32C (Castagnoli), which LevelDB's files use and node:zlib lacks. The implementation is table-driven and processes eight bytes per
+// step, because every startup checksums the entire state store.
 import { endianness } from 'node:os'
 
 const MASK_DELTA = 0xa282_ead8
 const POLYNOMIAL = 0x82f6_3b78
-/** Bytes per step. There are as many tables: table n steps over a byte with n bytes of zeros behind it. */
+/** The number of bytes per step, and of lookup tables. Table n holds the CRC of a byte followed by n zero bytes. */
 const STEP_BYTES = 8
 const TABLE: Int32Array = buildTables()
-/** On a big-endian machine a word of memory is not the number that the polynomial needs, and each byte is a step. */
+/** Reading whole words requires little-endian byte order. Big-endian machines process one byte at a time. */
 const HAS_WORDS: boolean = endianness() === 'LE'
 
 export function crc32c(bytes: Uint8Array): number {
-  // Words can only be read at aligned places.
+  // An `Int32Array` must be 4-byte aligned, so process any leading unaligned bytes individually.
   const from = HAS_WORDS ? Math.min(bytes.length, -bytes.byteOffset & 3) : bytes.length
   const steps = Math.floor((bytes.length - from) / STEP_BYTES)
   const words = new Int32Array(bytes.buffer, steps === 0 ? 0 : bytes.byteOffset + from, steps * 2)
@@ -49,7 +49,7 @@ function overWords(start: number, words: Int32Array): number {
   return crc
 }
 
-/** Builds the tables, one behind the other, of 256 numbers each. */
+/** Builds the lookup tables, of 256 entries each, concatenated in one array. */
 function buildTables(): Int32Array {
   const table = new Int32Array(STEP_BYTES * 256)
   for (let byte = 0; byte < 256; byte += 1) {

@@ -1,17 +1,17 @@
-// The head row of a replica: it says which generation is valid and how far it is applied. Reading checks every field.
+// Encodes and decodes a replica's head row, which records its current generation and applied index. Decoding validates every field.
 import type { Configuration } from '@quorate/raft'
 import assert from 'node:assert/strict'
 import { asBuffer, readUint64, writeUint53 } from './row-key.ts'
 import type { ReplicaHead } from './state-store.ts'
 
-/** Members per list. No cluster comes near it, and a damaged length cannot ask for much memory. */
+/** The maximum number of members per list. It is far above any real cluster, and keeps a corrupt length from causing a large allocation. */
 const MEMBERS_MAX = 1_024
 const NUMBERS = 6
 const NUMBER_BYTES = 8
 const LIST_LENGTH_BYTES = 2
 const LISTS = ['voters', 'outgoing', 'learners', 'learnersNext'] as const
 
-/** The checksum of a head row holds, but its content is impossible: a broken or a newer program wrote it. */
+/** Thrown when a head row has a valid checksum but invalid content, which means that a buggy or newer program wrote it. */
 export class MalformedHeadError extends Error {
   override readonly name = 'MalformedHeadError'
 }
@@ -46,7 +46,7 @@ export function encodeHead(head: ReplicaHead): Buffer {
   return bytes
 }
 
-/** Decodes a head row; throws `MalformedHeadError`. The machine's bytes are a copy. */
+/** Decodes a head row, or throws `MalformedHeadError`. The returned `machine` is a copy. */
 export function decodeHead(value: Uint8Array): ReplicaHead {
   const bytes = asBuffer(value)
   let offset = 0
@@ -91,7 +91,10 @@ export function decodeHead(value: Uint8Array): ReplicaHead {
   }
 }
 
-/** Returns the group named at the start of a head row whose checksum failed. It is a hint at the damaged replica, never a fact. */
+/**
+ * Returns the group number from a head row that failed its checksum. The number may be corrupt, so it is only a hint at which replica is
+ * damaged.
+ */
 export function suspectGroup(value: Uint8Array): number | null {
   if (value.length < NUMBER_BYTES) return null
   const group = readUint64(asBuffer(value), 0)

@@ -1,4 +1,4 @@
-// The one place where a LevelDB is opened, deleted and closed, and where its errors get a meaning for people.
+// Opens, closes and deletes LevelDB databases, and translates their errors for operators. No other module does so directly.
 import { chownAllToParent, isError } from '@quorate/runtime'
 import { Level } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
@@ -17,8 +17,8 @@ interface DatabaseOptions {
 }
 
 /**
- * Databases that this process has open or is about to open, by device and inode. LevelDB must not be asked for one twice: it opens and
- * closes the file LOCK to refuse, and a process that closes any descriptor of a file loses all its locks on it (fcntl(2)).
+ * The databases that this process has open or is opening, by device and inode. A second attempt must never reach LevelDB, which opens and
+ * closes the LOCK file before refusing. Closing any descriptor of a file releases all of the process's locks on that file (fcntl(2)).
  */
 const open = new Set<string>()
 
@@ -41,7 +41,8 @@ export async function openDatabase<Database>(
     open.delete(inodeKey)
     throw error
   } finally {
-    // The next process may be another user's, also if this one is killed: of what LevelDB makes until then, it only has to read.
+    // Fix the ownership now, because this process may be killed and the next may run as another user. That user only needs to read the
+    // files that LevelDB creates later.
     chownAllToParent(directory)
   }
   return {
@@ -54,10 +55,10 @@ export async function openDatabase<Database>(
   }
 }
 
-/** In Node `Level` is ClassicLevel, but its types only show what browsers have too. */
+/** In Node, `Level` is ClassicLevel, but its type declarations include only the API that browsers also support. */
 const { destroy } = Level as unknown as { readonly destroy: (directory: string) => Promise<void> }
 
-/** Deletes the files of a LevelDB in a directory, under its own lock. */
+/** Deletes the LevelDB database in a directory. LevelDB holds its own lock while doing so. */
 export async function deleteDatabase(directory: string): Promise<void> {
   const inodeKey = await markOpen(directory)
   try {
@@ -76,7 +77,7 @@ async function markOpen(directory: string): Promise<string> {
   return inodeKey
 }
 
-/** Returns the error for a database that could not be opened or deleted. It is damage only if no failure of the system explains it. */
+/** Classifies a failure to open or delete a database. The failure is reported as `DAMAGED` only if no system error explains it. */
 export function classifyDatabaseError(what: string, error: unknown): unknown {
   if (error instanceof StorageRefusedError) return error
   const cause = isError(error) && error.cause !== undefined ? error.cause : error

@@ -1,5 +1,5 @@
-// LevelDB as the engine of the state store. LevelDB does its own I/O, so its directory is synced through node:fs and not through the Disk
-// port.
+// The LevelDB engine of the state store. LevelDB does its own I/O, so its directory is synced through node:fs rather than the `Disk`
+// interface.
 import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { diskLimitsFor } from '../disk-limits.ts'
@@ -12,7 +12,7 @@ import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from 
 import { splitRange } from './split-range.ts'
 
 export interface LevelEngineOptions {
-  /** LevelDB's write buffer, of which there are two in memory. Default 16 MiB. */
+  /** The size of LevelDB's write buffer. Two such buffers may be in memory at once. Default: 16 MiB. */
   readonly writeBufferBytes?: number
   /** LevelDB's block cache. Default 32 MiB. */
   readonly cacheBytes?: number
@@ -20,25 +20,31 @@ export interface LevelEngineOptions {
   readonly tableBytes?: number
 }
 
-/** Large enough that compactions are rare, small enough that a start replays it in less than a second. */
+/** Large enough that compactions are rare, and small enough that startup replays the buffer in under a second. */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
 const CACHE_BYTES = 32 * 1024 * 1024
 /**
- * LevelDB opens a table beyond this number anew for each look into it, which takes four times as long. With its own default of 1,000
- * that began at 2 GB in a state of an earlier release, whose tables have 2 MiB. An open table takes 30 KiB of memory, and a descriptor
- * only if the process may have many.
+ * Beyond this many tables, LevelDB reopens a table for every lookup, which is four times slower. With LevelDB's default of 1,000 and the 2
+ * MiB tables of earlier releases, that slowdown began at 2 GB of state. Each open table uses 30 KiB of memory, and keeps a file descriptor
+ * only if the process's limit is high.
  */
 const OPEN_TABLES_MAX = 10_000
-/** LevelDB's own default of 2 MiB makes so many tables that a state of 20 GB would not fit the number above. */
+/** With LevelDB's default of 2 MiB, 20 GB of state would need more than `OPEN_TABLES_MAX` tables. */
 const TABLE_BYTES = 8 * 1024 * 1024
-/** LevelDB merges so many tables in one step when the space of deleted rows is wanted: a view that opens meanwhile keeps as many old ones. */
+/**
+ * The number of tables compacted per step when reclaiming the space of deleted rows. A view that is opened during a step pins this many
+ * obsolete tables.
+ */
 const TABLES_PER_COMPACTION = 4
-/** The most that one read of a view returns: it is copied and checked within one turn. */
+/** The maximum size of one read from a view, because the data is copied and verified within a single event loop turn. */
 const VIEW_READ_BYTES = 64 * 1024
-/** The reads use libuv's threads, which the log's sync needs too (docs/internals/storage.md, "The state store"). */
+/**
+ * Limits concurrent reads, because they use libuv's thread pool, which the log also needs for syncing (docs/internals/storage.md, "The
+ * state store").
+ */
 const READS_IN_FLIGHT_MAX = 4
 
-/** The part of ClassicLevel 3 in use, with views of bytes alone. */
+/** The subset of the ClassicLevel 3 API that this engine uses, with `Uint8Array` keys and values. */
 interface LevelDatabase extends CompactableDatabase {
   getMany(
     keys: readonly Uint8Array[],
@@ -57,7 +63,7 @@ interface LevelBatch {
 
 /**
  * Opens or creates the database. Rejects with `StorageRefusedError` (`IN_USE`, `DAMAGED`, `READ_ONLY`, `NO_SPACE`, `NO_LOCKS`), or with
- * `DiskError` if the system cannot serve it now.
+ * `DiskError` on a system failure that may be temporary.
  */
 export async function openLevelEngine(
   directory: string,
@@ -76,7 +82,7 @@ export async function openLevelEngine(
       maxFileSize: tableBytes,
     })
     try {
-      // Opening has written files (a new manifest, the tables of the replayed log), which must not vanish with a power loss.
+      // Opening created files (a new manifest, and tables from the replayed log) that must survive a power loss.
       await syncDirectory(directory)
       if (isMerged || (await mergeVersions(directory, opened.database))) await markOneVersion(directory)
     } catch (error) {
@@ -96,13 +102,14 @@ class LevelEngine implements RowEngine {
   readonly #tableBytes: number
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
   /**
-   * A snapshot of the newest state for all reads until the next write; null if none was needed since. Without it LevelDB takes one for
-   * each read, on this thread and behind a lock that its compactions hold. That was a third of the event loop's time under look-ups.
+   * A snapshot of the latest state that all reads use until the next write. Null until a read needs it. Otherwise LevelDB would take a
+   * snapshot per read, on this thread and under a mutex that compactions also hold. That cost a third of the event loop's time under a
+   * lookup workload.
    */
   #newest: LevelSnapshot | null = null
-  /** Views that are open. For each LevelDB keeps all tables that it began with. */
+  /** The number of open views. Each view pins all tables that existed when it was opened. */
   #views = 0
-  /** Resolves when no read uses a snapshot any more that is older than the last write. */
+  /** Resolves once all reads from snapshots older than the last write have finished. */
   #outdated: Promise<void> = Promise.resolve()
 
   constructor(directory: string, opened: OpenedDatabase<LevelDatabase>, tableBytes: number) {
@@ -119,9 +126,9 @@ class LevelEngine implements RowEngine {
     })
   }
 
-  /** Lets later reads see what has just been written. */
+  /** Discards the cached snapshot, so that later reads see the write that just finished. */
   #written(): void {
-    // LevelDB closes the snapshot after the reads that use it.
+    // `close` waits for any reads that are still using the snapshot.
     if (this.#newest !== null) this.#outdated = this.#newest.close().catch(() => undefined)
     this.#newest = null
   }
@@ -136,14 +143,15 @@ class LevelEngine implements RowEngine {
         batch.del(key)
       },
       write: async () => {
-        // LevelDB may now begin to merge what the last write has brought. With a snapshot from before that write it would keep old versions.
+        // Wait for older snapshots to close. This write may trigger a compaction, which would otherwise keep old row versions for those
+        // snapshots.
         await this.#outdated
         try {
           await batch.write({ sync: true })
         } finally {
           this.#written()
         }
-        // The batch may be in a log file whose name is not on disk yet.
+        // The batch may be in a new log file whose directory entry is not durable yet.
         await syncDirectory(this.#directory)
       },
       discard: () => batch.close(),
@@ -177,7 +185,7 @@ class LevelEngine implements RowEngine {
   async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void> {
     const measure = (start: Uint8Array, end: Uint8Array) => this.#database.approximateSize(start, end)
     for (const part of await splitRange({ from, to }, TABLES_PER_COMPACTION * this.#tableBytes, measure)) {
-      // The old tables would stay beside the new ones, on a disk that is full.
+      // Stop if a view is open. It would keep the old tables alongside the new tables, on a disk that is already full.
       if (this.#views > 0) return
       await this.#database.compactRange(part.from, part.to)
     }
@@ -196,7 +204,7 @@ class LevelEngine implements RowEngine {
   }
 }
 
-/** Tells damage that LevelDB found from errors that make the store unusable. */
+/** Converts LevelDB's corruption errors to `UnreadableRowError`, to distinguish them from errors that make the whole store unusable. */
 async function mapCorruptionError<Result>(read: Promise<Result>): Promise<Result> {
   try {
     return await read

@@ -1,4 +1,4 @@
-// LevelDB's files in their directory: checked before LevelDB opens them, and synced when LevelDB does not.
+// Verifies LevelDB's files before LevelDB opens them, and syncs their directory in the cases that LevelDB omits.
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers'
@@ -14,20 +14,26 @@ export function endOfTurn(): Promise<void> {
   })
 }
 
-/** Returns the name of the manifest in use; null if there is no database yet. Each time LevelDB opens the database it makes another one. */
+/**
+ * Returns the name of the current manifest, or null if there is no database yet. LevelDB creates a new manifest each time it opens the
+ * database.
+ */
 export async function currentManifest(directory: string): Promise<string | null> {
   const current = await nullIfMissing(readFile(join(directory, 'CURRENT'), 'utf8'))
   return current?.trimEnd() ?? null
 }
 
-/** Returns the tables that the manifest names; null if there is no database yet. */
+/** Returns the tables listed in the manifest, or null if there is no database yet. */
 export async function readTables(directory: string): Promise<readonly LiveTable[] | null> {
   const name = await currentManifest(directory)
   const manifest = name !== null && (await nullIfMissing(readFile(join(directory, name))))
   return manifest ? liveTables(manifest) : null
 }
 
-/** Checks the tables that the manifest names. Null if all is well, or if there is no database yet. */
+/**
+ * Verifies the tables listed in the manifest, and describes the first damage found. Returns null if all are intact or there is no database
+ * yet.
+ */
 export async function verifyTables(directory: string): Promise<string | null> {
   const memory = new ReusableFileBuffer()
   for (const { number } of (await readTables(directory)) ?? []) {
@@ -41,7 +47,10 @@ export async function verifyTables(directory: string): Promise<string | null> {
   return null
 }
 
-/** Returns null if the file is missing. A compaction may have removed it; otherwise LevelDB itself reports it. */
+/**
+ * Returns null if the file is missing, because a compaction may have removed it. If a required file is missing, LevelDB reports that
+ * itself.
+ */
 export async function nullIfMissing<Found>(read: Promise<Found>): Promise<Found | null> {
   try {
     return await read
@@ -62,8 +71,8 @@ export async function syncDirectory(directory: string): Promise<void> {
 }
 
 /**
- * Checks the files before LevelDB does. Without its CURRENT file LevelDB takes a directory for a new one and begins with nothing; and a
- * flipped byte in a table can end the process by an assertion in C++, at every start.
+ * Checks the files before LevelDB opens them. If CURRENT is missing, LevelDB would silently start an empty database. A corrupt byte in a
+ * table could also crash the process with a C++ assertion at every startup.
  */
 export async function checkDatabaseFiles(directory: string): Promise<void> {
   const names = (await nullIfMissing(readdir(directory))) ?? []
@@ -78,11 +87,11 @@ export function errorCode(error: unknown): unknown {
   return typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
 }
 
-/** Memory into which files are read one after another: new memory for each would cost more than the reading. */
+/** A buffer that is reused to read one file after another, because allocating a buffer per file would cost more than reading it. */
 class ReusableFileBuffer {
   #memory: Buffer = Buffer.alloc(0)
 
-  /** Reads the whole file. The result is a view of this memory: valid until the next file is read. */
+  /** Reads the whole file. The result is a view of the buffer, valid only until the next read. */
   async read(path: string): Promise<Buffer> {
     const file = await open(path)
     try {

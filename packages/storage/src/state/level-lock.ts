@@ -1,6 +1,6 @@
-// The kernel's lock of a data directory. It keeps processes apart whose ids mean nothing to each other, as in two containers on one
-// volume. Node cannot lock files, but LevelDB locks its file LOCK. So a database that holds nothing is kept open for its lock alone:
-// decision 24 says why, and what this lock cannot do.
+// A kernel file lock on the data directory. It works even across PID namespaces, such as two containers on one volume. Node cannot lock
+// files, but LevelDB locks its LOCK file, so an empty database (the guard) is kept open just for that lock. See decision 24 for the
+// rationale and the limitations.
 import { lockHolder } from '@quorate/runtime'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,16 +9,19 @@ import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './leve
 import type { DirectoryLock } from './state-store.ts'
 
 const GUARD = 'guard'
-/** LOCK is never removed: a lock on a file that lost its name keeps nobody out. */
+/**
+ * The files kept when the guard database is recreated. LOCK must never be deleted, because a lock on an unlinked file excludes no other
+ * process.
+ */
 const KEPT: ReadonlySet<string> = new Set(['LOCK', 'LOG', 'LOG.old'])
-/** Two processes that make the database anew at the same moment disturb each other, until one has the lock. */
+/** Two processes that recreate the guard database at the same time interfere with each other, so they retry until either gets the lock. */
 const ATTEMPTS_MAX = 20
 /** LevelDB's minimum, as nothing is ever written. */
 const BUFFER_BYTES = 64 * 1024
 
 /** Locks the directory. If that fails, nothing has changed. */
 export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
-  // This comes first, as it tells who holds the directory, and also finds another thread of this process.
+  // Check the lock file first, because it identifies the holder and also detects another thread of this process.
   throwIfLocked(directory)
   const guard = join(directory, GUARD)
   try {
@@ -32,7 +35,7 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
       throwIfLocked(directory)
       throw inUse(directory, 'a process that has just started, or runs in another container or machine')
     }
-    // The guard is damaged, not the data, and the error must not say so: nobody shall delete the data.
+    // Only the guard database is damaged. Do not report `DAMAGED`, which could lead an operator to delete healthy data.
     throw refusal.code === 'DAMAGED'
       ? new StorageRefusedError('NO_LOCKS', refusal.message, { cause: error })
       : refusal
@@ -58,15 +61,15 @@ async function openGuard(guard: string): Promise<OpenedDatabase<unknown>> {
       const isTorn = refusal instanceof StorageRefusedError && refusal.code === 'DAMAGED'
       if (!isTorn || attempt === ATTEMPTS_MAX) throw error
     }
-    // A power loss has left half of the database, which LevelDB would refuse for ever. The database holds nothing, and its lock needs
-    // LOCK alone.
+    // A power loss left a partial database that LevelDB would never open. Deleting its files is safe, because the database is empty and
+    // locking needs only LOCK.
     for (const name of await readdir(guard)) if (!KEPT.has(name)) await rm(join(guard, name), { force: true })
   }
 }
 
 /**
- * Puts a directory in the place of LevelDB's text log. LevelDB renames that log and begins another one before it asks for the lock, even
- * if another process holds it. It can do neither with a directory, and works without a log.
+ * Disables LevelDB's info log by creating a directory at its path. LevelDB rotates that log before it takes the lock, even if another
+ * process holds the lock. With a directory in the way, the rotation fails and LevelDB runs without a log.
  */
 async function disableInfoLog(guard: string): Promise<void> {
   await mkdir(join(guard, 'LOG'), { recursive: true })

@@ -1,5 +1,5 @@
-// Reads from LevelDB's MANIFEST which tables belong to the database. A process that died while it wrote a table leaves half a table that
-// no manifest names: that is no damage.
+// Parses LevelDB's MANIFEST to find the tables that belong to the database. A crash while writing a table can leave a partial file that the
+// manifest does not list, and such a file is not damage.
 // Layout: LevelDB 1.20, doc/log_format.md and db/version_edit.cc.
 import { maskedCrc32c } from './crc32c.ts'
 import { VarintReader } from './varint-reader.ts'
@@ -8,22 +8,25 @@ const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
 const FRAGMENT = { full: 1, first: 2, last: 4 } as const
 const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 } as const
-/** Tags with one number: log, next file, last sequence, previous log. */
+/** The tags that are followed by a single number: log number, next file number, last sequence and previous log number. */
 const NUMBER_TAGS: ReadonlySet<number> = new Set([2, 3, 4, 9])
 
-/** Length of the sequence number and type behind the row's key in LevelDB's own keys. */
+/** The size of the sequence number and type that LevelDB appends to each key internally. */
 const KEY_TRAILER_BYTES = 8
 
 export interface LiveTable {
   readonly number: number
   readonly level: number
   readonly bytes: number
-  /** The first and the last row in it. */
+  /** The first and last row keys in the table. */
   readonly smallest: Buffer
   readonly largest: Buffer
 }
 
-/** Returns the live tables, ascending by number, as far as the file can be read. LevelDB itself refuses a manifest that it cannot read. */
+/**
+ * Returns the live tables, sorted by number. Parsing stops at the first unreadable record, because LevelDB itself rejects a corrupt
+ * manifest.
+ */
 export function liveTables(manifest: Buffer): LiveTable[] {
   const live = new Map<string, LiveTable>()
   for (const record of records(manifest)) {
@@ -48,7 +51,7 @@ function applyEdit(record: Buffer, live: Map<string, LiveTable>): boolean {
       added.push({ level, number, bytes, smallest: readRowKey(reader), largest: readRowKey(reader) })
     } else return false
   }
-  // An edit that moves a table deletes and adds it, in any order.
+  // Apply additions after deletions, because an edit that moves a table both deletes and adds it, in either order.
   for (const table of added) live.set(`${table.level} ${table.number}`, table)
   return true
 }
@@ -58,7 +61,7 @@ function readRowKey(reader: VarintReader): Buffer {
   return key.subarray(0, Math.max(0, key.length - KEY_TRAILER_BYTES))
 }
 
-/** Yields the records up to the first that is torn or bad. */
+/** Yields the manifest's records, stopping at the first torn or corrupt record. */
 function* records(file: Buffer): Generator<Buffer> {
   let fragments: Buffer[] = []
   let at = 0

@@ -1,4 +1,4 @@
-// The state store of a real node: the checked rows over LevelDB.
+// The production state store: `CheckedStateStore` on top of LevelDB.
 import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -11,7 +11,7 @@ import type { OpenStateStore, StateStore } from './state-store.ts'
 
 export type LevelStateStoreOptions = LevelEngineOptions
 
-/** Returns an `OpenStateStore` with other buffers than the defaults (write buffer 16 MiB, block cache 32 MiB). */
+/** Returns an `OpenStateStore` with custom buffer sizes. The defaults are a 16 MiB write buffer and a 32 MiB block cache. */
 export function createLevelStateStore(options: LevelStateStoreOptions = {}): OpenStateStore {
   return Object.assign(
     (directory: string, dirId: string, isFirst = false) => open(directory, dirId, isFirst, options),
@@ -24,9 +24,10 @@ export function createLevelStateStore(options: LevelStateStoreOptions = {}): Ope
 }
 
 /**
- * Opens or creates the LevelDB in `directory`. Rejects with `StorageRefusedError`: `IN_USE` (a process has it open), `WRONG_IDS` (another
- * data directory's), `NEWER_FORMAT`, `DAMAGED` (LevelDB or the identity cannot be read), `READ_ONLY`, `NO_SPACE`, `NO_LOCKS`; or with
- * `DiskError` if the system cannot serve it now. Further damage shows in the store's `damage` and `damagedGroups`.
+ * Opens or creates the LevelDB store in `directory`. Rejects with `StorageRefusedError`: `IN_USE` (a process has it open), `WRONG_IDS` (it
+ * belongs to another data directory), `NEWER_FORMAT`, `DAMAGED` (LevelDB or the identity is unreadable), `READ_ONLY`, `NO_SPACE` or
+ * `NO_LOCKS`. Rejects with `DiskError` on a system failure that may be temporary. Other damage is reported in the store's `damage` and
+ * `damagedGroups`.
  */
 export const openLevelStateStore: OpenStateStore = createLevelStateStore()
 
@@ -47,9 +48,9 @@ async function open(
 }
 
 /**
- * Deletes the remains of a first start that was cut off: LevelDB does not sync the first manifest that it makes, and refuses the
- * directory for ever if a power loss has left it empty. This process holds the lock of the data directory, and LevelDB deletes under its
- * own: a node of an earlier release may have the database open.
+ * Deletes the files left by an interrupted first startup. LevelDB does not sync its first manifest, and never opens the directory again if
+ * a power loss left that manifest empty. Although this process has locked the data directory, the deletion also takes LevelDB's lock,
+ * because a node of an earlier release may have the database open.
  */
 async function deleteIncompleteStore(directory: string): Promise<void> {
   try {
@@ -64,14 +65,17 @@ async function deleteIncompleteStore(directory: string): Promise<void> {
   }
 }
 
-/** LevelDB never changes a table. It locks the file that a link leads to, so that a node which runs is found, also in another container. */
+/**
+ * The files that are symlinked instead of copied. Tables are immutable. LOCK is linked so that LevelDB locks the original file and detects
+ * a running node, even in another container.
+ */
 const LINKED = /^LOCK$|\.(?:ldb|sst)$/
-/** LevelDB's text log. */
+/** LevelDB's info log, which the copy does not need. */
 const SKIPPED = /^LOG(?:\.old)?$/
 
 /**
- * Opens a LevelDB without a change in its directory: in a temporary one, which has links to the tables and copies of the rest. Calls
- * `openAt` with the path of the copy, which is deleted when what it resolves with is closed.
+ * Opens a LevelDB database without modifying its directory, by using a temporary directory with symlinks to the tables and copies of the
+ * other files. Calls `openAt` with the temporary path. Closing the returned object deletes the temporary directory.
  */
 async function openCopyOf<Opened extends { close(): Promise<void> }>(
   directory: string,

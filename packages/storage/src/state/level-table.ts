@@ -1,5 +1,5 @@
-// Checks a table file of LevelDB by LevelDB's own block checksums, which its binding never verifies. A flipped byte in a table can hide a
-// row or bring an older one back, and neither shows in a row's checksum.
+// Verifies a LevelDB table file using LevelDB's own block checksums, which the Node binding never checks. A corrupt byte in a table can
+// hide a row or resurrect an older version, and per-row checksums detect neither.
 // Layout: LevelDB 1.20, doc/table_format.md. Every byte of the file belongs to a block or to the footer.
 import { maskedCrc32c } from './crc32c.ts'
 import { type BlockHandle, VarintReader } from './varint-reader.ts'
@@ -8,10 +8,10 @@ const FOOTER_BYTES = 48
 const MAGIC = Buffer.from('57fb808b247547db', 'hex')
 /** A type byte and a checksum follow each block. */
 const TRAILER_BYTES = 5
-/** Bytes checked between two turns: a quarter of a millisecond at 1 GB/s. */
+/** The number of bytes verified per event loop turn, which takes 0.25 ms at 1 GB/s. */
 const SLICE_BYTES = 256 * 1024
 
-/** Says why the table cannot be trusted; null if every byte is what LevelDB wrote. */
+/** Returns a description of the table's damage, or null if the table is intact. */
 export async function tableDamage(file: Buffer, endOfTurn: () => Promise<void>): Promise<string | null> {
   const end = file.length - FOOTER_BYTES
   if (end < 0 || !file.subarray(-MAGIC.length).equals(MAGIC)) return 'no footer'

@@ -1,4 +1,4 @@
-// Makes sure that the tables of a LevelDB hold one version of each row. Two can be there if another release had the database open
+// Ensures that LevelDB's tables hold only one version of each row. They may hold two if another release has had the database open
 // (docs/internals/storage.md, "One version of each row").
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,11 +6,14 @@ import { currentManifest, nullIfMissing, readTables, syncDirectory } from './lev
 import type { LiveTable } from './level-manifest.ts'
 import { frozenIterator, type IterableDatabase } from './level-views.ts'
 
-/** Names the manifest of the last opening by a release that leaves one version of each row. Other releases leave another manifest. */
+/**
+ * This file stores the manifest name from the last time a release that keeps one version per row opened the database. A different current
+ * manifest means that another release has opened it since.
+ */
 const MARK_FILE = 'one-version'
-/** 2 GiB: the most that LevelDB needs while it merges tables, besides the tables themselves. */
+/** 2 GiB, the most extra disk space that LevelDB needs during a compaction. */
 const COMPACTION_HEADROOM_BYTES = 2_147_483_648
-/** Above all keys of rows. */
+/** A key that sorts after every row key. */
 const LAST_KEY = Buffer.alloc(64, 0xff)
 
 export interface CompactableDatabase extends IterableDatabase {
@@ -22,13 +25,13 @@ export interface CompactableDatabase extends IterableDatabase {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-/** Returns true if the database in `directory`, which is not open, is new or holds one version of each row. */
+/** Returns true if the database in `directory` is new or is marked as holding one version of each row. The database must be closed. */
 export async function hasOneVersion(directory: string): Promise<boolean> {
   const manifest = await currentManifest(directory)
   return manifest === null || manifest === (await nullIfMissing(readFile(join(directory, MARK_FILE), 'utf8')))
 }
 
-/** Notes that the open database holds one version of each row. The name of its manifest must be durable. */
+/** Marks the open database as holding one version of each row. Its current manifest's name must already be durable. */
 export async function markOneVersion(directory: string): Promise<void> {
   const file = join(directory, MARK_FILE)
   await writeFile(`${file}.new`, (await currentManifest(directory)) ?? '')
@@ -36,7 +39,8 @@ export async function markOneVersion(directory: string): Promise<void> {
 }
 
 /**
- * Merges all tables, which takes some seconds for each gigabyte. Returns false if there is no room for that: then the next start does it.
+ * Compacts all tables, which takes a few seconds per gigabyte. Returns false if there is not enough disk space, in which case the next
+ * startup tries again.
  */
 export async function mergeVersions(directory: string, database: CompactableDatabase): Promise<boolean> {
   const tables = (await readTables(directory)) ?? []
@@ -49,9 +53,9 @@ export async function mergeVersions(directory: string, database: CompactableData
   return true
 }
 
-/** Returns the keys of the rows of which one table holds a newer version, and the next table of the level an older one. */
+/** Returns the keys whose versions are split across two adjacent tables of the same level. */
 export function sharedRows(tables: readonly LiveTable[]): Buffer[] {
-  // Tables of level 0 overlap anyway, and LevelDB always takes all of them.
+  // Skip level 0: its tables overlap anyway, and LevelDB always compacts them together.
   const sorted = tables
     .filter(({ level }) => level > 0)
     .toSorted((one, other) => one.level - other.level || one.smallest.compare(other.smallest))
@@ -62,8 +66,8 @@ export function sharedRows(tables: readonly LiveTable[]): Buffer[] {
 }
 
 /**
- * Writes the rows again, as they are. Their new versions go down together with all older ones; otherwise the merge could drop the mark of
- * a deletion in one table, and the next table would bring the row back.
+ * Rewrites the rows unchanged, so that each new version is compacted together with all older versions. Otherwise a compaction could drop a
+ * tombstone from one table, and the adjacent table would resurrect the row.
  */
 async function rewrite(database: CompactableDatabase, keys: readonly Buffer[]): Promise<void> {
   const batch = database.batch()

@@ -1,4 +1,4 @@
-// Views of LevelDB for which it keeps no old versions of rows (docs/internals/storage.md, "One version of each row").
+// Point-in-time iterators that do not make LevelDB retain old row versions (docs/internals/storage.md, "One version of each row").
 import type { RawRow } from './row-engine.ts'
 
 export interface LevelSnapshot {
@@ -20,26 +20,26 @@ interface IteratorOptions {
   readonly fillCache: boolean
 }
 
-/** The part of ClassicLevel 3 in use here. */
+/** The subset of the ClassicLevel 3 API that this module uses. */
 export interface IterableDatabase {
   snapshot(): LevelSnapshot
   iterator(options: IteratorOptions & { snapshot: LevelSnapshot }): LevelIterator
 }
 
 /**
- * Returns an iterator over the rows as they are now, whatever is written later. LevelDB looks at a snapshot only while it makes the
- * iterator, which then holds all files and buffers that it reads. ClassicLevel would keep the snapshot for as long as the iterator, and
- * LevelDB would go on writing old versions of rows into new tables.
+ * Returns an iterator over the current rows that is unaffected by later writes. The snapshot is released immediately, because LevelDB needs
+ * it only to create the iterator, which then pins the files and buffers that it reads. By default, ClassicLevel keeps the snapshot until
+ * the iterator closes, which makes LevelDB copy old row versions into new tables.
  */
 export function frozenIterator(database: IterableDatabase, options: IteratorOptions): LevelIterator {
   const snapshot = database.snapshot()
-  // The iterator counts itself in before each read, which a closed snapshot refuses.
+  // Disable reference counting. The iterator calls `ref` before each read, which would throw once the snapshot is closed.
   snapshot.ref = () => {}
   snapshot.unref = () => {}
   try {
     return database.iterator({ ...options, snapshot })
   } finally {
-    // Nothing is counted, so this releases the snapshot before it returns.
+    // With no references outstanding, `close` releases the snapshot synchronously.
     void snapshot.close()
   }
 }

@@ -1,36 +1,36 @@
-// A directory of the store in memory: its rows during and after crashes, and the faults planned for them.
+// A simulated directory for the in-memory state store. It holds the rows across crashes, and the faults scheduled for them.
 import { OrderedRows } from './ordered-rows.ts'
 import type { RawRow } from './row-engine.ts'
 
 /** One operation of a batch; a null value deletes. */
 export type RowOperation = readonly [key: Uint8Array, value: Uint8Array | null]
 
-/** A batch between its write and the answer. */
+/** A batch whose write has started but has not been acknowledged yet. */
 interface InFlightBatch {
   readonly operations: readonly RowOperation[]
-  /** The operations that undo the batch; null until the batch can be read. */
+  /** The operations that undo the batch. Null until the batch becomes visible to reads. */
   undo: readonly RowOperation[] | null
 }
 
 export class MemoryDirectory {
   readonly rows: OrderedRows = new OrderedRows()
-  /** The number of the store that has the directory open; stores with older numbers are dead. */
+  /** Incremented on every crash or close. A store that was opened under an older number stops responding. */
   incarnation = 0
   locked = false
   /** The process that has locked the data directory. */
   holder: object | null = null
-  /** The number of writes until one fails: 1 is the next, 0 is none. */
+  /** A countdown to an injected write failure: 1 fails the next write, and 0 disables the fault. */
   failWriteIn = 0
   skipNextBatch = false
   #inFlight: InFlightBatch | null = null
-  /** Rows as they were before the batches that the next start will not find. */
+  /** The previous values of the rows in skipped batches. The next restart restores these values to simulate the loss of those batches. */
   readonly #holes = new Map<string, RowOperation>()
 
   begin(operations: readonly RowOperation[]): void {
     this.#inFlight = { operations, undo: null }
   }
 
-  /** Lets the batch under way reach LevelDB's log, from where it can be read. */
+  /** Makes the in-flight batch visible to reads, as if it had reached LevelDB's log. */
   becomeVisible(): void {
     const inFlight = this.#inFlight
     if (inFlight === null) return
@@ -43,14 +43,14 @@ export class MemoryDirectory {
     this.#apply(inFlight.operations)
   }
 
-  /** Makes the batch under way durable: its caller may be told. */
+  /** Makes the in-flight batch durable, so that the write can be acknowledged. */
   complete(): void {
     this.#inFlight = null
   }
 
   /**
-   * Ends the process. A batch under way is there afterwards or not, as a whole; `survives` is drawn once. If the batch could be read
-   * already, it is in the page cache and outlives the process, though not a power loss.
+   * Simulates a process crash. An in-flight batch is kept or lost atomically, as decided by one call to `survives`. A batch that was
+   * already visible is in the page cache, so only a power loss can discard it.
    */
   crash(powerLoss: boolean, survives: () => boolean): void {
     const inFlight = this.#inFlight
@@ -64,7 +64,7 @@ export class MemoryDirectory {
     } else if (powerLoss && !survives()) this.#apply(inFlight.undo)
   }
 
-  /** Loses the skipped batches, as LevelDB drops a damaged record of its log when it opens. */
+  /** Rolls back the skipped batches, simulating how LevelDB drops a damaged log record when it opens. */
   restart(): void {
     this.#apply([...this.#holes.values()])
     this.#holes.clear()

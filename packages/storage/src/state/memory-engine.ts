@@ -1,4 +1,4 @@
-// LevelDB's twin in memory: the same port, with answers after a random delay and so in random order.
+// An in-memory `RowEngine` that simulates LevelDB. Operations complete after a random delay, and therefore in random order.
 import type { Random, Timers } from '@quorate/runtime'
 import type { MemoryDirectory, RowOperation } from './memory-directory.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
@@ -7,18 +7,18 @@ import type { RawRow, RowBatch, RowEngine, RowView } from './row-engine.ts'
 export interface MemoryEngineOptions {
   readonly timers: Timers
   readonly random: Random
-  /** Bounds of an operation's duration, ms; read for each operation. */
+  /** Returns the latency range in ms. Called for every operation. */
   readonly latency: () => { readonly minMs: number; readonly maxMs: number }
 }
 
-/** As in LevelDB's engine. */
+/** These limits match those of the LevelDB engine. */
 const READS_IN_FLIGHT_MAX = 4
 const VIEW_READ_BYTES = 64 * 1024
 
 export class MemoryEngine implements RowEngine {
   readonly #directory: MemoryDirectory
   readonly #options: MemoryEngineOptions
-  /** A crash gives the directory a new number; an engine with an older one never answers. */
+  /** The directory's incarnation when this engine was created. Once a crash increments it, this engine never responds again. */
   readonly #incarnation: number
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
 
@@ -29,7 +29,7 @@ export class MemoryEngine implements RowEngine {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    // LevelDB answers as of some moment between question and answer: both ends are tried.
+    // LevelDB may read at any moment between the request and the response, so pick either extreme at random.
     const read = (): (Uint8Array | undefined)[] => keys.map((key) => this.#directory.rows.get(key)?.slice())
     return this.#reads.run(() => {
       const early = this.#options.random.next() < 0.5 ? read() : null
@@ -102,7 +102,7 @@ export class MemoryEngine implements RowEngine {
       if (directory.failWriteIn > 0) {
         directory.failWriteIn -= 1
         if (directory.failWriteIn === 0) {
-          // As after a real failed write, a later start may find the batch or not.
+          // As with a real failed write, the batch may or may not be present after a restart.
           if (this.#options.random.next() < 0.5) directory.becomeVisible()
           directory.complete()
           throw new Error('EIO: the write was made to fail')

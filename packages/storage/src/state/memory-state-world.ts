@@ -1,4 +1,4 @@
-// The disks of simulated nodes for their state stores. They outlive every crash and have LevelDB's faults.
+// Simulated disks for the state stores of simulated nodes. They survive crashes and can reproduce LevelDB's faults.
 import path from 'node:path'
 import type { Random, Timers } from '@quorate/runtime'
 import { StorageRefusedError } from '../failure.ts'
@@ -11,7 +11,7 @@ import type { DirectoryLock, OpenStateStore, StateStore } from './state-store.ts
 export interface MemoryStateWorldOptions {
   readonly timers: Timers
   readonly random: Random
-  /** The duration of an operation, ms, drawn uniformly. Default 0.05 to 1. */
+  /** The range from which each operation's latency is drawn uniformly. Default: 0.05 to 1 ms. */
   readonly latency?: MemoryLatency
 }
 
@@ -20,27 +20,29 @@ export interface MemoryLatency {
   readonly maxMs: number
 }
 
-/** A world with any number of directories. It depends on `timers` and `random` alone. */
+/** A simulated environment with any number of store directories. Its behaviour depends only on `timers` and `random`. */
 export interface MemoryStateWorld {
-  /** Has the checks and errors of `openLevelStateStore`; `IN_USE` while a store is open and its process lives. */
+  /**
+   * Opens a store, with the same checks and errors as `openLevelStateStore`. Rejects with `IN_USE` if a running process has the store open.
+   */
   readonly open: OpenStateStore
   /**
-   * Kills the process that has `directory` open (default: every process); with `powerLoss` its machine loses power too. Its promises
-   * never settle. Answered batches survive; one under way is there or not, as a whole.
+   * Crashes the process that has `directory` open (default: every process), optionally with a power loss. The process's pending promises
+   * never settle. Acknowledged batches survive, and an in-flight batch is kept or lost atomically.
    */
   crash(options: { readonly powerLoss: boolean; readonly directory?: string }): void
-  /** Makes a hole: the next batch is written and read as usual, but the next start does not find it. */
+  /** Injects a lost batch: the next batch is written and readable as usual, but is missing after the next restart. */
   skipNextBatch(directory: string): void
-  /** Fails the nth write from now (1 is the next) with EIO; a later start may find it or not. */
+  /** Makes the `nth` write from now (1 is the next) fail with EIO. The write may or may not be present after a restart. */
   failWrite(directory: string, nth: number): void
   /** Flips one random bit in a random row whose key passes `match`. False if there is none. */
   flipBit(directory: string, match?: (key: Uint8Array) => boolean): boolean
   setLatency(latency: MemoryLatency): void
-  /** Loses the directory, as with a replaced disk. */
+  /** Erases the directory, as if the disk had been replaced. */
   erase(directory: string): void
-  /** Returns keys and sealed values as they are stored, in order. */
+  /** Returns the raw keys and values, including checksums, in key order. */
   rows(directory: string): readonly RawRow[]
-  /** Writes a stored row past all checks; null removes it. */
+  /** Overwrites a raw row, bypassing all checks. Null deletes the row. */
   tamper(directory: string, key: Uint8Array, sealed: Uint8Array | null): void
 }
 
@@ -60,7 +62,7 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
     if (directory.holder !== null)
       throw new StorageRefusedError('IN_USE', `${dataDirectory} is locked by another process`)
     const lock: DirectoryLock = {
-      // A dead process changes nothing.
+      // Ignore a release by a crashed process, which no longer holds the lock.
       release: async () => {
         if (directory.holder === lock) directory.holder = null
       },

@@ -1,4 +1,4 @@
-// Checks a store before it is used: whose it is, that no batch is missing, that every head can be read.
+// Validates a store when it is opened: it must belong to this data directory, have no missing batches, and have readable head rows.
 import { StorageRefusedError } from '../failure.ts'
 import { decodeHead, MalformedHeadError, suspectGroup } from './head-row.ts'
 import { type RowEngine, UnreadableRowError } from './row-engine.ts'
@@ -17,20 +17,20 @@ import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import type { ReplicaHead } from './state-store.ts'
 import { type CheckpointRow, putWriteRow, readChains, type WriteRow } from './write-chain.ts'
 
-/** Version of everything that the store writes; a higher one on disk is refused. */
+/** The version of the store's disk format. A store with a higher version is refused. */
 const FORMAT = 1
 const FORMAT_KEY: Buffer = systemKey(SYSTEM_KIND.identity, 0)
 const DIR_ID_KEY: Buffer = systemKey(SYSTEM_KIND.identity, 1)
 const HEAD_ROWS = 256
 
-/** The counters as the newest batch left them. */
+/** The store's counters and heads as of the latest batch, and any damage found while opening. */
 export interface OpenedRows {
   readonly write: WriteRow
   readonly checkpoint: CheckpointRow
   readonly heads: ReadHeads
-  /** Why nothing in this store can be trusted; null if all is well. */
+  /** Describes damage that makes the whole store untrustworthy. Null if there is no such damage. */
   readonly damage: string | null
-  /** Groups with a bad row among those that opening reads. */
+  /** The groups in which a corrupt row was found while opening the store. */
   readonly damagedRows: ReadonlySet<number>
 }
 
@@ -38,12 +38,12 @@ export interface ReadHeads {
   readonly heads: readonly ReplicaHead[]
   /** Groups whose head row cannot be trusted. */
   readonly damaged: ReadonlySet<number>
-  /** Groups named by the keys of the head rows, readable or not. */
+  /** All groups that appear in the key of a head row, even if the row is corrupt. */
   readonly groups: ReadonlySet<number>
   readonly rowCount: number
 }
 
-/** The first row of a generation, with its seal checked. */
+/** Identifies a generation, and whether its first row has a valid checksum. */
 export interface FirstRow {
   readonly group: number
   readonly generation: number
@@ -70,7 +70,7 @@ export async function openRows(engine: RowEngine, dirId: string): Promise<Opened
   }
 }
 
-/** Reads every head. A bad row makes two groups suspect: that of its key and that of its value. */
+/** Reads all head rows. For a corrupt row, both the group in its key and the group in its value are marked as damaged. */
 export async function readHeads(engine: RowEngine): Promise<ReadHeads> {
   const { from, to } = systemRange(SYSTEM_KIND.head)
   const view = engine.openView(from, to)
@@ -130,7 +130,7 @@ async function checkFirstRows(
   const generations = new Map(heads.heads.map((head) => [head.group, head.generation]))
   for (const { group, generation, isIntact } of await readFirstRows(engine)) {
     if (isIntact || heads.damaged.has(group)) continue
-    // The row may belong to any group, if its key was flipped.
+    // Treat the whole store as damaged: if the row's key is corrupt, the row could belong to any group.
     if (generations.get(group) !== generation)
       return `a bad row in generation ${generation} of group ${group}, which no head names`
     damagedRows.add(group)

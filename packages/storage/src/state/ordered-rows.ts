@@ -1,4 +1,4 @@
-// An ordered map of byte keys for the store in memory: cheap to write, sorted when a view is opened.
+// An ordered map with byte keys, for the in-memory store. Writes are cheap because keys are sorted only when a view is opened.
 
 /** Bytes as a string of one character per byte, so that strings sort as the bytes do. */
 type KeyText = string
@@ -19,7 +19,7 @@ export class OrderedRows {
     return this.#values.get(keyText(key))
   }
 
-  /** Keeps the value without a copy: callers do not write to it afterwards. */
+  /** Stores the value without copying it, so the caller must not modify it afterwards. */
   set(key: Uint8Array, value: Uint8Array): void {
     const text = keyText(key)
     if (!this.#values.has(text) && !this.#removed.delete(text)) this.#added.add(text)
@@ -31,7 +31,7 @@ export class OrderedRows {
     if (this.#values.delete(text) && !this.#added.delete(text)) this.#removed.add(text)
   }
 
-  /** Returns a copy of the rows from `from` (inclusive) to `to` (exclusive), in order; later writes do not reach it. */
+  /** Returns the rows from `from` (inclusive) to `to` (exclusive), in key order. Later writes do not affect the result. */
   range(from: Uint8Array, to: Uint8Array): [key: Uint8Array, value: Uint8Array][] {
     this.#sort()
     const begin = lowerBound(this.#sorted, keyText(from))

@@ -1,4 +1,4 @@
-// Limits the number of reads at a time; the others wait in the order of their arrival.
+// Limits the number of concurrent reads. Excess reads wait in FIFO order.
 
 export class ReadSemaphore {
   #free: number

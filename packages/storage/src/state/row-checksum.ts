@@ -1,5 +1,5 @@
-// The checksum at the end of every value. LevelDB returns flipped bytes without an error (docs/internals/storage.md), so each row has to
-// prove itself.
+// The checksum appended to every stored value. Each row needs its own checksum because LevelDB returns corrupt bytes without an error
+// (docs/internals/storage.md).
 import zlib from 'node:zlib'
 import { asBuffer } from './row-key.ts'
 
@@ -13,7 +13,7 @@ export function appendChecksum(key: Uint8Array, value: Uint8Array): Buffer {
   return sealed
 }
 
-/** Returns the value without its checksum, as a view; null if the row is not what was written under this key. */
+/** Returns a view of the value without its checksum, or null if the checksum does not match this key and value. */
 export function verifyChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array | null {
   if (sealed.length < ROW_CHECKSUM_BYTES) return null
   const value = new Uint8Array(sealed.buffer, sealed.byteOffset, sealed.length - ROW_CHECKSUM_BYTES)

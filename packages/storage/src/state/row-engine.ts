@@ -1,21 +1,31 @@
-// The port between the store's rules (checked-state-store.ts) and what keeps the bytes: LevelDB or its twin in memory.
+// The interface between the state store's logic (checked-state-store.ts) and the storage engine, which is LevelDB or an in-memory
+// simulation.
 
 export type RawRow = readonly [key: Uint8Array, value: Uint8Array]
 
-/** An ordered map of bytes with atomic, synced batches. The store checks everything that it returns. */
+/** An ordered key-value map with atomic, synced batches. The state store verifies all data that the engine returns. */
 export interface RowEngine {
-  /** Returns values in the order of the keys. Rejects with `UnreadableRowError` or, if the store cannot go on, with any other error. */
+  /** Returns the values in the order of `keys`. Rejects with `UnreadableRowError` on corruption. Any other error is fatal for the store. */
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>
   newBatch(): RowBatch
-  /** Opens a view of the rows from `from` (inclusive) to `to` (exclusive), frozen at this call. */
+  /** Opens a point-in-time view of the rows from `from` (inclusive) to `to` (exclusive). */
   openView(from: Uint8Array, to: Uint8Array): RowView
-  /** Checks the files behind the rows by the engine's own checksums, one file at a time. Says what is bad; null if nothing is. */
+  /**
+   * Verifies the engine's files against its own checksums, one file at a time. Returns a description of the damage, or null if all files
+   * are intact.
+   */
   verifyFiles(): Promise<string | null>
-  /** Returns about how many bytes the rows from `from` (inclusive) to `to` (exclusive) take in files, with deleted ones that are still there. */
+  /**
+   * Returns the approximate disk usage of the rows from `from` (inclusive) to `to` (exclusive), including deleted rows that have not been
+   * compacted away.
+   */
   fileBytes(from: Uint8Array, to: Uint8Array): Promise<number>
-  /** Writes the files with these rows anew, without deleted ones. Stops where a view is open, as the old files would stay. */
+  /**
+   * Compacts the files in this key range to drop deleted rows. Stops early if a view is open, because the view would keep the old files on
+   * disk.
+   */
   mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void>
-  /** Lets the event loop turn once. */
+  /** Yields to the event loop for one turn. */
   endOfTurn(): Promise<void>
   close(): Promise<void>
 }
@@ -24,7 +34,8 @@ export interface RowBatch {
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /**
-   * Writes all operations or none, after earlier batches have ended. They are durable (with the names of new files) when it resolves. Any failure is final for the store.
+   * Writes all operations atomically, after earlier batches have finished. When the promise resolves, the operations and the names of any
+   * new files are durable. Any failure is fatal for the store.
    */
   write(): Promise<void>
   /** Drops the batch without writing it. */
@@ -32,14 +43,14 @@ export interface RowBatch {
 }
 
 export interface RowView {
-  /** Returns the next rows, at most `rowsMax`; none at the end. Rejects as `getMany`. */
+  /** Returns up to `rowsMax` more rows, or an empty array at the end. Rejects with the same errors as `getMany`. */
   next(rowsMax: number): Promise<readonly RawRow[]>
-  /** Goes on at the first key at or above `key`. */
+  /** Moves to the first key that is greater than or equal to `key`. */
   seek(key: Uint8Array): void
   close(): Promise<void>
 }
 
-/** The engine found that the bytes that it read are not what it wrote. */
+/** Thrown when the engine itself detects corrupt data. */
 export class UnreadableRowError extends Error {
   override readonly name = 'UnreadableRowError'
 }

@@ -1,15 +1,17 @@
-// The keys of all rows: `group u32 | generation u64 | kind u8 | slot u16 | user key`, big-endian, so that bytes sort as the numbers do.
-// The store's own rows have a group number that no replica may have.
+// The layout of all row keys: `group u32 | generation u64 | kind u8 | slot u16 | user key`. Fields are big-endian, so that byte order
+// matches numeric order. The store's internal rows use a reserved group number.
 import assert from 'node:assert/strict'
 import type { StateRow } from './state-store.ts'
 
 /** Bytes before the user key. */
 export const KEY_PREFIX_BYTES = 15
 
-/** The group number of the store's own rows; real groups are below it. */
+/** The group number reserved for the store's internal rows. All real groups have lower numbers. */
 export const SYSTEM_GROUP = 0xffff_ffff
 
-/** Kinds of the store's own rows. The state machine has others (1..250), so that a misplaced row is recognised. */
+/**
+ * The kinds of the store's internal rows. They do not overlap with the state machine's kinds (1..250), so a misplaced row can be detected.
+ */
 export const SYSTEM_KIND = { identity: 251, checkpoint: 252, write: 253, head: 254 } as const
 
 const KIND_MAX = 255
@@ -29,7 +31,7 @@ export function writeUint53(bytes: Buffer, value: number, offset: number): void 
   bytes.writeUInt32BE(value % TWO_TO_32, offset + 4)
 }
 
-/** The result may exceed the safe integers if the bytes are damaged: the caller checks. */
+/** Corrupt bytes may decode to an unsafe integer, so the caller must check the result. */
 export function readUint64(bytes: Buffer, offset: number): number {
   return bytes.readUInt32BE(offset) * TWO_TO_32 + bytes.readUInt32BE(offset + 4)
 }
@@ -56,7 +58,7 @@ function inRange(name: string, value: number, max: number): void {
   if (!Number.isInteger(value) || value < 0 || value > max) assert.fail(`${name} out of range: ${value}`)
 }
 
-/** Returns the numbers of a key; null if the bytes are too short for a key. */
+/** Parses the numeric fields of a row key. Returns null if the key is too short. */
 export function parseKeyPrefix(key: Uint8Array): RowKeyPrefix | null {
   if (key.length < KEY_PREFIX_BYTES) return null
   const bytes = asBuffer(key)
@@ -72,13 +74,13 @@ export function userKey(key: Uint8Array): Uint8Array {
   return new Uint8Array(key.buffer, key.byteOffset + KEY_PREFIX_BYTES, key.length - KEY_PREFIX_BYTES)
 }
 
-/** Returns bounds for all keys of a generation: at or above `from` and below `to`. */
+/** Returns the key range of a generation, with `from` inclusive and `to` exclusive. */
 export function generationRange(group: number, generation: number): { from: Buffer; to: Buffer } {
   const empty = { kind: 0, slot: 0, key: new Uint8Array(0) }
   return { from: rowKey(group, generation, empty), to: rowKey(group, generation + 1, empty) }
 }
 
-/** Returns bounds for all keys of a group, whatever the generation. */
+/** Returns the key range that covers all generations of a group. */
 export function groupRange(group: number): { from: Buffer; to: Buffer } {
   return { from: generationRange(group, 0).from, to: generationRange(group + 1, 0).from }
 }
@@ -87,12 +89,12 @@ export function systemKey(kind: number, slot: number, key: Uint8Array = new Uint
   return rowKey(SYSTEM_GROUP, 0, { kind, slot, key })
 }
 
-/** Returns bounds for the store's own rows of one kind. */
+/** Returns the key range of the store's internal rows of one kind. */
 export function systemRange(kind: number): { from: Buffer; to: Buffer } {
   return { from: systemKey(kind, 0), to: systemKey(kind + 1, 0) }
 }
 
-/** Returns the same bytes as a Buffer, for its readers. */
+/** Wraps the bytes in a `Buffer` without copying, to make its `read*` methods available. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

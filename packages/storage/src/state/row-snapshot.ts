@@ -1,12 +1,12 @@
-// A frozen view of one generation, read page by page. Every row is checked.
+// A point-in-time view of one generation's rows, read page by page. Every row is verified.
 import { type RawRow, type RowView, UnreadableRowError } from './row-engine.ts'
 import { rowKey, parseKeyPrefix, userKey } from './row-key.ts'
 import { verifyChecksum } from './row-checksum.ts'
 import { DamagedRowError, type StateRow, type StateSnapshot } from './state-store.ts'
 
-/** Rows requested at a time; the engine also stops at its own limit of bytes. */
+/** The number of rows requested per read. The engine may return fewer because of its own byte limit. */
 const READ_ROWS = 256
-/** Rows requested after a jump: the next jump may be near. */
+/** The first read after a seek requests only this many rows, because another seek may follow soon. */
 const FIRST_ROWS = 16
 
 export class RowSnapshot implements StateSnapshot {
@@ -42,7 +42,7 @@ export class RowSnapshot implements StateSnapshot {
     }
   }
 
-  /** Returns the next rows without consuming them (`drop` does that); none at the end. */
+  /** Returns the next rows without consuming them, or an empty array at the end. Call `drop` to consume them. */
   async peek(): Promise<readonly StateRow[]> {
     if (this.#buffered.length === 0) await this.#read()
     return this.#buffered
@@ -52,7 +52,7 @@ export class RowSnapshot implements StateSnapshot {
     this.#buffered = this.#buffered.slice(count)
   }
 
-  /** Goes on at the first row at or above this place; never backwards. */
+  /** Moves forward to the first row at or after the given key. Seeking backwards is not supported. */
   seek(place: Pick<StateRow, 'kind' | 'slot' | 'key'>): void {
     const near = this.#buffered.findIndex((row) => compareRowKeys(row, place) >= 0)
     this.#buffered = near < 0 ? [] : this.#buffered.slice(near)
@@ -73,7 +73,7 @@ export class RowSnapshot implements StateSnapshot {
     try {
       rows = await this.#view.next(this.#rowsToRead)
     } catch (error) {
-      // The view was closed while the page was read: no failure of the store.
+      // An error caused by closing the view during the read is not a store failure.
       if (this.#closed) return
       if (error instanceof UnreadableRowError) throw new DamagedRowError(this.#group, error.message)
       throw this.#failed(error)

@@ -1,4 +1,4 @@
-// A walk through the rows of some slots whose keys begin with a prefix. It uses one view, and jumps over gaps.
+// Reads the rows that match a key prefix across several slots. It uses a single view and seeks past non-matching rows.
 import type { RowSnapshot } from './row-snapshot.ts'
 import type { RowWalk, StateRow, WalkResult } from './state-store.ts'
 

@@ -1,9 +1,12 @@
-// Splits the rows of the state store into parts that take about as much space each.
+// Splits a key range of the state store into subranges of roughly equal size on disk.
 
-/** How many bytes of a key count: rows whose keys begin with the same ones stay together. As many as the prefix has, and nine of the user's. */
+/**
+ * Split points use only this many leading bytes of a key: the fixed prefix plus nine bytes of the user key. Rows that agree in these bytes
+ * are never separated.
+ */
 const COUNTED_BYTES = 24
 
-/** Returns about how many bytes the rows from one key (inclusive) to another (exclusive) take. */
+/** Returns the approximate size of the rows from `from` (inclusive) to `to` (exclusive). */
 export type MeasureRows = (from: Uint8Array, to: Uint8Array) => Promise<number>
 
 export interface RowRange {
@@ -11,7 +14,7 @@ export interface RowRange {
   readonly to: Uint8Array
 }
 
-/** Returns ranges of at most `bytesMax` each, in order. Those without any bytes are left out. */
+/** Splits a range into subranges of at most `bytesMax` each, in key order. Empty subranges are omitted. */
 export async function splitRange(
   { from, to }: RowRange,
   bytesMax: number,
@@ -25,7 +28,7 @@ export async function splitRange(
   return [...lower, ...(await splitRange({ from: middle, to }, bytesMax, measure))]
 }
 
-/** Returns a key half-way between two; null if they differ only in bytes that do not count. */
+/** Returns the midpoint of two keys, or null if no key of `COUNTED_BYTES` bytes lies between them. */
 function keyBetween(from: Uint8Array, to: Uint8Array): Uint8Array | null {
   const [low, high] = [numberOf(from), numberOf(to)]
   if (high - low < 2n) return null

@@ -1,7 +1,9 @@
 import type { Configuration } from '@quorate/raft'
 import type { LogPosition } from '../log/log.ts'
 
-/** A row of replicated state. `kind` is the state machine's (1..250); `slot` is 0..16383, or 0 for a row without one. */
+/**
+ * A row of replicated state. `kind` is defined by the state machine (1..250). `slot` is 0..16383, and 0 for rows that belong to no slot.
+ */
 export interface StateRow {
   readonly kind: number
   readonly slot: number
@@ -17,35 +19,35 @@ export interface StateChange {
   readonly value: Uint8Array | null
 }
 
-/** What a checkpoint says of one replica besides its rows. All of it changes in the same atomic batch as the rows. */
+/** A replica's checkpoint metadata. It is written in the same atomic batch as the replica's rows. */
 export interface ReplicaHead {
   readonly group: number
   readonly incarnation: number
-  /** The valid generation of rows. A snapshot becomes visible when this number changes. */
+  /** The generation that holds the replica's current rows. An installed snapshot becomes visible when this number changes. */
   readonly generation: number
   readonly appliedIndex: number
   readonly appliedTerm: number
   readonly configuration: Configuration
   readonly configurationIndex: number
-  /** The state machine's own head (clock, lastVersion, hashes), opaque here. */
+  /** The state machine's encoded header (clock, lastVersion, hashes), which is opaque to the store. */
   readonly machine: Uint8Array
 }
 
 export interface ReplicaCheckpoint {
   readonly head: ReplicaHead
-  /** Iterated in slices while the batch is built; must not change meanwhile. */
+  /** Iterated over several event loop turns while the batch is built, and must not change during that time. */
   readonly changes: Iterable<StateChange>
 }
 
-/** The rows that a walk returns: of one kind, with keys that begin with `prefix`, slot after slot. */
+/** A query for the rows of one kind whose keys start with `prefix`, across several slots. */
 export interface RowWalk {
   readonly kind: number
-  /** Ascending; at least one. */
+  /** The slots to read, in ascending order. Must not be empty. */
   readonly slots: readonly number[]
-  /** The key at which the walk begins in the first slot; at or above `prefix`. */
+  /** The key at which the walk starts in the first slot. Must not sort before `prefix`. */
   readonly key: Uint8Array
   readonly prefix: Uint8Array
-  /** The walk ends with this many rows, or with the row that completes this many bytes. */
+  /** The walk stops after `limit` rows, or once the returned rows total at least `bytesMax`. */
   readonly limit: number
   readonly bytesMax: number
 }
@@ -53,7 +55,7 @@ export interface RowWalk {
 export interface WalkResult {
   /** Rows in (slot, key) order. */
   readonly rows: readonly StateRow[]
-  /** False if there are more rows behind the last one. */
+  /** False if a limit was reached and more matching rows remain. */
   readonly isWhole: boolean
 }
 
@@ -64,15 +66,15 @@ export interface WalkResult {
  */
 export interface StateStore {
   readonly dirId: string
-  /** The number of the newest checkpoint, 0 without one, and below the log position that it named. */
+  /** The number of the latest checkpoint, or 0 before the first. `checkpointPosition` is the log position that this checkpoint recorded. */
   readonly checkpointNumber: number
   readonly checkpointPosition: LogPosition
   /**
-   * Why the whole store cannot be trusted, as found when it was opened (a gap in its checkpoints or batches, a lost head); null if all is
-   * well. A damaged store can be read and refuses every write.
+   * Describes store-wide damage found while opening, such as a missing checkpoint, batch or head row. Null if there is no such damage. A
+   * damaged store can be read, but refuses all writes.
    */
   readonly damage: string | null
-  /** Groups, ascending, whose head or rows have failed a checksum so far: `heads` leaves out those without a readable head. */
+  /** The groups whose head or rows have failed a checksum so far, in ascending order. `heads` omits groups whose head is unreadable. */
   readonly damagedGroups: readonly number[]
   /** Returns the head of each replica's newest checkpoint. */
   heads(): Promise<readonly ReplicaHead[]>
@@ -82,73 +84,78 @@ export interface StateStore {
     generation: number,
     keys: readonly Pick<StateRow, 'kind' | 'slot' | 'key'>[],
   ): Promise<(Uint8Array | undefined)[]>
-  /** Returns the first `limit` rows of one kind and slot at or above `key`, in key order, as they are at this call. */
+  /**
+   * Returns up to `limit` rows of one kind and slot in key order, starting at `key`. The rows reflect the state at the time of the call.
+   */
   scan(
     group: number,
     generation: number,
     from: Pick<StateRow, 'kind' | 'slot' | 'key'> & { readonly limit: number },
   ): Promise<readonly StateRow[]>
-  /** Returns rows of several slots, as they are at this call. */
+  /** Returns the matching rows of several slots, as of the time of the call. */
   walk(group: number, generation: number, walk: RowWalk): Promise<WalkResult>
-  /** Writes all changes and heads as one atomic synced batch; resolves with its number. At most one at a time. */
+  /**
+   * Writes all changes and heads as one atomic, synced batch, and resolves with the checkpoint's number. Only one checkpoint may run at a
+   * time.
+   */
   checkpoint(replicas: readonly ReplicaCheckpoint[], position: LogPosition): Promise<number>
   /** Opens a frozen view of one generation, in (kind, slot, key) order; later writes do not change it. */
   openSnapshot(group: number, generation: number): StateSnapshot
-  /** Returns a generation number that was never used in this directory; it is synced before. */
+  /** Allocates a generation number that has never been used in this directory. The allocation is synced before the promise resolves. */
   nextGeneration(): Promise<number>
-  /** Writes and syncs rows of a generation that no head names yet, for the installation of a snapshot. */
+  /** Writes and syncs the rows of an incoming snapshot into a generation that no head references yet. */
   stage(group: number, generation: number, rows: readonly StateRow[]): Promise<void>
-  /** Deletes every row of a generation that no head names (left by an installation or a removed replica), in slices. */
+  /** Incrementally deletes all rows of a generation that no head references, such as after installing a snapshot or removing a replica. */
   dropGeneration(group: number, generation: number): Promise<void>
-  /** Returns the generations with rows that no head names: remains of a crash. */
+  /** Returns the generations that have rows but are not referenced by any head. Crashes can leave such generations. */
   strayGenerations(): Promise<readonly { readonly group: number; readonly generation: number }[]>
   /**
-   * True if something of the group's last replica is left that only `forget` removes: a head, readable or not, or the mark of damaged
-   * rows. It would be in the way of the group's next replica.
+   * Returns true if the store still has a head (readable or not) or a damage flag from the group's previous replica. Only `forget` removes
+   * these leftovers, which would block the group's next replica.
    */
   remembers(group: number): boolean
-  /** Removes a replica's head in a checkpoint of its own. Without a head the replica's rows are no longer in use. */
+  /** Deletes a replica's head in a separate checkpoint. The replica's rows are then unreferenced. */
   forget(group: number, position: LogPosition): Promise<void>
   /**
-   * Reads the store's files for the scrubber, one at a time, and checks them by LevelDB's own checksums. A flipped byte in a table can
-   * hide a row or bring an older one back, which no row checksum shows. Says what is bad; null if nothing is.
+   * Verifies the store's files one at a time against LevelDB's own checksums, for the scrubber. A corrupt byte in a table can hide a row or
+   * resurrect an older version, which row checksums cannot detect. Returns a description of the damage, or null if all files are intact.
    */
   verifyFiles(): Promise<string | null>
-  /** Returns about how many bytes the group's rows take on disk, with deleted ones that are still there. */
+  /** Returns the approximate disk usage of the group's rows, including deleted rows that have not been compacted away. */
   fileBytes(group: number): Promise<number>
   /**
-   * Gives back the space of the group's deleted rows: writes its files anew, which needs little space beside them. Stops where a view is open,
-   * so that it has to be asked again.
+   * Reclaims the space of the group's deleted rows by compacting its files, which needs little extra space. Stops early if a view is open,
+   * in which case the caller must try again later.
    */
   mergeFiles(group: number): Promise<void>
   close(): Promise<void>
 }
 
 export interface StateSnapshot {
-  /** Returns the next rows, about `maxBytes` of them and at least one; none at the end. */
+  /** Returns about `maxBytes` of further rows, and always at least one row. Returns an empty array at the end. */
   next(maxBytes: number): Promise<readonly StateRow[]>
-  /** Goes on at the first row at or above this place, which lies behind all rows that were returned. */
+  /** Moves forward to the first row at or after the given key, which must sort after all rows returned so far. */
   seek(place: Pick<StateRow, 'kind' | 'slot' | 'key'>): void
   close(): Promise<void>
 }
 
 /**
- * Opens or creates the store in `directory`. `isFirst`: no start of the data directory has ever succeeded, so the files in it are the
- * remains of one that was cut off, and count for nothing.
+ * Opens or creates the store in `directory`. `isFirst` means that no startup with this data directory has ever completed, so any existing
+ * files are leftovers from an interrupted attempt and can be discarded.
  */
 export interface OpenStateStore {
   (directory: string, dirId: string, isFirst?: boolean): Promise<StateStore>
   /**
-   * Locks a whole data directory before anything in it is written or deleted, also against processes of other containers. Rejects with
-   * `StorageRefusedError`: `IN_USE` while another process holds it, `NO_LOCKS` if the file system cannot lock. Undefined if there are no
-   * other processes.
+   * Locks a whole data directory, even against processes in other containers. Call it before modifying the directory. Rejects with
+   * `StorageRefusedError`: `IN_USE` if another process holds the lock, or `NO_LOCKS` if the file system does not support locks.
+   * Implementations that no other process can access may omit it.
    */
   readonly lockDirectory?: (dataDirectory: string) => Promise<DirectoryLock>
-  /** Opens what the store holds, and changes nothing in `directory`. Undefined if opening the store itself changes nothing. */
+  /** Opens a copy of the store without modifying `directory`. An implementation may omit it if a normal open modifies nothing. */
   readonly openCopy?: (directory: string, dirId: string) => Promise<StateStore>
 }
 
-/** A lock, which ends with the process at the latest. */
+/** A lock that is released automatically when the process exits. */
 export interface DirectoryLock {
   release(): Promise<void>
 }

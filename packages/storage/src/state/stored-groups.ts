@@ -1,20 +1,20 @@
-// The groups of a state store: the generation that each one's head names, and what of it cannot be read.
+// Tracks the groups in a state store: the current generation of each group, and whether its head or rows are corrupt.
 import type { OpenedRows } from './open-rows.ts'
 import type { ReplicaHead } from './state-store.ts'
 
-/** What a batch does to heads. */
+/** The changes that a batch makes to head rows. */
 export interface HeadChanges {
   readonly heads?: readonly ReplicaHead[]
-  /** The group whose head it deletes. */
+  /** The group whose head the batch deletes. */
   readonly deletedGroup?: number
 }
 
 export class StoredGroups {
   /** Groups whose head cannot be read. */
   readonly damagedHeads: Set<number>
-  /** Groups of which another row cannot be read. */
+  /** The groups that have an unreadable row other than their head. */
   readonly damagedRows: Set<number>
-  /** The generation that the newest head of each readable group names. */
+  /** The current generation of each group that has a readable head. */
   readonly #generations: Map<number, number>
   /** Groups that have a head row, readable or not. */
   readonly #heads: Set<number>
@@ -26,7 +26,7 @@ export class StoredGroups {
     this.#heads = new Set(heads.groups)
   }
 
-  /** Groups of which anything cannot be read, ascending. */
+  /** The groups that have an unreadable head or row, in ascending order. */
   get damaged(): readonly number[] {
     return [...new Set([...this.damagedHeads, ...this.damagedRows])].toSorted((a, b) => a - b)
   }
@@ -35,7 +35,7 @@ export class StoredGroups {
     return this.#heads.has(group) || this.damagedHeads.has(group) || this.damagedRows.has(group)
   }
 
-  /** Returns the generation that the group's head names; undefined without a readable head. */
+  /** Returns the group's current generation, or undefined if the group has no readable head. */
   generationOf(group: number): number | undefined {
     return this.#generations.get(group)
   }
@@ -48,7 +48,7 @@ export class StoredGroups {
     return groups.size
   }
 
-  /** Takes over what a batch has written. */
+  /** Updates the in-memory state after a batch has been written. */
   apply({ heads = [], deletedGroup }: HeadChanges): void {
     for (const { group, generation } of heads) {
       if (this.#generations.get(group) !== generation) this.damagedRows.delete(group)

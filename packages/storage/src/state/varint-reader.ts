@@ -1,12 +1,12 @@
 // Reads LevelDB's variable-length integers from bytes that may be damaged.
 
-/** The place of a block in a table. */
+/** The location of a block in a LevelDB table file. */
 export interface BlockHandle {
   readonly offset: number
   readonly size: number
 }
 
-/** Reads varints. After an invalid number, all further ones are NaN. */
+/** Reads varints. After an invalid varint, every further read returns NaN. */
 export class VarintReader {
   readonly #bytes: Buffer
   #at = 0
@@ -23,7 +23,7 @@ export class VarintReader {
     this.#at += bytes
   }
 
-  /** Returns the next bytes, fewer at the end. */
+  /** Returns the next `length` bytes, or fewer at the end of the buffer. */
   take(length: number): Buffer {
     const taken = this.#bytes.subarray(this.#at, this.#at + length)
     this.#at += length

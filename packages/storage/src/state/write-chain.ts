@@ -1,16 +1,19 @@
-// Numbered rows that show a missing batch. LevelDB opens without an error if a batch in the middle of its log is damaged. Each batch
-// writes one numbered row here, and numbers without a gap mean that no batch is missing below the newest.
+// Detects lost batches. LevelDB opens without an error even if a batch in the middle of its log is damaged. Each batch therefore writes a
+// row with its sequence number, and an unbroken chain of numbers proves that no earlier batch is missing.
 import { parseKeyPrefix, readUint64, SYSTEM_KIND, systemKey, systemRange, writeUint53 } from './row-key.ts'
 import type { RowBatch, RowEngine } from './row-engine.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 
-/** Rows per chain: number n is in the row n mod this. LevelDB never holds so many batches unsorted in its logs. */
+/**
+ * Each chain is a ring of this many rows, with sequence number n in row n mod `CHAIN_ROWS`. LevelDB never holds this many batches in its
+ * logs before moving them to tables.
+ */
 export const CHAIN_ROWS = 65_536
 
 const READ_ROWS = 1_000
 const NUMBER_BYTES = 8
 
-/** The row of one batch: all counters of the store after the batch. */
+/** The row that every batch writes. It holds the store's counters as of that batch. */
 export interface WriteRow {
   readonly writeNumber: number
   readonly checkpointNumber: number
@@ -18,14 +21,14 @@ export interface WriteRow {
   readonly headCount: number
 }
 
-/** The row of one checkpoint: its number, and the log position that it names. */
+/** The row that every checkpoint writes. It holds the checkpoint's number and log position. */
 export interface CheckpointRow {
   readonly checkpointNumber: number
   readonly position: number
 }
 
 interface Chain {
-  /** The numbers of the newest row; null if the chain is empty. */
+  /** The fields of the row with the highest sequence number, or null if the chain is empty. */
   readonly newest: readonly number[] | null
   readonly damage: string | null
 }
@@ -39,7 +42,7 @@ export function putCheckpointRow(batch: RowBatch, row: CheckpointRow): void {
   putNumbers(batch, SYSTEM_KIND.checkpoint, [row.checkpointNumber, row.position])
 }
 
-/** Reads both chains. `damage` says in words what is missing; null if nothing is. */
+/** Reads the chains of batch numbers and checkpoint numbers. `damage` describes any gap, and is null if both chains are complete. */
 export async function readChains(
   engine: RowEngine,
 ): Promise<{ write: WriteRow; checkpoint: CheckpointRow; damage: string | null }> {
@@ -91,7 +94,10 @@ async function readChain(engine: RowEngine, kind: number, width: number): Promis
   return { newest, damage: gap(found, newest?.[0] ?? 0, name) }
 }
 
-/** Says which number is missing. Each row is at the place of its number (checked), so the right count of recent numbers leaves no gap. */
+/**
+ * Describes a missing sequence number, or returns null. `readNumbers` has checked that each number is in its own ring slot, so if all
+ * numbers are recent and their count is right, there is no gap.
+ */
 function gap(found: readonly number[], newest: number, name: string): string | null {
   const expected = Math.min(newest, CHAIN_ROWS)
   const stale = found.find((number) => number <= newest - CHAIN_ROWS)

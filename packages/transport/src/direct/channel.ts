@@ -1,27 +1,34 @@
-// Carries the frames of a connection whose two ends are in one thread, by calls (decision 39).
+// A direct channel delivers frames by function calls instead of a socket, when both ends of a connection are in the same thread (decision
+// 39).
 import { AsyncResource } from 'node:async_hooks'
 import { createRealTimers } from '@quorate/runtime'
 
 const timers = createRealTimers()
-/** 1 MiB: one delivery ends after so many bytes. Two deliveries fit into a turn, which is as much as libuv reads from a socket. */
+/**
+ * 1 MiB, the byte limit of one delivery. An event loop turn allows two deliveries, which matches how much libuv reads from a socket per
+ * turn.
+ */
 const DELIVERY_BYTES = 1_048_576
 
 interface Receiver {
   readonly receive: (frame: Uint8Array) => void
-  /** Keeps the `AsyncLocalStorage` of the sender from reaching the receiver, as a socket does. */
+  /** Isolates the receiver from the sender's `AsyncLocalStorage` context, as a socket would. */
   readonly scope: AsyncResource
 }
 
-/** The frames on their way in one direction. The receiver gets a prefix of them: a gap could hide a recall (docs/correctness.md, rule 28). */
+/**
+ * The frames in flight in one direction. The receiver always gets a gapless prefix of them, because a skipped frame could be an
+ * invalidation (docs/correctness.md, rule 28).
+ */
 class DirectQueue {
   /** The total length of the frames in `#frames`. */
   bytes = 0
   readonly #frames: Uint8Array[] = []
   /** Null until the receiving end has opened. */
   #receiver: Receiver | null = null
-  /** The receiving end has gone. Once true, it stays true, and `#frames` stays empty. */
+  /** True once the receiving end has closed. From then on, `#frames` stays empty. */
   #isAbandoned = false
-  /** The sending end has closed. */
+  /** True once the sending end has closed. */
   #isFinished = false
   #drained: (() => void) | null = null
 
@@ -39,14 +46,14 @@ class DirectQueue {
 
   add(frame: Uint8Array): void {
     if (this.#isAbandoned || this.#isFinished) return
-    // The node sends the same bytes to many clients, and a user's codec may keep or change what it is given.
+    // Copy the frame, because the node sends the same bytes to many clients and a user's codec may keep or modify its input.
     const copy = Buffer.allocUnsafe(frame.length)
     copy.set(frame)
     this.#frames.push(copy)
     this.bytes += copy.length
   }
 
-  /** Delivers frames that were there when the call began. If the receiver throws, the later frames stay. */
+  /** Delivers the frames that were queued before this call. If the receiver throws, the remaining frames stay queued. */
   deliver(): void {
     if (this.#receiver === null) return
     const { receive, scope } = this.#receiver
@@ -86,12 +93,16 @@ class DirectQueue {
 }
 
 /**
- * Decides when frames are delivered. The first delivery of a turn follows the sender's stack at once, so that a request takes no more turns
- * than over a socket. Later frames wait for the end of the turn: otherwise two sides that answer each other would starve timers and I/O.
+ * Schedules frame delivery. The first delivery of an event loop turn runs in a microtask, so that a request takes no more turns than over a
+ * socket. Later frames wait for the end of the turn, because otherwise two sides that keep answering each other would starve timers and
+ * I/O.
  */
 class DeliveryScheduler {
   readonly #queues: readonly DirectQueue[]
-  /** A delivery is scheduled for the end of the turn. True whenever a lane is due, except during a delivery. */
+  /**
+   * True if a delivery is scheduled for the end of the turn. Except during a delivery, this is the case whenever a queue has deliverable
+   * frames.
+   */
   #isArmed = false
 
   constructor(queues: readonly DirectQueue[]) {
@@ -102,7 +113,7 @@ class DeliveryScheduler {
     if (this.#isArmed || !this.#queues.some((queue) => queue.isDue)) return
     this.#isArmed = true
     timers.endOfTurn(this.#endOfTurn)
-    // A test's fake timers may hold back `queueMicrotask`, but not a promise.
+    // Use a promise, because a test's fake timers may intercept `queueMicrotask`.
     void Promise.resolve().then(this.#deliver)
   }
 
@@ -120,7 +131,7 @@ class DeliveryScheduler {
   }
 }
 
-/** One end of a channel. No method calls a receiver. */
+/** One end of a direct channel. Its methods never call a receive callback synchronously. */
 export class DirectEnd {
   readonly #incoming: DirectQueue
   readonly #outgoing: DirectQueue
@@ -138,17 +149,17 @@ export class DirectEnd {
     this.#scheduler = scheduler
   }
 
-  /** Bytes that this end has sent and the other end has not been given yet. */
+  /** The number of bytes that this end has sent but that have not been delivered yet. */
   get bufferedBytes(): number {
     return this.#outgoing.bytes
   }
 
-  /** The other end has closed, and its last frame was delivered. */
+  /** True once the other end has closed and its last frame has been delivered. */
   get isEnding(): boolean {
     return this.#incoming.isExhausted
   }
 
-  /** Begins to deliver frames, including those that were sent before. */
+  /** Starts delivering frames to `receive`, including frames that are already queued. */
   open(receive: (frame: Uint8Array) => void): void {
     this.#incoming.open(receive)
     this.#scheduler.wake()
@@ -159,7 +170,7 @@ export class DirectEnd {
     this.#scheduler.wake()
   }
 
-  /** Stops receiving and sending. Calls `drained` when the other end has been given all frames, or has gone. */
+  /** Stops receiving and sending. Calls `drained` once the other end has received all frames or has closed. */
   close(drained: () => void): void {
     this.#incoming.abandon()
     this.#outgoing.finish(drained)

@@ -1,20 +1,20 @@
-// Finds out that a connection was dialled and accepted in the same thread (decision 39). Both ends of a TCP connection see the same two
-// addresses, and no other connection has both, so names, wildcards and advertised addresses need no rules here.
+// Detects that a connection was dialled and accepted in the same thread (decision 39). Both ends of a TCP connection see the same unique
+// pair of socket addresses, so host names, wildcards and advertised addresses need no special handling.
 import type { Socket } from 'node:net'
 import { DirectEnd } from './channel.ts'
 
-/** The part of a connection that takes its end of a channel. */
+/** A connection that can be given one end of a direct channel. */
 export interface Pairable {
   direct: DirectEnd | null
 }
 
 /**
- * Dialled connections that have not opened yet. Not on `globalThis`, on purpose: another copy of this package may be another version, and
- * uses the socket.
+ * The outgoing connections that have not opened yet. The map is deliberately not on `globalThis`: another copy of this package may be a
+ * different version, so it must use the socket.
  */
 const offers = new Map<string, Pairable>()
 
-/** Offers calls to the accepting side of a socket that has just connected. Returns a function that withdraws the offer. */
+/** Offers a direct channel to the accepting side of a socket that has just connected. Returns a function that withdraws the offer. */
 export function offerDirectChannel(socket: Socket, maxFrameBytes: number, dialling: Pairable): () => void {
   const key = keyOf(localOf(socket), remoteOf(socket), maxFrameBytes)
   if (key !== null) offers.set(key, dialling)
@@ -24,8 +24,8 @@ export function offerDirectChannel(socket: Socket, maxFrameBytes: number, dialli
 }
 
 /**
- * Pairs an accepted socket with its dialling side, if that has made an offer. Call it before either side can send a frame: frames on two
- * paths would lose their order.
+ * Pairs an accepted socket with its dialling side, if that side has offered a direct channel. Call this before either side can send a
+ * frame, because frames split between the socket and the channel could be reordered.
  */
 export function acceptDirectChannel(socket: Socket, maxFrameBytes: number, accepting: Pairable): void {
   const key = keyOf(remoteOf(socket), localOf(socket), maxFrameBytes)
@@ -33,7 +33,10 @@ export function acceptDirectChannel(socket: Socket, maxFrameBytes: number, accep
   if (dialling !== undefined) [dialling.direct, accepting.direct] = DirectEnd.pair()
 }
 
-/** Includes the limit for frames, because a channel relies on the sender's check alone. */
+/**
+ * The key includes `maxFrameBytes` so that only ends with the same limit are paired, because on a direct channel only the sender checks
+ * frame sizes.
+ */
 function keyOf(from: string | null, to: string | null, maxFrameBytes: number): string | null {
   return from === null || to === null ? null : `${from} ${to} ${maxFrameBytes}`
 }
@@ -42,7 +45,7 @@ const localOf = ({ localAddress, localPort }: Socket): string | null => endpoint
 const remoteOf = ({ remoteAddress, remotePort }: Socket): string | null =>
   endpointKey(remoteAddress, remotePort)
 
-/** Returns null for a socket that is gone. A socket that listens for both families puts `::ffff:` before IPv4 addresses. */
+/** Returns null if the socket is closed. Strips the `::ffff:` prefix that dual-stack sockets add to IPv4 addresses. */
 function endpointKey(host: string | undefined, port: number | undefined): string | null {
   return host === undefined || port === undefined ? null : `${host.replace(/^::ffff:(?=\d+\.)/i, '')} ${port}`
 }

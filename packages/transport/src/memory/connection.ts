@@ -1,4 +1,4 @@
-// Both ends of one connection in memory, from the dial to the close.
+// Simulates both ends of an in-memory connection, from dialling to closing.
 import type { Connection, ConnectionHandlers, Timer, Timers } from '@quorate/runtime'
 import type { ConnectionInfo, Faults, Incarnation, Link, LinkPredicate } from './faults.ts'
 import { type Pipe, createPipe } from './pipe.ts'
@@ -18,7 +18,7 @@ export interface Dial {
   readonly address: string
   readonly dialler: Incarnation
   readonly handlers: ConnectionHandlers
-  /** Finds the listener at the address at this moment. */
+  /** Returns the listener that is currently bound to `address`, if any. */
   readonly find: () => Bound | undefined
 }
 
@@ -27,7 +27,7 @@ interface End {
   readonly owner: Incarnation
   handlers: ConnectionHandlers | null
   pipe: Pipe | null
-  /** `close` was called here, or the end is on its way: nothing more is sent or delivered. */
+  /** True once this side has called `close` or the connection is breaking. No more frames are sent or delivered. */
   closing: boolean
   ended: boolean
 }
@@ -38,7 +38,7 @@ export class MemoryConnection implements Link {
   #far: End | null = null
   /** Frames that were sent before the connection opened. */
   #early: Uint8Array[] = []
-  /** The first frame of the dialling side. */
+  /** The first frame that the dialling side sent. */
   #opening: Uint8Array | null = null
   #timeout: Timer | null = null
   #hanging = false
@@ -46,7 +46,7 @@ export class MemoryConnection implements Link {
   constructor(dial: Dial) {
     this.#dial = dial
     this.#near = { owner: dial.dialler, handlers: dial.handlers, pipe: null, closing: false, ended: false }
-    // The dial of a dead process never answers.
+    // A dial from a crashed process never completes.
     if (!dial.dialler.alive) return
     dial.faults.add(this)
     dial.timers.after(dial.faults.latencyMs, () => this.#connect())
@@ -75,7 +75,7 @@ export class MemoryConnection implements Link {
   }
 
   resume(): void {
-    // This happens in a turn of its own: no handler runs from inside the call that healed the partition.
+    // Defer to the end of the turn, so that no handler runs inside the call that healed the partition.
     this.#dial.timers.endOfTurn(() => {
       if (this.#hanging) this.#connect()
       this.#near.pipe?.resume()
@@ -160,7 +160,7 @@ export class MemoryConnection implements Link {
     this.#dial.timers.endOfTurn(() => this.#end(from, 'closed by this side'))
   }
 
-  /** Breaks both directions. Each side hears of it in a later turn, never from inside a call of its own. */
+  /** Breaks the connection in both directions. Each side is notified asynchronously, never from inside one of its own calls. */
   #break(reason: string): void {
     const { timers, faults } = this.#dial
     for (const side of [this.#near, this.#far]) {
@@ -172,8 +172,8 @@ export class MemoryConnection implements Link {
   }
 
   /**
-   * Ends `side` if its process died. Its frames on their way still arrive, unless `loses` says that they are lost too; then the other
-   * side sees the end.
+   * Closes `side` if it belongs to the crashed process. Its in-flight frames are still delivered unless `loses` is true. Afterwards, the
+   * other side sees the connection close.
    */
   #crash(side: End, other: End | null, incarnation: Incarnation, loses: boolean): void {
     if (side.owner !== incarnation) return

@@ -1,24 +1,24 @@
-// The faults of a memory network, and the connections that have to hear of a change.
+// The faults injected into an in-memory network, and the connections to notify when those faults change.
 
-/** Returns after how many ms each delivery of a frame happens: none = lost, two = duplicated. */
+/** Returns a delay in ms for each delivery of the frame. An empty array drops the frame, and two delays duplicate it. */
 export type FrameFault = (from: string, to: string, frame: Uint8Array) => readonly number[]
 
-/** Answers for two hosts (labels, not addresses), in the direction of the frames. */
+/** Selects directed links between hosts. `from` and `to` are host labels, not addresses. */
 export type LinkPredicate = (from: string, to: string) => boolean
 
-/** One connection, for faults that hit some of those between two hosts and spare the others. */
+/** Describes a connection, so that a fault can target only some of the connections between two hosts. */
 export interface ConnectionInfo {
   /** Host of the dialling side. */
   readonly dialler: string
   readonly acceptor: string
-  /** The first frame of the dialling side, which says what the connection is for; null before it was sent. */
+  /** The first frame that the dialling side sent, which identifies the connection's purpose. Null until that frame is sent. */
   readonly opening: Uint8Array | null
 }
 
-/** Returns whether frames of this connection from one host to the other are swallowed. */
+/** Returns whether this connection's frames are blocked in the direction from `from` to `to`. */
 export type BlackHolePredicate = (connection: ConnectionInfo, from: string, to: string) => boolean
 
-/** One life of a process. */
+/** One run of a simulated process, from its start until it crashes. */
 export interface Incarnation {
   readonly host: string
   alive: boolean
@@ -26,21 +26,21 @@ export interface Incarnation {
 
 /** One connection, as the hub sees it. */
 export interface Link {
-  /** A partition came or healed: frames that waited may go on. */
+  /** Called when a partition starts or heals, so that blocked frames can be delivered if possible. */
   resume(): void
-  /** The process of one side died; `loses` says whether the frames that it had sent are lost too. */
+  /** Called when a process crashes. If `loses` is true, the frames that it had in flight are lost too. */
   crashed(incarnation: Incarnation, loses: boolean): void
   cut(broken: LinkPredicate): void
 }
 
 export interface Faults {
-  /** Returns the delays of the deliveries of a frame. */
+  /** Returns a delay in ms for each delivery of the frame. */
   delays(from: string, to: string, frame: Uint8Array): readonly number[]
-  /** How long opening and closing take between two hosts. */
+  /** How long it takes to open or close a connection. */
   readonly latencyMs: number
   isLossy(from: string, to: string): boolean
   isPartitioned(from: string, to: string): boolean
-  /** Called several times for each frame, so the facts are gathered only while a black hole is open. */
+  /** `connection` is evaluated lazily, only while a black hole is active, because this method is called several times per frame. */
   isBlackHoled(connection: () => ConnectionInfo, from: string, to: string): boolean
   add(link: Link): void
   remove(link: Link): void
@@ -53,7 +53,7 @@ export interface Faults {
 const never: LinkPredicate = () => false
 
 export function createFaults(latencyMs: number): Faults {
-  // A set keeps the order of insertion, so that a fault that touches many connections does so in the same order in every run.
+  // A `Set` iterates in insertion order, so a fault affects the connections in the same order in every run.
   const links = new Set<Link>()
   let fault: FrameFault | null = null
   let lossy: LinkPredicate = never
@@ -61,7 +61,7 @@ export function createFaults(latencyMs: number): Faults {
   let holed: BlackHolePredicate | null = null
 
   const each = (visit: (link: Link) => void): void => {
-    // Visits a copy: a visit may close connections, and closing may dial.
+    // Iterate over a copy, because a visit may close connections, and close handlers may dial new connections.
     for (const link of Array.from(links)) visit(link)
   }
   return {

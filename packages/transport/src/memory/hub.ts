@@ -1,4 +1,4 @@
-// A network in memory: hosts with labels, ordered streams between them, faults on demand. Deterministic for given timers and chance.
+// An in-memory network with labelled hosts, ordered streams and fault injection. It is deterministic for given timers and randomness.
 import { type Network, NetworkError, type Random, type Timers } from '@quorate/runtime'
 import { formatAddress, parseAddress } from '../address.ts'
 import { type Bound, MemoryConnection } from './connection.ts'
@@ -12,36 +12,36 @@ import {
 
 export interface MemoryNetworkOptions {
   readonly timers: Timers
-  /** Decides which frames on their way a crash loses. */
+  /** Decides which in-flight frames are lost in a crash. */
   readonly random: Random
-  /** How long a frame takes without a fault, ms. Default 0: it arrives in a later turn. */
+  /** The latency of a frame without faults, in ms. Default: 0, which still delivers the frame in a later event loop turn. */
   readonly latencyMs?: number
-  /** How long a dial to a host behind a partition may hang before it ends, ms. Default 5,000. */
+  /** The timeout for dialling a host across a partition, in ms. Default: 5,000. */
   readonly dialTimeoutMs?: number
-  /** Overwrites the bytes of a frame once its receiver returned, so that a receiver that kept a view is found out. Default true. */
+  /** Overwrites each frame's bytes after its handler returns, to expose receivers that wrongly keep the view. Default: true. */
   readonly scribble?: boolean
 }
 
 export interface MemoryHub {
   /**
-   * Returns the network as the process `host` sees it. After `disconnect(host)` this object is as dead as its process: it calls no
-   * handler, and a listen or dial never answers. The next incarnation asks for a network of its own.
+   * Returns the network for the process `host`. After `disconnect(host)`, the returned object calls no more handlers, and its `listen` and
+   * `dial` never complete. A restarted process must call `networkFor` again.
    */
   networkFor(host: string): Network
   /**
-   * Lets `fault` decide on every frame from now on; null ends that. On links for which `lossy` (default: none) returns true, each
-   * delivery goes its own way: frames are lost, repeated and overtake each other. All other links are streams like TCP's: the longest
-   * delay counts, order is kept, nothing is repeated, and a lost frame breaks the connection.
+   * Applies `fault` to every frame from now on. Null removes the fault. On links for which `lossy` returns true (default: none), frames can
+   * be lost, duplicated and reordered. All other links behave like TCP: each frame is delivered once and in order, after the longest of its
+   * delays, and a lost frame breaks the connection.
    */
   setFault(fault: FrameFault | null, lossy?: LinkPredicate): void
   /**
-   * Partitions the network: nothing passes between hosts for which the predicate returns true. Frames on streams wait (as TCP
-   * retransmits) and go on when the partition heals; on lossy links they are lost. Dials hang. null heals everything.
+   * Partitions the hosts for which the predicate returns true. On TCP-like links, frames are held and delivered when the partition heals,
+   * as with retransmission. On lossy links, frames are lost. Dials hang. Null heals all partitions.
    */
   partition(severed: LinkPredicate | null): void
   /**
-   * As a partition, for one direction of single connections: others between the same hosts go on. A later dial gets through, unless the
-   * predicate returns true for it as well. null heals everything.
+   * Like `partition`, but blocks one direction of individual connections. Other connections between the same hosts keep working, as do new
+   * connections unless the predicate matches them too. Null removes all black holes.
    */
   blackHole(holed: BlackHolePredicate | null): void
   /** Crashes a process: its listeners vanish, its handlers are never called again, and the other sides see a close. */
@@ -116,7 +116,7 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
   }
 }
 
-/** Returns the address to bind: the given one, or for port 0 the next free one. */
+/** Returns the address to bind. Port 0 is replaced with the next free port. */
 function allocateAddress(
   address: string,
   bound: ReadonlyMap<string, Bound>,

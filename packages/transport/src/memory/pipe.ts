@@ -1,18 +1,18 @@
-// One direction of a connection in memory: frames sent at one end come out at the other, later.
+// One direction of an in-memory connection. It delivers frames after a simulated delay.
 import { allocOwned } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import type { Faults } from './faults.ts'
 
 export interface Pipe {
-  /** Returns false if a stream has lost the frame for good: then the connection must break. */
+  /** Returns false if the frame is lost on a TCP-like link, in which case the caller must break the connection. */
   send(frame: Uint8Array): boolean
-  /** Calls back behind everything that was sent before on a stream. */
+  /** Queues an end-of-stream marker. `arrived` is called after all frames queued earlier have been delivered. */
   finish(arrived: () => void): void
-  /** Goes on if a partition has healed. */
+  /** Resumes delivery if the partition has healed. */
   resume(): void
-  /** Delivers nothing more. */
+  /** Permanently stops delivery. */
   stop(): void
-  /** Forgets the frames on their way, but not the end. */
+  /** Drops the frames in flight, but keeps the end-of-stream marker. */
   lose(): void
   /** Bytes held back by a partition. */
   readonly heldBytes: number
@@ -31,17 +31,17 @@ export interface PipeOptions {
   readonly from: string
   readonly to: string
   readonly scribble: boolean
-  /** True while this direction of this connection is severed by itself. */
+  /** Returns true while a black hole blocks this direction of this connection. */
   readonly isBlackHoled: () => boolean
   readonly receive: (frame: Uint8Array) => void
 }
 
-/** Overwrites the bytes of a frame after its receiver returned. */
+/** The byte with which a frame is overwritten after its handler returns. */
 const SCRIBBLE = 0xdb
 
 export function createPipe(options: PipeOptions): Pipe {
   const { faults, timers, from, to } = options
-  // Frames of a stream, in order; the first waits for its delay and for the end of a partition.
+  // The frames in flight on a TCP-like link, in order. The head is delivered once its delay has passed and the link is not partitioned.
   let queue: Item[] = []
   const armed = new Set<Timer>()
   let stopped = false
@@ -59,7 +59,7 @@ export function createPipe(options: PipeOptions): Pipe {
     armed.add(timer)
   }
   const drain = (): void => {
-    // Each delivery may change everything: stop the pipe, or partition its hosts.
+    // Recheck after each delivery, because the handler may stop the pipe or partition the hosts.
     for (let head = queue[0]; head?.due === true && !isPartitioned(); head = queue[0]) {
       queue.shift()
       head.deliver()

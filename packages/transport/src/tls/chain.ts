@@ -1,26 +1,29 @@
-// Follows a certificate to the authority that others trust, and tells what the others will object to.
+// Builds the chain from a certificate to a trusted CA, and reports problems that would make peers reject the certificate.
 import type { X509Certificate } from 'node:crypto'
 import { nodeNamesIn } from './node-names.ts'
 
 const DAY_MS = 86_400_000
 
-/** Nodes log the end of a certificate from so many days before on, and `quorate doctor` tells it: another one should be there by then. */
+/** Nodes and `quorate doctor` start warning this many days before a certificate expires. It should have been renewed by then. */
 export const CERTIFICATE_WARN_DAYS = 21
-/** The same for an authority: another one takes three rounds through all nodes, and has to be at every client. */
+/**
+ * The warning period for an expiring CA. It is longer because replacing a CA takes three passes over all nodes and an update of every
+ * client.
+ */
 export const AUTHORITY_WARN_DAYS = 90
 
-/** What a certificate is allowed to be used for (RFC 5280, 4.2.1.12). */
+/** Extended key usage OIDs (RFC 5280, 4.2.1.12). */
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
-/** A certificate, then who signed it, then who signed that, as far as they are there. */
+/** A certificate and its chain of issuers, as far as they are available. */
 export interface Chain {
   readonly leaf: X509Certificate
-  /** Certificates between the own one and its authority. */
+  /** The certificates between the leaf and its CA. */
   readonly intermediates: readonly X509Certificate[]
-  /** Null if none of those that others trust has signed the last one. */
+  /** The trusted CA at the top of the chain, or null if the chain does not lead to a trusted CA. */
   readonly authority: X509Certificate | null
-  /** False where others may trust more authorities than are known here. */
+  /** False if peers may trust additional CAs that this node does not know about. */
   readonly isKnown: boolean
 }
 
@@ -29,7 +32,7 @@ const parsed = (date: string): number => Date.parse(date)
 const notAfterOf = ({ validTo }: X509Certificate): number => parsed(validTo)
 const notBeforeOf = ({ validFrom }: X509Certificate): number => parsed(validFrom)
 
-/** Also true for an issuer that may not sign others, which is a mistake of its own. */
+/** Checks only the issuer's name and signature. An issuer that is not a CA is reported as a separate problem. */
 const hasSigned = (issuer: X509Certificate, signed: X509Certificate): boolean =>
   signed.issuer === issuer.subject && signed.verify(issuer.publicKey)
 
@@ -40,7 +43,7 @@ export function chainOf(
   isKnown: boolean,
 ): Chain {
   const intermediates: X509Certificate[] = []
-  // An authority that was renewed with the same key is there twice: the one that holds longer counts.
+  // A CA that was renewed with the same key may appear twice, so prefer the certificate that expires later.
   const trusted = authorities.toSorted((one, other) => notAfterOf(other) - notAfterOf(one))
   for (let last = leaf; ;) {
     const current = last
@@ -55,13 +58,13 @@ export function chainOf(
   }
 }
 
-/** Returns for how many whole days all of these certificates still hold; Infinity for none. */
+/** Returns the number of whole days until the first of these certificates expires, or Infinity for an empty list. */
 export const daysLeftOf = (certificates: readonly X509Certificate[], wallMs: number): number =>
   Math.floor((Math.min(Infinity, ...certificates.map(notAfterOf)) - wallMs) / DAY_MS)
 
 /**
- * Returns why others will not believe the certificate, as sentences; none if they will. They say nothing but a code when they hang up, so that
- * people read it here.
+ * Returns human-readable reasons why peers would reject the certificate, or an empty list. Operators need these reasons because a rejecting
+ * peer reports only an error code.
  */
 export function chainProblems(chain: Chain, presentedTo: 'nodes' | 'clients', wallMs: number): string[] {
   const { leaf, intermediates, authority } = chain
@@ -76,7 +79,7 @@ export function chainProblems(chain: Chain, presentedTo: 'nodes' | 'clients', wa
 }
 
 function keyUsageProblems({ keyUsage: uses }: X509Certificate, presentedTo: 'nodes' | 'clients'): string[] {
-  // Without a list it may be used for everything. Node's types do not say so.
+  // A certificate without extended key usage is valid for any purpose. `keyUsage` is then undefined, which Node's types omit.
   if ((uses as readonly string[] | undefined) === undefined) return []
   const needed = { serverAuth: SERVER_AUTH, ...(presentedTo === 'nodes' && { clientAuth: CLIENT_AUTH }) }
   const missing = Object.entries(needed).flatMap(([name, id]) => (uses.includes(id) ? [] : name))
@@ -99,7 +102,8 @@ function altNameProblems(leaf: X509Certificate, presentedTo: 'nodes' | 'clients'
 
 function issuerProblems({ leaf, intermediates, authority, isKnown }: Chain): string[] {
   const last = intermediates.at(-1) ?? leaf
-  // Clients may trust an authority that this node has never heard of. A public one says where its own certificate is.
+  // Clients may trust a private CA that this node does not know. Report a broken chain only for a public CA, which is recognized by its "CA
+  // Issuers" link.
   if (authority === null && !isKnown && !last.infoAccess?.includes('CA Issuers')) return []
   if (authority === null)
     return [

@@ -1,4 +1,4 @@
-// The certificate, the key and the authorities of one side. Their files may be replaced at any time: new ones are taken up within seconds.
+// An endpoint's TLS certificate, private key and trusted CAs. The files may be replaced at any time and are reloaded within seconds.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { createSecureContext, rootCertificates, type SecureContextOptions } from 'node:tls'
@@ -6,23 +6,29 @@ import { type Clock, createRealClock, messageOf, type PemSource, type TlsOptions
 import { type Chain, chainOf, daysLeftOf, chainProblems } from './chain.ts'
 import { certificatesIn, type Pem, readPem } from './pem.ts'
 
-/** To whom the own certificate is shown, and what is told of files that were replaced. */
+/** Describes which peers verify this side's certificate, and provides callbacks for file reloads. */
 export interface CredentialsUse {
-  /** It is looked at as these would. Undefined: nobody looks at it. */
+  /** The kind of peer whose requirements the certificate is checked against. If undefined, the certificate is not checked. */
   readonly presentedTo?: 'nodes' | 'clients'
-  /** The authorities that those trust, where this side itself needs none. Undefined: public ones, and perhaps others. */
+  /**
+   * The CAs that the peers trust, used if this side has no `ca` of its own. If undefined, peers are assumed to trust the public CAs and
+   * possibly others.
+   */
   readonly trusted?: PemSource | undefined
   readonly taken?: () => void
-  /** The new files do not fit, or nobody would believe them, and those from before are used on. Called once for each reason. */
+  /**
+   * Called when replaced files are inconsistent or would be rejected by peers. The previous credentials stay in use. Called once per
+   * reason.
+   */
   readonly refused?: (reason: string) => void
 }
 
-/** How often files are looked at. */
+/** How often the files are checked for changes. */
 export const RELOAD_MS = 2_000
 
 interface Loaded {
   readonly context: SecureContextOptions
-  /** Null without an own certificate. */
+  /** Null if this side has no certificate. */
   readonly chain: Chain | null
 }
 
@@ -34,7 +40,10 @@ export class Credentials {
   #checkedAt: number
   #refusal = ''
 
-  /** @throws RangeError that names the file which cannot be read, is something else, or does not fit the others. */
+  /**
+   * @throws RangeError if a file is unreadable, has the wrong kind of content, or does not match the other files. The message names the
+   * file.
+   */
   constructor(options: TlsOptions, use: CredentialsUse = {}, clock: Clock = createRealClock()) {
     this.#options = options
     this.#clock = clock
@@ -43,7 +52,7 @@ export class Credentials {
     this.#loaded = load(options, use)
   }
 
-  /** Stays the same object as long as nothing has changed. Looks at the files at most every `RELOAD_MS`. */
+  /** The current TLS options. The same object is returned until the files change, and the files are checked at most every `RELOAD_MS`. */
   get context(): SecureContextOptions {
     const now = this.#clock.monotonicMs()
     if (now - this.#checkedAt < RELOAD_MS) return this.#loaded.context
@@ -52,14 +61,14 @@ export class Credentials {
       const found = load(this.#options, this.#use, this.#loaded)
       if (found !== this.#loaded) {
         const [objection] = this.#problemsOf(found)
-        // What nobody believed before can only become better.
+        // Reject a faulty new certificate only if the current certificate is valid. Otherwise the replacement cannot make things worse.
         if (objection !== undefined && this.objections.length === 0) throw new RangeError(objection)
         this.#loaded = found
         this.#use.taken?.()
       }
       this.#refusal = ''
     } catch (error) {
-      // Whoever replaces two files does so one after the other.
+      // Keep the old credentials. The certificate and key files are replaced one at a time, so a mismatch may be temporary.
       const refusal = messageOf(error)
       if (refusal !== this.#refusal) this.#use.refused?.(refusal)
       this.#refusal = refusal
@@ -67,24 +76,24 @@ export class Credentials {
     return this.#loaded.context
   }
 
-  /** For how many days the own certificate still holds, with those between it and its authority; Infinity without one. */
+  /** The number of days until this side's certificate or one of its intermediates expires. Infinity if there is no certificate. */
   get daysLeft(): number {
     const { chain } = this.#loaded
     return daysLeftOf(chain === null ? [] : [chain.leaf, ...chain.intermediates], this.#clock.wallMs())
   }
 
-  /** The same for the authority; Infinity if it is not known. Nobody believes a certificate for longer. */
+  /** The number of days until the CA expires, which also invalidates the certificate. Infinity if the CA is unknown. */
   get authorityDaysLeft(): number {
     const authority = this.#loaded.chain?.authority
     return daysLeftOf(authority == null ? [] : [authority], this.#clock.wallMs())
   }
 
-  /** Why the others will not believe the own certificate, as sentences. */
+  /** Human-readable reasons why peers would reject this side's certificate. */
   get objections(): readonly string[] {
     return this.#problemsOf(this.#loaded)
   }
 
-  /** Returns true if the own certificate is for this host; also without one. */
+  /** Returns true if this side's certificate is valid for `host`, or if there is no certificate. */
   matchesHost(host: string): boolean {
     const own = this.#loaded.chain?.leaf
     if (own === undefined) return true
@@ -99,7 +108,7 @@ export class Credentials {
   }
 }
 
-/** Returns `before` if the files say the same as then. */
+/** Reads and validates the files. Returns `before` if their content is unchanged. */
 function load(
   { cert, key, ca }: TlsOptions,
   { presentedTo, trusted }: CredentialsUse,
@@ -133,11 +142,11 @@ function load(
 
 interface LeafCertificate {
   readonly certificate: X509Certificate
-  /** All certificates of the file, the own one first, as TLS sends them. */
+  /** All certificates in the file as PEM, with the leaf first, as TLS requires. */
   readonly text: string
 }
 
-/** Finds the certificate of the key. Some authorities write those that have signed it before it. */
+/** Finds the certificate that matches the private key and moves it to the front, because some CAs put the issuers first in the file. */
 function leafFirst(
   cert: Pem,
   keyPem: Pem,
@@ -146,7 +155,7 @@ function leafFirst(
   const key = keyIn(keyPem)
   if (first.checkPrivateKey(key)) {
     const others = certificatesIn(cert.text).slice(1)
-    // What cannot be read is found by OpenSSL, which reads all of it.
+    // Skip unparsable certificates. OpenSSL reports them later, when it loads the whole file.
     return { own: { certificate: first, text: cert.text }, others: others.flatMap((text) => readable(text)) }
   }
   const pemBlocks = certificatesIn(cert.text)
@@ -171,7 +180,10 @@ let cachedRoots: readonly X509Certificate[] | undefined
 const publicAuthorities = (): readonly X509Certificate[] =>
   (cachedRoots ??= rootCertificates.map((text) => new X509Certificate(text)))
 
-/** Lets OpenSSL read all of it, as each connection does: a file may be whole only as far as its first certificate. */
+/**
+ * Validates the options by loading them into OpenSSL, as a connection would. This catches files that are corrupt after their first
+ * certificate.
+ */
 function checked(context: SecureContextOptions): SecureContextOptions {
   try {
     createSecureContext(context)
@@ -191,7 +203,7 @@ function certificateIn({ label, text }: Pem): X509Certificate {
   }
 }
 
-/** Node takes authorities that it cannot read for none, and then trusts nobody. */
+/** Parses the CA certificates and throws if any is invalid, because Node would silently ignore them and then trust no peer. */
 function authoritiesIn(pem: Pem): X509Certificate[] {
   const pemBlocks = certificatesIn(pem.text)
   if (pemBlocks.length === 0) throw new RangeError(`${pem.label} contains no CA certificate`)

@@ -1,17 +1,18 @@
-// Reads from a certificate for which nodes it speaks: `URI:quorate:node:n1` among its alternative names, or `quorate:node:*` for any.
+// Extracts the node names that a certificate authenticates from its subject alternative names: `URI:quorate:node:n1` for one node, or
+// `quorate:node:*` for any node.
 import type { X509Certificate } from 'node:crypto'
 
-/** Begins the URI that names a node. */
+/** The prefix of a URI that identifies a node. */
 export const NODE_URI = 'quorate:node:'
 
-/** Returns the names of the nodes, `*` for any; none for a certificate of a client. */
+/** Returns the node names in the certificate, where `*` matches any node. The list is empty for a client's certificate. */
 export function nodeNamesIn({ subjectAltName = '' }: Pick<X509Certificate, 'subjectAltName'>): string[] {
-  // Node puts a name in quotes that has a comma: it could look like several names.
+  // Node.js quotes any name that contains a comma. Drop quoted names, because splitting could mistake them for several names.
   const names = subjectAltName.replaceAll(/"(?:[^"\\]|\\.)*"/g, '').split(', ')
   return names.flatMap((name) => decoded(/^URI:quorate:node:([!-~]+)$/.exec(name)?.[1] ?? ''))
 }
 
-/** Names of embedded nodes may have any characters, which a URI has in percent codes. */
+/** Percent-decodes a node name, because the names of embedded nodes may contain any character. */
 function decoded(name: string): string[] {
   try {
     return name === '' ? [] : [decodeURIComponent(name)]

@@ -1,15 +1,15 @@
-// Reads certificates and keys as people have them: PEM text, or the path of a file that holds it.
+// Reads certificates and keys that are given either as PEM text or as a file path.
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { messageOf, type PemSource } from '@quorate/runtime'
 
 export interface Pem {
-  /** What people are told: the path, or that it was given as text. */
+  /** Identifies the source in error messages: the file path, or a note that the PEM was given as text. */
   readonly label: string
   readonly text: string
 }
 
-/** @throws RangeError for a file that cannot be read, or that holds something else. */
+/** @throws RangeError if the file cannot be read or is not in PEM format. */
 export function readPem(source: PemSource, what: string): Pem {
   const isText = typeof source !== 'string' || isPem(source)
   const label = isText ? `the ${what} that was given as text` : source
@@ -18,7 +18,7 @@ export function readPem(source: PemSource, what: string): Pem {
   return { label, text }
 }
 
-/** Returns the certificates of a text, each as PEM. Text between them is a comment, as OpenSSL writes it. */
+/** Splits PEM text into individual certificates. Ignores the text between them, such as the comments that OpenSSL writes. */
 export const certificatesIn = (text: string): readonly string[] =>
   text.match(
     /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]*-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g,
@@ -34,14 +34,17 @@ function readFile(path: string, what: string): Uint8Array {
   }
 }
 
-/** OpenSSL knows no byte-order mark, and no UTF-16, as older shells of Windows write it. */
+/**
+ * Converts the source to text that OpenSSL accepts. OpenSSL supports neither byte-order marks nor the UTF-16 that older Windows shells
+ * write.
+ */
 function textOf(source: PemSource): string {
   if (typeof source === 'string') return source.replace(/^\uFEFF/, '')
   if (source[0] === DER_SEQUENCE) return fromDer(source)
   return new TextDecoder(source[0] === 0xff && source[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(source)
 }
 
-/** The first byte of a certificate in DER form (X.690, 8.9), as authorities on Windows export it. No PEM text begins with it. */
+/** The first byte of a DER-encoded certificate (X.690, 8.9), the format that Windows CAs export. PEM text never starts with this byte. */
 const DER_SEQUENCE = 0x30
 
 function fromDer(bytes: Uint8Array): string {

@@ -1,4 +1,4 @@
-// Says in words why a node does not believe the certificate of another side. OpenSSL has a code for that, and Node tells the other side nothing.
+// Explains why this node rejected a peer's certificate. OpenSSL provides only an error code, and Node sends the peer no reason at all.
 
 const descriptions: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: 'its extended key usage lacks clientAuth, or its key usage lacks digitalSignature',
@@ -13,6 +13,6 @@ const descriptions: Readonly<Record<string, string>> = {
   INVALID_CA: 'its issuer is not a CA',
 }
 
-/** `code`: why OpenSSL does not believe the certificate. */
+/** Turns an OpenSSL verification error code into a readable message. */
 export const certificateRefusal = (code: string): string =>
   `its certificate was rejected: ${descriptions[code] === undefined ? code : `${descriptions[code]} (${code})`}`

@@ -1,25 +1,31 @@
-// One WebSocket as a `Connection` of the port; the same for the dialling and the accepting side.
+// Adapts a WebSocket to the `Connection` interface, for both the dialling and the accepting side.
 import { connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import type { WebSocketSettings } from './options.ts'
 import type { Wire } from './wire.ts'
 
-/** RFC 6455, 7.4.1: the other side sent data of a kind that this endpoint does not take. */
+/** The close status for a type of data that this endpoint does not accept (RFC 6455, 7.4.1). */
 const UNSUPPORTED_DATA = 1003
 
 export interface SocketBinding {
   readonly connection: Connection
-  /** Sets the handlers. On the accepting side they exist only after the connection, and nothing is delivered before. */
+  /**
+   * Sets the handlers. This is a separate step because the accepting side needs the connection to create them. Nothing is delivered before
+   * this call.
+   */
   readonly attach: (handlers: ConnectionHandlers) => void
-  /** Ends the connection at once, for this reason. */
+  /** Terminates the connection immediately with the given reason. */
   readonly abort: (reason: string) => void
 }
 
-/** Sends frames, and keeps them until the connection is open. Also opens and closes the wire's channel for calls, if it has one. */
+/**
+ * Sends frames, buffering them until the connection is open. Also opens and closes the in-process direct channel, if the connection has
+ * one.
+ */
 class WebSocketSender {
   readonly #socket: WebSocket
   readonly #wire: Wire
-  /** Takes the frames that arrive by calls. */
+  /** Receives the frames that arrive over the direct channel. */
   readonly #receive: (frame: Uint8Array) => void
   #unsent: Uint8Array[] = []
   #unsentBytes = 0
@@ -53,7 +59,7 @@ class WebSocketSender {
     for (const frame of this.#drop()) this.send(frame)
   }
 
-  /** The close travels on the socket, and must not overtake frames that travel by calls. */
+  /** Drains the direct channel before closing the socket, so that the close cannot overtake queued frames. */
   close(): void {
     const { direct } = this.#wire
     if (direct === null) this.#socket.close()
@@ -73,11 +79,11 @@ class WebSocketSender {
   }
 }
 
-/** What the other side has told of itself before the first frame. */
+/** The information about the peer that is available before the first frame. */
 export type RemoteInfo = Pick<Connection, 'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token'>
 
 export interface SocketDeps {
-  /** This and `wire` may learn more until the connection is open. */
+  /** `other` and `wire` may still be updated until the connection opens. */
   readonly other: RemoteInfo
   readonly wire: Wire
   readonly settings: WebSocketSettings
@@ -90,7 +96,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketD
   let ended = false
   let failure = ''
 
-  // The only place that reports the end, once, whatever caused it and however often the library reports it.
+  // Every close is reported through this function, so that `closed` is called exactly once, however often `ws` reports the close.
   const end = (reason: string): void => {
     if (ended) return
     ended = true
@@ -139,8 +145,8 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketD
       if (closing || ended) return
       closing = true
       sender.close()
-      // Sent frames still drain behind this, and a dead peer keeps nobody waiting. Never called from inside `close`: a promise puts it
-      // after the caller's stack, as a test's fake timers may hold back `queueMicrotask`.
+      // Report the close without waiting for the peer, which may be dead. Frames already sent still drain afterwards. The handler must not
+      // run inside `close`, so defer it with a promise (a test's fake timers may intercept `queueMicrotask`).
       void Promise.resolve().then(() => end('closed by this side'))
     },
   }
@@ -159,15 +165,15 @@ function assertLength({ byteLength }: Uint8Array, { maxFrameBytes }: WebSocketSe
     throw new RangeError(`a frame of ${byteLength} bytes exceeds the limit of ${maxFrameBytes}`)
 }
 
-/** Part of the reason why a connection over TLS failed where the other side speaks without it. */
+/** Appears in the close reason when a TLS connection fails because the peer uses plaintext. */
 export const SPEAKS_PLAIN = 'the other side does not speak TLS'
 
-/** OpenSSL's words for an answer that is none of TLS. */
+/** Matches OpenSSL's error messages for a response that is not TLS. */
 const NO_TLS = /wrong version number|packet length too long|http request/
 
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error.code === 'EPROTO' && NO_TLS.test(error.message)) return `EPROTO: ${SPEAKS_PLAIN}`
-  // A name with several addresses fails with one error for each of them, and without a message of its own.
+  // Dialling a host name with several addresses fails with an `AggregateError` that has no message of its own.
   const each = error instanceof AggregateError ? (error.errors as readonly Error[]) : []
   const message = error.message || each.map((one) => one.message).join('; ')
   return error.code === undefined ? message : `${error.code}: ${message}`

@@ -1,4 +1,4 @@
-// The dialling side: opens a WebSocket, over TLS if the network has it.
+// The dialling side of the transport: opens a WebSocket, over TLS if configured.
 import type { IncomingMessage } from 'node:http'
 import { type PeerCertificate, type SecureContextOptions, TLSSocket } from 'node:tls'
 import { type Connection, type ConnectionHandlers, createRealTimers, messageOf } from '@quorate/runtime'
@@ -11,14 +11,14 @@ import { bindSocket, SPEAKS_PLAIN } from './connection.ts'
 import { commonOptions, type NetworkTls, type WebSocketSettings } from './options.ts'
 import { Wire } from './wire.ts'
 
-/** Real sockets need real time. */
+/** Real sockets need real timers, so these timers are not injected. */
 const timers = createRealTimers()
-/** Bytes of a refusal that are read: it is for people. */
+/** How much of an HTTP error body is read. The body is used only in an error message. */
 const REFUSAL_BYTES_MAX = 1_024
 
 const REFUSED = 'the peer may have rejected the certificate of this node: see handshake_refused in its log'
 
-/** Dials one address after the other. Remembers which of them speak no TLS yet, where that is optional. */
+/** Opens outgoing connections. If TLS is optional, remembers which addresses do not support TLS yet. */
 export class Dialler {
   readonly #settings: WebSocketSettings
   readonly #plain = new Set<string>()
@@ -39,7 +39,8 @@ export class Dialler {
       },
       frame: (bytes) => handlers.frame(bytes),
       closed: (reason) => {
-        // Whoever dials tries again. After a failure without TLS the other side may have got it meanwhile.
+        // Choose the protocol for the caller's next retry. If a plaintext dial failed, go back to TLS, because the peer may have enabled it
+        // since.
         if (isPlain && !isOpen) this.#plain.delete(address)
         else if (reason.includes(SPEAKS_PLAIN)) this.#plain.add(address)
         handlers.closed(reason)
@@ -59,14 +60,14 @@ function dial(
   try {
     const { host, port } = parseAddress(address)
     url = `${tls === null ? 'ws' : 'wss'}://${formatAddress(host, port)}/`
-    // A name that only the URL parser refuses must end like any other dial that cannot succeed: by `closed`.
+    // Validate the URL now, so that an invalid host name is reported through `closed` like any other failed dial.
     void new URL(url)
   } catch (error) {
     return deadConnection(address, handlers, messageOf(error))
   }
   const token = settings.token(address)
   const other: { remote: string; nodeNames?: readonly string[]; isReached?: boolean } = { remote: address }
-  /** The other side has seen the certificate of this node, and has not answered yet. */
+  /** True after this node has sent its certificate, until the peer responds. */
   let hasSentCertificate = false
   const wire = new Wire(null)
   const socket = new WebSocket(url, {
@@ -74,7 +75,7 @@ function dial(
     ...(tls === null ? {} : secureOptions(tls, address)),
     ...(token === null ? {} : { headers: { authorization: `Bearer ${token}` } }),
     generateMask: (mask) => void mask.fill(0),
-    // The library tells of the socket only once the other program has answered.
+    // Hook into the request to observe the TCP connect, because `ws` exposes the socket only after the peer has responded.
     finishRequest: (request) => {
       request.once('socket', (raw) =>
         raw
@@ -93,7 +94,7 @@ function dial(
   attach({
     opened: () => handlers.opened?.(),
     frame: (bytes) => handlers.frame(bytes),
-    // In TLS 1.3 a side that refuses the certificate of the dialling side can only hang up.
+    // Add a hint to a connection reset, because in TLS 1.3 a server that rejects the client's certificate can only drop the connection.
     closed: (reason) =>
       handlers.closed(
         hasSentCertificate && reason.startsWith('ECONNRESET') ? `${reason}; ${REFUSED}` : reason,
@@ -105,7 +106,7 @@ function dial(
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })
   socket.once('unexpected-response', (_, response) => void readRefusal(response, abort))
-  // The library's own limit begins anew with every byte that arrives.
+  // Use a separate timer, because the handshake timeout in `ws` restarts whenever a byte arrives.
   const opening = timers.after(settings.handshakeTimeoutMs, () =>
     abort('the opening handshake has timed out'),
   )
@@ -127,23 +128,23 @@ function secureOptions(
     return skipsVerifyOnLoopback === true && isLoopback(address)
       ? { ...context, rejectUnauthorized: false }
       : context
-  // Said here, as a variable of the environment could turn it off.
+  // Set `rejectUnauthorized` explicitly, because an environment variable could otherwise disable it.
   return { ...context, checkServerIdentity, rejectUnauthorized: true }
 }
 
-/** Nodes move to other addresses. What counts is for which node the other side speaks. */
+/** Requires a node name in the certificate instead of a matching host name, because nodes can change their addresses. */
 const checkServerIdentity = (_: string, { subjectaltname }: PeerCertificate): Error | undefined =>
   nodeNamesIn({ subjectAltName: subjectaltname }).length > 0
     ? undefined
     : new Error('its certificate names no node: it needs a URI such as quorate:node:n1')
 
-/** Returns the nodes for which the other side of a socket has proved to speak; none without TLS. */
+/** Returns the node names that the peer's certificate authenticates, or an empty list without TLS. */
 export function nodeNamesOf(socket: unknown): string[] {
   const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined
   return certificate === undefined ? [] : nodeNamesIn(certificate)
 }
 
-/** Tells people why a server did not open a WebSocket, in its own words. */
+/** Reads the body of a rejected WebSocket upgrade, and aborts the connection with the server's explanation as the reason. */
 async function readRefusal(response: IncomingMessage, abort: (reason: string) => void): Promise<void> {
   let text = ''
   try {
@@ -152,7 +153,7 @@ async function readRefusal(response: IncomingMessage, abort: (reason: string) =>
       if (text.length > REFUSAL_BYTES_MAX) break
     }
   } catch {
-    // What came until then says enough.
+    // A partial body is good enough for the error message.
   }
   const description = sanitizeText(text.trim())
   abort(`Unexpected server response: ${response.statusCode}${description === '' ? '' : `: ${description}`}`)

@@ -1,4 +1,5 @@
-// The servers behind one address. With TLS there are two, one of them for those who speak without it; the first byte tells who does.
+// The HTTP servers for one listening address. With TLS, there is an HTTPS server and a plaintext server, and a connection's first byte
+// selects between them.
 import {
   createServer,
   type IncomingMessage,
@@ -16,18 +17,21 @@ import type { NetworkTls } from './options.ts'
 
 export interface HttpHandlers {
   readonly request: RequestListener
-  /** Without it, a request for an upgrade is one like others. */
+  /** If omitted, upgrade requests are handled like ordinary requests. */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void
 }
 
 export interface HttpListener {
-  /** The server that is to listen. */
+  /** The server on which the caller must call `listen`. */
   readonly tcpServer: Front
-  /** Stops listening, and ends what has not become a WebSocket. `ended` is called when the last connection is gone. */
+  /**
+   * Stops listening and closes all connections that have not been upgraded to WebSockets. `ended` is called when the last connection has
+   * closed.
+   */
   readonly close: (ended?: () => void) => void
 }
 
-/** The same for a socket and for the TLS connection over it. */
+/** Returns a key that is the same for a TCP socket and the TLS socket that wraps it. */
 const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
 
 /** The first byte of a TLS handshake (RFC 8446, 5.1). No HTTP request begins with it. */
@@ -38,7 +42,10 @@ export function createHttpListener(options: ServerOptions, handlers: HttpHandler
   return { tcpServer: server, close: (ended) => closeServer(server, ended) }
 }
 
-/** Opens a door for TLS. Others are let in if it is optional, and else are told what this port speaks. */
+/**
+ * Creates a TLS listener. Plaintext clients are served if TLS is optional, and otherwise get an error explaining that the port requires
+ * TLS.
+ */
 export function createHttpsListener(
   options: ServerOptions,
   handlers: HttpHandlers,
@@ -60,7 +67,7 @@ export function createHttpsListener(
       const name = nameOf(socket)
       const late = (): void => void socket.destroy()
       handshaking.set(name, socket)
-      // Somebody may always go away. Without this the process would end with him.
+      // A client may disconnect at any time. Without an error listener, that would crash the process.
       socket.on('error', () => undefined).once('close', () => handshaking.delete(name))
       socket.setTimeout(handshakeTimeout, late).once('data', (first: Buffer) => {
         socket.setTimeout(0).off('timeout', late).pause().unshift(first)
@@ -76,7 +83,7 @@ export function createHttpsListener(
   secure.on('tlsClientError', (error, socket) =>
     tls.failed?.({ host: socket.remoteAddress ?? 'unknown', reason: sanitizeText(reasonOf(error, socket)) }),
   )
-  // Both look for requests that take too long from the moment at which they listen, which is that of the front.
+  // Forward `listening` to the inner servers, which never listen themselves but start enforcing request timeouts only on that event.
   tcpServer.on('listening', () => [secure, plain].map((server) => server.emit('listening')))
   const close = (ended?: () => void): void => {
     tcpServer.close(ended)
@@ -86,10 +93,13 @@ export function createHttpsListener(
   return { tcpServer, close }
 }
 
-/** Node hangs up on a side whose certificate it does not believe, and tells that as an error of the connection. */
+/**
+ * Describes a failed TLS handshake. Node reports a rejected client certificate as a generic connection error, so `authorizationError` is
+ * checked first.
+ */
 function reasonOf(error: Error & { readonly reason?: string }, { authorizationError }: TLSSocket): string {
   const code: unknown = authorizationError
-  // What OpenSSL says is hidden in its message, between numbers and names of its files.
+  // Prefer `reason`, because OpenSSL's full message buries it among error numbers and source file names.
   return typeof code === 'string' ? certificateRefusal(code) : (error.reason ?? error.message)
 }
 
@@ -111,7 +121,7 @@ const tlsOnlyHandlers: HttpHandlers = {
   },
   upgrade: (_, socket) => {
     const head = ['HTTP/1.1 400 Bad Request', 'Connection: close', `Content-Length: ${REFUSAL.length}`]
-    // The other side may never end its half.
+    // Destroy the socket after writing, because the peer may never close its side.
     socket.end(`${head.join('\r\n')}\r\n\r\n${REFUSAL}`, () => socket.destroy())
   },
 }

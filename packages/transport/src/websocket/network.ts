@@ -1,4 +1,4 @@
-// The network port over WebSocket (ws). It sends no pings: the layer above watches whether peers live.
+// Implements `Network` over WebSocket (ws). It sends no pings, because the layer above monitors the liveness of peers.
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import {
@@ -24,16 +24,18 @@ import {
 } from './options.ts'
 import { Wire } from './wire.ts'
 
-/** How often the network looks for handshakes that take too long. */
+/** How often the server checks for handshakes that have timed out. */
 const HANDSHAKE_CHECK_MS = 500
 const KEEP_ALIVE_MS = 30_000
 const plainText = { 'Content-Type': 'text/plain' }
 
 /**
- * Returns a network of real connections. Throws a RangeError for an invalid allowed origin. Frames are binary WebSocket messages without
- * compression. The dialling side masks with zeros, which costs neither side anything and which every receiver takes. This departs from
- * RFC 6455, 5.3, which demands an unpredictable mask: that keeps a web page from choosing the bytes on the wire, which a proxy on the way
- * could take for a request (10.3). Here the dialling side is no browser, and a private network has no such proxy.
+ * Returns a network of real connections. Throws a RangeError if an allowed origin is invalid. Frames are sent as uncompressed binary
+ * WebSocket messages.
+ *
+ * The dialling side uses an all-zero mask, which costs nothing and which every receiver accepts. This departs from RFC 6455, 5.3, which
+ * requires an unpredictable mask so that a web page cannot craft bytes that a proxy would mistake for a request (10.3). That risk does not
+ * apply, because the dialling side is not a browser and a private network has no such proxy.
  */
 export function createWebSocketNetwork(options: WebSocketNetworkOptions = {}): Network {
   const settings = webSocketSettings(options)
@@ -66,11 +68,11 @@ async function listen(
     },
   })
   const options = {
-    // A connection that does not finish its request costs a socket for this long, not for ever.
+    // These timeouts keep a client that never finishes its request from holding a socket forever.
     headersTimeout: settings.handshakeTimeoutMs,
     requestTimeout: settings.handshakeTimeoutMs,
     connectionsCheckingInterval: HANDSHAKE_CHECK_MS,
-    // The other side may vanish without a word: the kernel checks that it is still there.
+    // Enable TCP keep-alive, because a peer may disappear without closing its connection.
     keepAlive: true,
     keepAliveInitialDelay: KEEP_ALIVE_MS,
   }
@@ -100,8 +102,8 @@ async function listen(
   listensAt = isEveryAddress(own) ? undefined : own.address
   return {
     address: bound,
-    // Stops accepting; the port is free when the promise resolves. Accepted connections live on until they are closed one by one, so this does
-    // not wait for the server's own `close` event, which comes after the last of them.
+    // Stops accepting connections. The port is free when the promise resolves. Accepted connections stay open until they are closed
+    // individually, so do not wait for the server's `close` event, which fires only after all of them have closed.
     close: () => {
       sockets.close()
       httpListener.close()
@@ -112,7 +114,7 @@ async function listen(
 
 const isEveryAddress = ({ address }: AddressInfo): boolean => address === '0.0.0.0' || address === '::'
 
-/** Answers whoever asks for a page. */
+/** Rejects plain HTTP requests, with status 403 for a disallowed origin and 426 otherwise. */
 const onlyWebSocket =
   (originGuard: OriginGuard): RequestListener =>
   (request, response) => {
@@ -131,14 +133,14 @@ function bind(server: Server, host: string, port: number): Promise<void> {
   })
 }
 
-/** Returns whether a text can be sent as a secret: a header holds no other characters. */
+/** Returns whether the token contains only characters that can be sent in an `Authorization` header. */
 export const canBeBearer = (token: string): boolean => /^[\x21-\x7E]+$/.test(token)
 
-/** Returns the secret that a caller has sent (RFC 6750, 2.1). */
+/** Returns the bearer token from the request headers, if any (RFC 6750, 2.1). */
 export const bearerOf = ({ authorization = '' }: IncomingHttpHeaders): string | undefined =>
   /^Bearer +(\S+)$/i.exec(authorization)?.[1]
 
-/** Returns what the dialling side has told of itself and proved. */
+/** Returns the dialling side's address, token and authenticated node names. */
 function callerOf({ socket, headers }: IncomingMessage, { tls }: WebSocketSettings): RemoteInfo {
   const token = bearerOf(headers)
   return {

@@ -4,43 +4,43 @@ import { parseOrigin } from '../origin-guard.ts'
 import type { Credentials } from '../tls/credentials.ts'
 
 export interface WebSocketNetworkOptions {
-  /** The longest frame that is sent or taken, bytes; a longer one from outside closes its connection. Default 4 MiB. */
+  /** The maximum size of a sent or received frame, in bytes. Receiving a larger frame closes the connection. Default 4 MiB. */
   readonly maxFrameBytes?: number
-  /** How long a connection may take to open, dialled or accepted, ms. Default 5,000. */
+  /** The timeout for opening a dialled or accepted connection, in ms. Default 5,000. */
   readonly handshakeTimeoutMs?: number
-  /** How long the other side may take to answer a close before its socket is destroyed, ms. Default 2,000. */
+  /** How long the peer may take to acknowledge a close before the socket is destroyed, in ms. Default 2,000. */
   readonly closeTimeoutMs?: number
   /**
-   * The most connections that one listening address accepts, opened or not; further ones are closed. Default: what all ports of this process
-   * accept together, a part of its limit of open files, so that its other files have room.
+   * The maximum number of connections per listening address, including handshakes in progress. Excess connections are closed. Default: the
+   * limit for all ports of this process together, which is a fraction of its open-file limit so that it can still open files.
    */
   readonly connectionsMax?: number
-  /** Called for the first connection that was closed for that reason. */
+  /** Called the first time that a connection is closed because of the connection limit. */
   readonly connectionDropped?: (drop: { readonly address: string; readonly connectionsMax: number }) => void
-  /** Origins of web pages that may connect to what listens here, as `https://host:port`. Default: none. */
+  /** The origins of web pages that may connect to this network's listeners, as `https://host:port`. Default: none. */
   readonly allowOrigins?: readonly string[]
-  /** Called when a web page of another origin was refused, once for each origin at each address. */
+  /** Called when a web page from a disallowed origin is refused, once per origin and listening address. */
   readonly pageRefused?: (page: RefusedPage) => void
-  /** Encrypts every connection, and has the other side prove who it is. Default: neither. */
+  /** Encrypts every connection and authenticates the peer. Default: no TLS. */
   readonly tls?: NetworkTls | null
-  /** Returns the secret with which this side asks for its rights at an address that it dials; null for none, the default. */
+  /** Returns the access token to send when dialling `address`, or null to send no token. Default: no token. */
   readonly token?: (address: string) => string | null
   /**
-   * If both sides of a connection set this and are in one thread, their frames travel by calls. The connection still opens and closes on its
-   * socket, with the same checks. Default false.
+   * If both sides of a connection set this option and run in the same thread, frames are delivered by function calls. The connection is
+   * still opened and closed through its socket, with the same checks. Default false.
    */
   readonly direct?: boolean
 }
 
 export interface NetworkTls {
   readonly credentials: Credentials
-  /** `nodes`: both sides prove for which node they speak. `clients`: only the listening side proves itself, by its host's name. */
+  /** `nodes`: both sides authenticate with their node names. `clients`: only the listening side authenticates, with its host name. */
   readonly between: 'nodes' | 'clients'
-  /** Speaks with others without TLS, too, as long as they know none. Default false. */
+  /** Allows plaintext connections with peers that do not support TLS yet. Default false. */
   readonly optional?: boolean
-  /** Takes any certificate at a loopback address. Only for questions without a secret. Default false. */
+  /** Accepts any certificate from a loopback address. Use only for requests that carry no secret. Default false. */
   readonly skipsVerifyOnLoopback?: boolean
-  /** Called for each connection that ended before both sides believed each other. */
+  /** Called for each connection whose TLS handshake fails. */
   readonly failed?: (handshake: FailedHandshake) => void
 }
 
@@ -71,15 +71,15 @@ const defaults: WebSocketSettings = {
   direct: false,
 }
 
-/** @throws RangeError for an allowed origin that is none. */
+/** @throws RangeError if `allowOrigins` contains an invalid origin. */
 export function webSocketSettings(options: WebSocketNetworkOptions): WebSocketSettings {
   const settings = { ...defaults, ...options }
   return { ...settings, allowOrigins: settings.allowOrigins.map(parseOrigin) }
 }
 
 /**
- * Options for `ws` on both sides. No compression: it costs more than it saves on small binary frames, and fragments memory. No UTF-8
- * check: a text frame closes the connection before its text is read.
+ * The `ws` options for both sides. Compression is off because it costs more than it saves on small binary frames, and fragments memory.
+ * UTF-8 validation is off because any text frame closes the connection without being read.
  */
 export function commonOptions(settings: WebSocketSettings): {
   perMessageDeflate: false

@@ -1,20 +1,24 @@
-// Writes binary messages to the socket below a WebSocket (RFC 6455, 5.2), header and payload in one buffer: two cost the system more than the copy.
+// Writes binary WebSocket messages directly to the underlying socket (RFC 6455, 5.2). The header and payload are copied into one buffer,
+// because writing two buffers costs more than the copy.
 import type { Duplex } from 'node:stream'
 import type { DirectEnd } from '../direct/channel.ts'
 
-/** 16 KiB: the copy of a longer frame would cost more than it saves. */
+/** 16 KiB. Copying a larger frame would cost more than it saves. */
 const JOINED_BYTES_MAX = 16_384
-/** The last part of a binary message. */
+/** The first header byte of an unfragmented binary message: the FIN bit and opcode 2. */
 const BINARY = 0x82
 const MASKED = 0x80
-/** Stands for a length in the two bytes that follow. */
+/** This value in the length field means that the actual length is in the next two bytes. */
 const LONGER = 126
 const MASK_BYTES = 4
 
 export class Wire {
   /** Null until the WebSocket is open. */
   socket: Duplex | null
-  /** Carries all frames instead of the socket, if the other side is in this thread. Set before the first frame, or never. */
+  /**
+   * The direct channel, which carries all frames instead of the socket if the peer is in this thread. It may be set only before the first
+   * frame.
+   */
   direct: DirectEnd | null = null
   readonly #isDialling: boolean
 
@@ -23,7 +27,9 @@ export class Wire {
     this.#isDialling = socket === null
   }
 
-  /** Sends a frame. Returns false if somebody else has to: it is long, or there is no socket. */
+  /**
+   * Sends a frame. Returns false if the frame is too large or there is no socket yet, in which case the caller must send it through `ws`.
+   */
   send(frame: Uint8Array): boolean {
     const { socket } = this
     const { length } = frame
@@ -34,7 +40,7 @@ export class Wire {
     bytes[0] = BINARY
     bytes[1] = (this.#isDialling ? MASKED : 0) | Math.min(length, LONGER)
     if (length >= LONGER) bytes.writeUInt16BE(length, 2)
-    // The dialling side masks with zeros (network.ts).
+    // The dialling side uses an all-zero mask (see network.ts).
     bytes.fill(0, lengthEnd, start)
     bytes.set(frame, start)
     socket.write(bytes)

@@ -1,14 +1,14 @@
 /**
- * Checks that a stream leaves nothing out. Gaps cut it into parts, and each part has to be without a hole from its first change of a slot
- * to its last. A gap excuses only what was called before the watcher took the gap: a program that reads its keys again after a gap must not
- * miss a later write.
+ * Checks that a watch stream misses no change. `gap` events split the stream into segments, and each segment must contain every change of a
+ * slot between the first and the last that it delivered. A gap only covers writes called before the watcher consumed the `gap` event,
+ * because a program that rereads its keys after a gap must not miss a later write.
  */
 import type { Operation } from '../../workload/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import type { KeyChange, KeyLedger, Ledger } from './ledger.ts'
 import { describeChange, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
-/** The checker of violations that may still go away: the watcher lacks the end of its stream, which may be on its way. */
+/** The checker name for violations that may be temporary: the last events of the stream are missing, but may still be in flight. */
 export const BEHIND = 'watch-end'
 
 const violation = violationsOf('watch')
@@ -16,17 +16,17 @@ const behind = violationsOf(BEHIND)
 
 /** The events between two gaps. */
 interface Segment {
-  /** Each write that is called after this time has to be told as a change. Infinity while the scan of `current` lasts. */
+  /** Every write called after this time must be delivered as a change event. Infinity until the scan for `current` has finished. */
   sinceMs: number
   isScanning: boolean
   readonly events: Map<string, ChangeEvent[]>
-  /** The last version of each key that came before `current`. */
+  /** The last version of each key that was received before the `current` event. */
   readonly scanned: Map<string, number>
-  /** The first and the last version of each slot that came as a change. */
+  /** The first and last version of each slot that was received as a live change, outside a scan. */
   readonly slots: Map<number, { readonly first: number; last: number }>
 }
 
-/** Returns the first violation of each key in each part. `finalReads` has an answered read for each key that could be read. */
+/** Returns the first violation for each key in each segment. `finalReads` has a successful read for each key that could be read. */
 export function checkCompleteness(
   stream: Stream,
   ledger: Ledger,
@@ -70,7 +70,7 @@ function segmentsOf(stream: Stream, ledger: Ledger): Segment[] {
   return segments
 }
 
-/** One key in one part of a stream. */
+/** One key within one segment of a stream. */
 interface KeySegment {
   readonly stream: Stream
   readonly segment: Segment
@@ -95,7 +95,9 @@ function findHole({ stream, segment, key, ledger }: KeySegment, isEnd: boolean):
   }
 }
 
-/** Checks that the entries before `current` are no older than the call of `watch`, and that the changes join them. */
+/**
+ * Checks that the entries scanned before `current` are no older than the `watch` call, and that no change is lost between scan and stream.
+ */
 function checkScan({ stream, segment, key, ledger }: KeySegment): Violation | undefined {
   if (!stream.hasCurrent || segment.isScanning) return undefined
   const wrong = (change: KeyChange): Violation =>
@@ -113,14 +115,14 @@ function checkScan({ stream, segment, key, ledger }: KeySegment): Violation | un
     return missed !== undefined && missed.version > scanned ? wrong(missed) : undefined
   }
   if (floor !== undefined && !ledger.mayBeAbsent(floor, segment.sinceMs)) return wrong(floor)
-  // The scan says that the key is absent, and so the key was absent right before its first change.
+  // The scan did not return the key, so the key must have been absent just before its first change event.
   const next = segment.events.get(key)?.[0]?.version
   if (next === undefined) return undefined
   const before = ledger.changes[ledger.indexOfFirst(({ version }) => version >= next) - 1]
   return before === undefined || ledger.mayBeAbsent(before, Infinity, next) ? undefined : wrong(before)
 }
 
-/** Compares the last thing that the watcher knows of the key with the final read. */
+/** Compares the watcher's last event for the key with the final read. */
 function compareEnd({ stream, segment, key }: KeySegment, read: Operation): Violation | undefined {
   const last = segment.events.get(key)?.at(-1)
   if (last === undefined && !stream.hasCurrent) return undefined

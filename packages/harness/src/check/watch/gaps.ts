@@ -1,11 +1,11 @@
-// A gap is always allowed, so a store that tells nothing but gaps would pass. These bounds say how rare gaps have to be.
+// Limits how often `gap` events may occur. A gap is always legal, so otherwise a store that emitted only gaps would pass.
 import type { LeadersSample } from '../../trial/result.ts'
 import type { RunEvents } from '../../workload/workload.ts'
 import type { Stream } from './stream.ts'
 
 const META_GROUP = '0'
 
-/** Counts the gaps, except those that a watcher has caused by stopping before `current`: a cursor cannot continue a scan. */
+/** Counts the `gap` events. Gaps caused by a watcher that stopped before `current` are excluded, because a cursor cannot resume a scan. */
 export function countGaps({ received, hasCurrent }: Stream): number {
   let [gaps, isScanning] = [0, hasCurrent]
   for (const [at, { event }] of received.entries()) {
@@ -17,7 +17,7 @@ export function countGaps({ received, hasCurrent }: Stream): number {
   return gaps
 }
 
-/** Counts the times that a shard got a leader of a later term. */
+/** Counts how often a shard elected a leader in a new term. */
 export function countLeaderChanges(leaders: readonly LeadersSample[]): number {
   const terms = new Map<string, number>()
   let changes = 0
@@ -30,7 +30,7 @@ export function countLeaderChanges(leaders: readonly LeadersSample[]): number {
   return changes
 }
 
-/** Returns why there are too many gaps; null if there are not. */
+/** Returns an error message if there are too many gaps, or null otherwise. */
 export function tooManyGaps(gaps: number, watchers: number, { faults, leaders }: RunEvents): string | null {
   if (gaps === 0) return null
   if (faults.length === 0) return `${gaps} gaps without a fault, expected none`

@@ -1,10 +1,10 @@
 /**
- * Works out which changes took place, from the acknowledged writes and from what any watcher or reader saw. A change that nobody
- * acknowledged needs a cause of its own: a write of unknown outcome, or a time to live. All streams are judged by this one ledger, so
- * watchers have to agree on the unknown writes.
+ * Reconstructs which changes took place, from the acknowledged writes and from the observations of all watchers and readers. Each
+ * unacknowledged change needs its own cause: a write with an unknown outcome, or a TTL. All streams are checked against this one ledger, so
+ * watchers must agree on which unknown writes took effect.
  *
- * The workload makes that possible: each `set` has a value of its own (a transaction gives it to all its keys), only counters hold numbers,
- * and each `touch` prolongs a time to live.
+ * This relies on the workload: each `set` writes a unique value (a transaction writes it to all its keys), only counters hold numbers, and
+ * each `touch` extends a TTL.
  */
 import { groupBy, type Operation } from '../../workload/history.ts'
 import { slotsOf } from '../../workload/key-slots.ts'
@@ -16,21 +16,21 @@ const violation = violationsOf('watch')
 export interface KeyChange {
   readonly key: string
   readonly version: number
-  /** Missing if the entry was set. */
+  /** The reason why the entry was removed. Absent if the entry was set. */
   readonly why?: GoneEvent['why']
-  /** Missing if the entry is gone, and for a renewal that nobody saw. */
+  /** Absent for a removal, and for a TTL renewal that no client observed. */
   value?: unknown
   readonly hasTtl: boolean
-  /** `maybe`: either an unknown `set`, or an unknown `touch` after it. */
+  /** Whether the change only renews the TTL. `maybe` means that it is either a `set` or a later `touch`, both with unknown outcomes. */
   readonly renews: 'yes' | 'no' | 'maybe'
-  /** The change did not happen before this time. Ascends with the versions of a slot. */
+  /** The earliest time at which the change can have happened. Within a slot, it never decreases as the version increases. */
   earliestMs: number
-  /** Infinity if no client had an answer. */
+  /** Infinity if the change was never acknowledged to a client. */
   readonly acknowledgedMs: number
   readonly write?: Operation
 }
 
-/** The first time that somebody saw a change. */
+/** The first observation of a change by a watcher or reader. */
 interface Observation {
   readonly event: ChangeEvent
   readonly by: string
@@ -41,7 +41,7 @@ export class Ledger {
   readonly violations: Violation[] = []
   readonly #keys = new Map<string, KeyLedger>()
 
-  /** The history has a `set` for each key of a transaction, and the evictions that the store has reported. */
+  /** `history` must contain a `set` for each key of a transaction, and the evictions that the store reported. */
   constructor(keys: readonly string[], history: readonly Operation[], streams: readonly Stream[]) {
     const operations = groupBy(history, ({ key }) => key)
     for (const key of keys) this.#keys.set(key, new KeyLedger(key, operations.get(key) ?? []))
@@ -66,13 +66,13 @@ export class Ledger {
 
 export class KeyLedger {
   readonly slot: number
-  /** Ascending by version, once the ledger is complete. */
+  /** Sorted by ascending version once the ledger is complete. */
   readonly changes: KeyChange[] = []
   readonly #byVersion = new Map<number, KeyChange>()
   readonly #setsByValue: ReadonlyMap<unknown, Operation>
-  /** The version that each `set` is known to have got. */
+  /** The version assigned to each `set`, if known. */
   readonly #placed = new Map<Operation, number>()
-  /** Writes of unknown outcome that explain no change yet, in the order of their calls. */
+  /** Writes with an unknown outcome that have not been matched to a change yet, in call order. */
   readonly #unknown: Operation[]
   readonly #canExpire: boolean
 
@@ -90,7 +90,7 @@ export class KeyLedger {
     return this.#byVersion.get(version)
   }
 
-  /** Returns the index of the first change that meets a condition which, once met, holds for all later changes. */
+  /** Binary-searches for the index of the first change that satisfies `isMet`. The predicate must then hold for all later changes too. */
   indexOfFirst(isMet: (change: KeyChange) => boolean): number {
     let [low, high] = [0, this.changes.length]
     while (low < high) {
@@ -102,18 +102,18 @@ export class KeyLedger {
     return low
   }
 
-  /** Returns whether the key may have been absent at some time after this change, and no later than `byMs`. */
+  /** Returns whether the key may have been absent at some point between the change `since` and the time `byMs`. */
   mayBeAbsent(since: KeyChange, byMs: number, belowVersion: number = Infinity): boolean {
     if (this.#unknown.some(({ f, callMs }) => f === 'del' && callMs <= byMs)) return true
     for (let at = this.indexOfFirst(({ version }) => version >= since.version); ; at += 1) {
       const change = this.changes[at]
       if (change === undefined || change.earliestMs > byMs || change.version >= belowVersion) return false
-      // An expired entry is absent before a sweep gives its end a version.
+      // An entry with a TTL reads as absent as soon as it expires, before a sweep assigns a version to its removal.
       if (change.why !== undefined || change.hasTtl) return true
     }
   }
 
-  /** Takes the sightings in the order of versions. Returns a violation if nothing explains the sighting. */
+  /** Adds an observation, and returns a violation if no write or expiry explains it. Must be called in version order. */
   enter(observation: Observation): Violation | null {
     const { event, by } = observation
     const known = this.at(event.version)
@@ -133,7 +133,7 @@ export class KeyLedger {
   #acknowledge(write: Operation): void {
     const { f, key, seen, position, ttl, callMs, returnMs } = write
     const version = seen?.version ?? position?.version
-    // Two touches in one millisecond give the same deadline, and the second one changes nothing.
+    // A version can repeat: two touches in the same millisecond set the same deadline, so the second is a no-op.
     if (version === undefined || this.#byVersion.has(version)) return
     if (f === 'set') this.#placed.set(write, version)
     this.#add({
@@ -144,7 +144,7 @@ export class KeyLedger {
       hasTtl: ttl !== undefined,
       renews: f === 'touch' ? 'yes' : 'no',
       earliestMs: callMs,
-      // A replica reports an eviction before any client may see it.
+      // An eviction's report is not treated as an acknowledgement, because it comes before the eviction is visible to clients.
       acknowledgedMs: f === 'evict' ? Infinity : (returnMs ?? Infinity),
       write,
     })
@@ -162,7 +162,7 @@ export class KeyLedger {
       : `${event.hasTtl ? 'with an unexpected' : 'without the expected'} time to live`
   }
 
-  /** Enters a change that no client had an answer for. */
+  /** Adds a change that was never acknowledged to a client. Returns an error message if the change has no possible cause. */
   #explain({ event, atMs }: Observation): string | null {
     const { key, version } = event
     const change = { key, version, hasTtl: false, renews: 'no', acknowledgedMs: Infinity } as const
@@ -194,7 +194,7 @@ export class KeyLedger {
     return this.#compare(this.#add({ ...set, renews: 'yes', write: touch }), event)
   }
 
-  /** Returns whether the key may have had this value right before the version. */
+  /** Returns whether the key may have held `value` immediately before `version`. */
   #mayHold(value: unknown, version: number): boolean {
     const set = this.#setsByValue.get(value)
     if (set === undefined || set.type === 'fail') return false
@@ -219,7 +219,7 @@ export class KeyLedger {
 const byVersion = (left: { version: number }, right: { version: number }): number =>
   left.version - right.version
 
-/** Returns the first sighting of each different change, ascending by version. */
+/** Returns the first observation of each distinct change, sorted by version. */
 function firstObservations(history: readonly Operation[], streams: readonly Stream[]): Observation[] {
   const first = new Map<string, Observation>()
   const note = (observation: Observation): void => {

@@ -1,16 +1,17 @@
-// Checks the order within one stream: nothing twice, versions ascend, `current` in its place, and each transaction in one piece.
+// Checks the event order within one stream: there are no duplicates, versions increase, `current` only follows a scan, and the events of a
+// transaction are contiguous.
 import { type Violation, violationsOf } from '../violation.ts'
 import type { KeyChange, Ledger } from './ledger.ts'
 import { describeChange, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
 const violation = violationsOf('watch')
 
-/** The keys that the transactions have set, by the value that each gave to all its keys. */
+/** Maps each transaction's unique value to the keys that the transaction set. */
 export type Transactions = ReadonlyMap<unknown, readonly string[]>
 
 /**
- * Returns the first violation. The order of a whole shard cannot be checked from outside, as a slot that has moved is resumed at its new
- * shard from an older version. The order of a slot holds through moves.
+ * Returns the first violation. Order is checked per slot, which holds across moves. It cannot be checked per shard from outside, because
+ * the watch of a moved slot resumes at the new shard from an older version.
  */
 export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transactions): Violation[] {
   const reader = new WatchOrderChecker(stream, ledger, transactions)
@@ -26,13 +27,16 @@ class WatchOrderChecker {
   readonly #ledger: Ledger
   readonly #transactions: Transactions
   readonly #lastOfKey = new Map<string, ChangeEvent>()
-  /** Entries of a scan come in the order of keys, and do not count here. */
+  /** The last change of each slot. Scanned entries are excluded, because they arrive in key order. */
   readonly #lastOfSlot = new Map<number, ChangeEvent>()
   readonly #keysSinceGap = new Set<string>()
   #isScanning: boolean
-  /** The transaction that has begun, and its keys that have to come next. */
+  /** The partly delivered transaction, and the keys whose events must come next. */
   #open: { readonly value: unknown; readonly due: Set<string> } | null = null
-  /** The watcher stopped within these transactions. It gets their rest after it resumes, perhaps behind changes of other shards, or a gap. */
+  /**
+   * Transactions that were partly delivered when the watcher stopped. After it resumes, their remaining events may follow changes from
+   * other shards, or a gap.
+   */
   readonly #interrupted = new Set<unknown>()
 
   constructor(stream: Stream, ledger: Ledger, transactions: Transactions) {

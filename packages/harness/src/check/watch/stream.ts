@@ -1,4 +1,4 @@
-// What one watcher was told, as the workload `watch` records it.
+// The events that one watcher received, as recorded by the `watch` workload.
 
 export interface SetEvent {
   readonly type: 'set'
@@ -17,18 +17,18 @@ export interface GoneEvent {
 
 export type ChangeEvent = SetEvent | GoneEvent
 
-/** `resumed` is no event of the store: the watcher stopped here, and a new client went on from the last cursor. */
+/** `resumed` is added by the harness, not the store: it marks where the watcher stopped and a new client continued from the last cursor. */
 export type StreamEvent = ChangeEvent | { readonly type: 'current' | 'gap' | 'resumed' }
 
 export interface ReceivedEvent<What extends StreamEvent = StreamEvent> {
   readonly event: What
-  /** When the watcher took the event, on the clock of the history. The store may have sent it much earlier. */
+  /** When the watcher consumed the event, on the history's clock. The store may have sent it much earlier. */
   readonly atMs: number
 }
 
 export interface Stream {
   readonly name: string
-  /** The keys of the workload that its prefix or key covers. */
+  /** The workload's keys that match the watched prefix or key. */
   readonly keys: readonly string[]
   readonly hasCurrent: boolean
   readonly hasRenewals: boolean
@@ -37,7 +37,7 @@ export interface Stream {
   /** When `ready` resolved; Infinity if it never did. */
   readonly readyMs: number
   readonly received: readonly ReceivedEvent[]
-  /** The watcher still listened during the final reads, so it has to know the last change of each key. */
+  /** True if the watcher was still listening during the final reads, so it must have received the last change of each key. */
   readonly isOpen: boolean
 }
 

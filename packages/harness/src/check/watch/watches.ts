@@ -1,4 +1,4 @@
-// Judges what watchers were told, by the writes and reads of the same run.
+// Checks the events that watchers received against the writes and reads of the same run.
 import { groupBy, type Operation } from '../../workload/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import { checkCompleteness } from './completeness.ts'
@@ -8,12 +8,12 @@ import { describeChange, type ReceivedEvent, isChange, type Stream, type ChangeE
 
 const violation = violationsOf('watch')
 
-/** One lost change is missing in every stream. */
+/** Limits the report, because a single lost change causes a violation in every stream. */
 const VIOLATIONS_MAX = 10
 
 export interface WatchRecord {
   readonly keys: readonly string[]
-  /** As the ledger needs it, with the final reads. */
+  /** The history in the form that `Ledger` expects, including the final reads. */
   readonly history: readonly Operation[]
   readonly streams: readonly Stream[]
   readonly finalReads: ReadonlyMap<string, Operation>
@@ -42,7 +42,7 @@ function transactionsOf(history: readonly Operation[]): Transactions {
   )
 }
 
-/** Checks that no client reads an older version of a key after any watcher has been told of a newer one, not even from a near cache. */
+/** Checks that once any watcher has received a version of a key, no client reads an older version, not even from a near cache. */
 function checkReadsAfterEvents(
   history: readonly Operation[],
   streams: readonly Stream[],

@@ -6,11 +6,11 @@ import { waitFor } from '../../lab/wait-for.ts'
 import { launcher } from '../../store/quorate-serve.ts'
 import { unitCommand } from '../../store/quorate-systemd-unit.ts'
 
-/** A lab gives each machine an address only together with a port. The unit has ports of its own. */
+/** A placeholder port, because the lab only assigns a machine's address together with a port. The systemd unit chooses its own ports. */
 export const PORTS: readonly string[] = ['any']
-/** The first two digits of the unit's ports. The instance gives the other two. */
+/** The first two digits of the systemd unit's ports. The instance name supplies the last two. */
 const UNIT_PORTS = { client: 74, peer: 75, redis: 77, redisCluster: 78 }
-/** The longest deadline that the client takes. */
+/** The longest timeout that the client accepts. */
 const ANSWER_MS_MAX = 60_000
 const SPREAD_TIMEOUT_MS = 120_000
 
@@ -19,7 +19,7 @@ const addressOf = (machine: Machine): string => machine.address('any').listen.re
 export class MachineDeployment {
   readonly machines: readonly Machine[]
   readonly shards: number
-  /** The instances of the unit on each machine. */
+  /** The instance names of the systemd template unit on each machine. */
   readonly instances: readonly string[]
 
   constructor(machines: readonly Machine[], nodesEach: 1 | 2, shards: number) {
@@ -32,7 +32,7 @@ export class MachineDeployment {
     return this.machines.flatMap(({ pids }) => pids)
   }
 
-  /** Returns this port of each node that runs. */
+  /** Returns the address of the given port on each running node. */
   addresses(port: keyof typeof UNIT_PORTS = 'client'): string[] {
     return this.machines
       .filter(({ running }) => running)
@@ -41,7 +41,10 @@ export class MachineDeployment {
       )
   }
 
-  /** Starts all nodes together. Resolves with a client once each node has its share of the copies; throws if two ever share a machine. */
+  /**
+   * Starts all nodes at once, and resolves with a client when the replicas are balanced across them. Throws if two replicas of a group are
+   * ever on the same machine.
+   */
   async start(): Promise<Cache> {
     for (const machine of this.machines) {
       const [first, beside] = this.instances.map((instance) => this.#command(machine, instance))
@@ -66,7 +69,7 @@ export class MachineDeployment {
       QUORATE_BOOTSTRAP: this.machines
         .map((one) => `${one.name}-01=${addressOf(one)}:${UNIT_PORTS.peer}01`)
         .join(),
-      // The harness changes the plan from another machine.
+      // Needed because the harness sends its admin commands from another machine.
       QUORATE_ALLOW_ADMIN: 'true',
       QUORATE_SHARDS: String(this.shards),
     })
@@ -91,7 +94,7 @@ export class MachineDeployment {
 /** The node `n2-01` runs on the machine `n2`. */
 const machineIn = (name: string): string => name.replace(/-\d+$/, '')
 
-/** Returns the nodes of each group, the meta group first. For a group that moves, these are the nodes that it will have. */
+/** Returns the nodes of each group, starting with the meta group. For a group that is being moved, it returns the target nodes. */
 const hostsIn = ({ groups, nodes }: ShardMap): string[][] =>
   groups.map(({ replicas, change }) =>
     replicas

@@ -1,4 +1,4 @@
-// Kills all nodes of one machine while a client writes. Every shard must be served afterwards, with every write that was acknowledged.
+// Kills all nodes on one machine while a client is writing. Afterwards every shard must be available and have all acknowledged writes.
 import { type Cache, connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { waitFor } from '../../lab/wait-for.ts'
@@ -7,21 +7,23 @@ import type { MachineDeployment } from './deployment.ts'
 
 const TIMEOUT_MS = 20_000
 const WRITERS = 32
-/** Each shard acknowledges at least so many writes before the kill, and as many that began after it. */
+/** Each shard must acknowledge at least this many writes before the kill, and as many writes that started after it. */
 const WRITES_EACH = 20
 
 /** Resolves with the violations. */
 export async function loseMachine(deployment: MachineDeployment, cache: Cache): Promise<string[]> {
   const { slots } = cache.shardMap()
   const acknowledged: string[] = []
-  /** Acknowledged writes by shard, of those that began since this was replaced. */
+  /**
+   * The number of acknowledged writes per shard. The map is replaced at the kill, and a write is added to the map in use when it started.
+   */
   let counts = new Map<number | undefined, number>()
   let [started, isWriting] = [0, true]
   const write = async (): Promise<void> => {
     for (;;) {
       if (!isWriting) return
       const [key, counted] = [`key-${started++}`, counts]
-      // A write that fails promises nothing. A shard whose writes all fail is found by its count.
+      // Failed writes are ignored, because they carry no guarantee. A shard on which all writes fail is detected by its low count.
       const isDone = await cache.set(key, key, { timeout: TIMEOUT_MS }).then(
         () => true,
         () => false,
@@ -57,7 +59,7 @@ export async function loseMachine(deployment: MachineDeployment, cache: Cache): 
   ]
 }
 
-/** Reads the keys through a new client, which knows only the nodes that are left. */
+/** Returns the keys that are missing, reading them through a new client that only knows the surviving nodes. */
 async function missing(deployment: MachineDeployment, keys: readonly string[]): Promise<string[]> {
   const cache = await connect(deployment.addresses(), { timeout: TIMEOUT_MS })
   try {

@@ -1,4 +1,4 @@
-// Two nodes on each of three machines, as the template unit starts them. One machine dies, and all shards must be served.
+// Runs two nodes on each of three machines, as the systemd template unit does. All shards must stay available when one machine is killed.
 import { RespClient, splitArgs } from '../../answers/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count } from '../../command/flags.ts'
@@ -28,7 +28,7 @@ export const sharedMachines: NamedRun = checkRun({
   },
 })
 
-/** Each node has to take a write on its Redis port, and to direct clients in cluster mode only to ports that exist. */
+/** Checks that each node accepts a write on its Redis port, and that `CLUSTER SLOTS` only advertises ports that exist. */
 async function checkRedisPorts(deployment: MachineDeployment): Promise<string[]> {
   const faults: string[] = []
   for (const address of deployment.addresses('redis')) {

@@ -1,5 +1,5 @@
-// Measures what a second node on each machine costs (docs/operations/sizing.md, "More cores"). Two clusters take turns under load: one has
-// one node on each of three machines, the other two. Then a machine of the second dies.
+// Measures the cost of a second node per machine (docs/operations/sizing.md, "More cores"). It alternately benchmarks two clusters of three
+// machines, with one and with two nodes per machine. Finally it kills a machine of the second cluster.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
@@ -20,13 +20,13 @@ import { loseMachine } from './lose-machine.ts'
 import { PORTS, MachineDeployment } from './deployment.ts'
 
 const MACHINES = 3
-/** `--mix` of `quorate bench`. */
+/** Values for the `--mix` flag of `quorate bench`. */
 const MIXES = { writes: '0:100', reads: '100:0' }
-/** Few, as `quorate bench` writes each of them before it measures. */
+/** Kept small, because `quorate bench` writes every key before it starts measuring. */
 const KEYS = 256
 const LEADERS_TIMEOUT_MS = 90_000
 
-/** The figures of one cluster by their titles, each with a number for each turn. */
+/** One cluster's measurements by title, with one value per round. */
 type StatsByTitle = Map<string, number[]>
 
 interface Contender {
@@ -79,7 +79,7 @@ export const moreCores: NamedRun = checkRun({
   },
 })
 
-/** Waits until every node leads a shard, and no node leads three more than another. */
+/** Waits until every node leads a shard, and the nodes' leader counts differ by at most two. */
 async function untilAllLead({ cache }: Contender): Promise<void> {
   let leads: number[] = []
   const poll = async (): Promise<true | null> => {
@@ -88,7 +88,7 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
       return shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length
     })
     if (Math.min(...leads) >= Math.max(1, Math.max(...leads) - 2)) return true
-    // A status costs the nodes more than a second of rest.
+    // Poll slowly, because one status request costs the nodes more than a second of idling does.
     return sleep(1_000, null)
   }
   if ((await waitFor(poll, LEADERS_TIMEOUT_MS)) === null)
@@ -109,7 +109,7 @@ async function watchIdle(contenders: readonly Contender[], seconds: number): Pro
   )
 }
 
-/** Runs `quorate bench` once for writes and once for reads, with 256 operations in flight, and adds its figures. */
+/** Runs `quorate bench` once for writes and once for reads, with 256 operations in flight, and adds the results to `stats`. */
 async function load(deployment: MachineDeployment, seconds: number, stats: StatsByTitle): Promise<void> {
   const add = (title: string, value: number): void =>
     void stats.set(title, [...(stats.get(title) ?? []), value])
@@ -132,7 +132,7 @@ interface BenchResult {
 
 const median = (values: readonly number[]): number => percentile(values, 0.5)
 
-/** Shows the medians, and the median of the ratios turn by turn. */
+/** Formats each cluster's medians, and the median of the per-round ratios. */
 function table([one, two]: readonly Contender[]): string {
   const rows = [...(one?.stats ?? [])].map(([title, ones]) => {
     const twos = two?.stats.get(title) ?? []

@@ -1,6 +1,6 @@
-// A store with a cache in its client, as the run `near-controls` uses it.
+// The interface through which the `near-controls` run uses a store with client-side caching.
 
-/** A program that uses one key. */
+/** A minimal client that reads and writes single keys. */
 export interface KeyClient {
   get(key: string): Promise<string | null>
   set(key: string, value: string): Promise<unknown>
@@ -21,5 +21,5 @@ export interface ContenderServer {
   kill(): Promise<void>
 }
 
-/** Longer than the 60 s for which etcd lets a write wait for a silent reader. */
+/** Longer than the 60 s for which etcd blocks a write while a reader that caches the key is unreachable. */
 export const WRITE_TIMEOUT_MS = 90_000

@@ -1,4 +1,4 @@
-// The stores of the run `near-controls`, each with its client-side cache as its documentation describes it.
+// The stores compared in the `near-controls` run, each with client-side caching configured as its documentation describes.
 import { connect } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
 import { createWebSocketNetwork } from '@quorate/transport'
@@ -23,7 +23,7 @@ const quorate: Contender = {
     return {
       address: cluster.endpoints.join(),
       connect: async (address) => {
-        // A client dials the address in the shard map, which would lead past the faulty link.
+        // Redirect every dial to `address`. The client would otherwise dial the address in the shard map, and bypass the faulty link.
         const real = createWebSocketNetwork()
         const runtime = createRealRuntime({
           network: {
@@ -49,7 +49,10 @@ const quorate: Contender = {
   },
 }
 
-/** Runs `clientv3/leasing`, which is a Go library. Each client gets its own proxy, all with one prefix, as the protocol requires. */
+/**
+ * Runs etcd's Go library `clientv3/leasing` through a gRPC proxy. Each client gets its own proxy, and the protocol requires a common
+ * prefix.
+ */
 const leasingProxy = (endpoints: string): Server => ({
   ports: ['client'],
   command: (machine) => ({
@@ -93,7 +96,7 @@ const etcdLeasing: Contender = {
 const redisTracking: Contender = {
   name: 'redis',
   start: async (directory) => {
-    // Loaded here, so that other runs do not pay for it.
+    // Imported lazily, so that other runs do not pay for loading it.
     const { createClient } = await import('redis')
     const server = await startServers(singleRedis(), 1, directory)
     return {
@@ -107,7 +110,7 @@ const redisTracking: Contender = {
           pingInterval: 1000,
           socket: { socketTimeout: 5000, reconnectStrategy: () => 100 },
         })
-        // The faults break the connection, and the client reconnects.
+        // Ignore connection errors: the faults cause them, and the client reconnects.
         client.on('error', () => {})
         await client.connect()
         return {

@@ -1,15 +1,15 @@
 // Reads and writes one key over etcd's gRPC API. `etcd grpc-proxy` has no JSON gateway, and two calls do not justify a gRPC library.
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2'
 
-/** Numbers of fields in etcd's rpc.proto and kv.proto. */
+/** Field numbers from etcd's rpc.proto and kv.proto. */
 const REQUEST_KEY = 1
 const PUT_VALUE = 2
 const RANGE_KVS = 2
 const KV_VALUE = 5
-/** Wire types of protocol buffers. These messages have no others. */
+/** The only protobuf wire types that these messages use. */
 const VARINT = 0
 const BYTES = 2
-/** A gRPC message begins with a flag for compression and its length. */
+/** A gRPC message starts with a 1-byte compression flag and a 4-byte length. */
 const PREFIX_BYTES = 5
 
 export class EtcdGrpcClient {
@@ -17,7 +17,7 @@ export class EtcdGrpcClient {
 
   constructor(address: string) {
     this.#session = connect(`http://${address}`)
-    // The calls under way fail with the same error.
+    // Session errors can be ignored, because the calls in flight fail with the same error.
     this.#session.on('error', () => {})
   }
 
@@ -44,7 +44,7 @@ export class EtcdGrpcClient {
         te: 'trailers',
       })
       const chunks: Buffer[] = []
-      // A call that fails at once has its status in the headers, any other call in the trailers.
+      // The gRPC status is in the trailers, or in the headers if the call fails immediately.
       let last: IncomingHttpHeaders = {}
       stream.on('response', (headers) => (last = headers))
       stream.on('trailers', (trailers: IncomingHttpHeaders) => (last = trailers))

@@ -1,4 +1,5 @@
-// The same steps for Quorate's near cache, etcd's `leasing` and Redis's tracking, judged by the checker (docs/guide/near-cache.md).
+// Runs the same scenario against Quorate's near cache, etcd's `leasing` and Redis's client tracking, and checks each history for
+// linearizability (docs/guide/near-cache.md).
 import type { Verdict } from '@quorate/linearizability'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
@@ -17,14 +18,15 @@ import { runSteps } from './steps.ts'
 interface Fault {
   readonly name: string
   readonly slowMs: number
-  /** By store. A store without an entry may have either verdict. */
+  /** The expected verdict for each store. A store that is not listed may get either verdict. */
   readonly expected: Readonly<Record<string, Verdict>>
 }
 
 const faults: readonly Fault[] = [
-  // etcd's server and client each look for the end of the lease on a timer, and chance decides which is first.
+  // etcd has no expected verdict, because its server and client each check for lease expiry on a timer, and either may fire first.
   { name: 'cut', slowMs: 0, expected: { quorate: 'ok', redis: 'illegal' } },
-  // Long enough for one renewal of etcd's lease, which comes every 20 s. Its client counts the lease from the late answer.
+  // The slow phase covers one renewal of etcd's lease (every 20 s). etcd's client measures the lease from the delayed response, so it
+  // overestimates it.
   { name: 'slow, then cut', slowMs: 30_000, expected: { quorate: 'ok', etcd: 'illegal', redis: 'illegal' } },
 ]
 
@@ -40,7 +42,7 @@ export const nearControls: NamedRun = checkRun({
     const unknown = wanted.find((name) => !names.includes(name))
     if (unknown !== undefined)
       throw new HarnessUsageError(`unknown store "${unknown}"; the stores are ${names.join(', ')}`)
-    // All at once, as most of the time is spent waiting for etcd's lease.
+    // Run all trials concurrently, because most of the time is spent waiting for etcd's lease to expire.
     const trials = contenders
       .filter(({ name }) => wanted.includes(name))
       .flatMap((contender) =>

@@ -1,10 +1,10 @@
-// Records the reads and writes of one key, and lets the checker judge them.
+// Records the reads and writes of one key, and checks them for linearizability.
 import { checkHistory, History, modelNamed, parseRecord, type Verdict } from '@quorate/linearizability'
 import type { KeyClient } from './contender.ts'
 
 const READ_TIMEOUT_MS = 1000
 
-/** An operation that was answered. Times are µs since the recorder was made. */
+/** A completed operation. Times are in µs since the recorder was created. */
 export interface Step {
   readonly f: 'get' | 'set'
   readonly value: string | null
@@ -12,7 +12,7 @@ export interface Step {
   readonly return: number
 }
 
-/** Resolves with the result, or with undefined if the operation fails or takes longer. */
+/** Resolves with the result, or with undefined if the operation fails or takes longer than `ms`. */
 export function within<T>(ms: number, operation: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve(undefined), ms)
@@ -34,7 +34,7 @@ export class Recorder {
     this.#key = key
   }
 
-  /** Resolves with the value, or with undefined if the read gets no answer. Such a read says nothing, and is not recorded. */
+  /** Resolves with the value, or with undefined if the read fails or times out. A failed read proves nothing, so it is not recorded. */
   async read(client: KeyClient): Promise<string | null | undefined> {
     const call = this.#now()
     const value = await within(READ_TIMEOUT_MS, client.get(this.#key))
@@ -42,12 +42,12 @@ export class Recorder {
     return value
   }
 
-  /** Rejects if the write is not acknowledged in time: no read could be stale then, so the run would prove nothing. */
+  /** Rejects if the write is not acknowledged in time, because no read could then be stale and the run would prove nothing. */
   async write(client: KeyClient, value: string, timeoutMs: number): Promise<void> {
     const call = this.#now()
     const written = client.set(this.#key, value)
     await within(timeoutMs, written)
-    // Rethrows the error of a write that has failed.
+    // The race yields `this` if the write is still pending, and rethrows the error if the write has failed.
     if ((await Promise.race([written, Promise.resolve(this)])) === this)
       throw new Error(`the write of "${value}" got no answer`)
     this.steps.push({ f: 'set', value, call, return: this.#now() })
@@ -58,7 +58,7 @@ export class Recorder {
   }
 }
 
-/** Returns the checker's verdict and, for an illegal history, the shortest part that the checker has found to be illegal. */
+/** Returns the checker's verdict and, for an illegal history, the smallest counterexample that the checker found. */
 export function checkSteps(steps: readonly Step[]): {
   readonly verdict: Verdict
   readonly shortest: readonly Step[]
@@ -67,7 +67,7 @@ export function checkSteps(steps: readonly Step[]): {
   if (model === undefined) throw new Error('the checker has no "register" model')
   const history = new History(model)
   for (const [at, { value, ...step }] of steps.entries()) {
-    // Reads overlap, so each operation is a process of its own.
+    // Reads may overlap, so each operation is recorded as a separate process.
     const line = {
       ...step,
       process: at,

@@ -1,4 +1,4 @@
-// The steps that every store takes in the run `near-controls`: a reader caches a key and loses its link, and a writer changes the key.
+// The scenario that `near-controls` runs on every store: a reader caches a key and is partitioned away, and then a writer changes the key.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bothWays, CLIENTS } from '../../lab/network.ts'
 import { ProxiesNetwork } from '../../lab/proxies.ts'
@@ -12,11 +12,14 @@ const SERVER = 'server'
 const TO_READER = [{ from: SERVER, to: CLIENTS }]
 const DELAY_MS = 3000
 const READ_PAUSE_MS = 100
-/** A read that is answered within this time, over a link that is cut, came from the client's cache. */
+/** A read that completes within this time while the link is cut must have come from the client's cache. */
 const CACHED_MS = 100
 const TIMEOUT_MS = 60_000
 
-/** Resolves with the history. For `slowMs` before the cut, the server's messages need three seconds to the reader. */
+/**
+ * Runs the scenario and resolves with its history. For `slowMs` before the cut, messages from server to reader are delayed by three
+ * seconds.
+ */
 export async function runSteps(server: ContenderServer, slowMs: number): Promise<readonly Step[]> {
   const network = new ProxiesNetwork()
   const [port = 0] = await freePorts(1)
@@ -33,7 +36,7 @@ export async function runSteps(server: ContenderServer, slowMs: number): Promise
     const cutLink = () => network.impair(bothWays(TO_READER), { cut: 'drop' })
 
     await recorder.write(writer, 'old', WRITE_TIMEOUT_MS)
-    // Without this proof a client that caches nothing would pass.
+    // Verify that the key is cached, because a client that caches nothing would pass trivially.
     const isCached = await waitFor(async () => {
       await recorder.read(reader)
       const trial = await cutLink()
@@ -52,7 +55,7 @@ export async function runSteps(server: ContenderServer, slowMs: number): Promise
     await cut.end()
     await slow?.end()
 
-    // Without this proof a client that never answers again would pass.
+    // Verify that the reader recovers, because a client that never answers again would pass trivially.
     const isBack = await waitFor(
       async () => ((await recorder.read(reader)) === 'new' ? true : null),
       TIMEOUT_MS,
@@ -68,7 +71,7 @@ export async function runSteps(server: ContenderServer, slowMs: number): Promise
   }
 }
 
-/** A cache that nobody reads may let its entries lapse, which would make the test too easy. */
+/** Keeps reading the key, because an unused cache might let its entries expire, which would make the test too easy. */
 async function keepReading(recorder: Recorder, reader: KeyClient, end: AbortSignal): Promise<void> {
   while (!end.aborted) {
     await recorder.read(reader)

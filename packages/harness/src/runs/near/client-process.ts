@@ -1,7 +1,7 @@
-// A process with clients in it, which can be stopped and killed. main-near-program.ts is its other side.
+// Controls a child process that hosts clients and can be paused and killed. The child runs main-near-program.ts.
 import { RpcChildProcess } from '../../process/rpc-child-process.ts'
 
-/** Every client of the process carries the order out. */
+/** A command that every client in the child process executes. */
 export type ClientCommand =
   | {
       readonly do: 'connect'
@@ -11,9 +11,9 @@ export type ClientCommand =
     }
   /** Reads each key once. */
   | { readonly do: 'read'; readonly keys: readonly string[] }
-  /** Reads the key until it comes from memory. */
+  /** Reads the key until it is served from the near cache. */
   | { readonly do: 'remember'; readonly key: string }
-  /** Reads and increments the key in turn. */
+  /** Alternately reads and increments the key. */
   | { readonly do: 'count'; readonly key: string; readonly seconds: number }
   | { readonly do: 'close' }
 
@@ -23,9 +23,9 @@ interface ClientProcessOptions {
   readonly isNear?: boolean
 }
 
-/** Answers `count` with the number of increments, and other orders with 0. */
+/** The child responds to `count` with the number of increments, and to all other commands with 0. */
 export class ClientProcess extends RpcChildProcess<ClientCommand, number> {
-  /** Starts up to `processes` processes, which share the clients evenly. */
+  /** Starts up to `processes` child processes, and spreads the clients evenly over them. */
   static start(
     endpoints: readonly string[],
     { clients = 1, processes = 1, isNear = true }: ClientProcessOptions,
@@ -45,7 +45,7 @@ export class ClientProcess extends RpcChildProcess<ClientCommand, number> {
     )
   }
 
-  /** Closes the clients first, so that no later write waits for them. */
+  /** Closes the clients before killing the process, so that later writes do not wait for their near caches. */
   async close(): Promise<void> {
     await this.request({ do: 'close' })
     await this.kill()

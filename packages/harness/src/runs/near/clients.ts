@@ -15,7 +15,9 @@ export const leaseClient = (endpoints: readonly string[], isNear: boolean): Prom
     timeout: TIMEOUT_MS,
   })
 
-/** A client with a near cache that knows where its answers came from. Its observer costs time, so it is not for measuring reads. */
+/**
+ * A near cache client that tracks whether each answer came from a node. Its observer adds overhead, so do not use it to benchmark reads.
+ */
 export class NearBenchClient {
   readonly cache: Cache
   readonly #counts: { fromNode: number }
@@ -36,7 +38,10 @@ export class NearBenchClient {
     return new NearBenchClient(cache, counts)
   }
 
-  /** Reads the key until the answer comes from memory. The first grant of a cluster waits for its level and for the mark. */
+  /**
+   * Reads the key until it is served from the near cache. On first use, that waits until the cluster has raised its feature level and set
+   * the shard's tracking flag.
+   */
   async readUntilCached(key: string): Promise<void> {
     const isCached = await waitFor(async () => {
       await this.cache.get(key)
@@ -48,14 +53,14 @@ export class NearBenchClient {
   }
 }
 
-/** Resolves with the duration of the operation, ms. */
+/** Resolves with the duration of the operation in ms. */
 export async function timed(operation: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now()
   await operation()
   return performance.now() - startMs
 }
 
-/** Repeats an operation until `end`, one at a time, and resolves with the durations in ms. Rejects if an operation fails. */
+/** Repeats an operation sequentially until `end` is aborted, and resolves with the durations in ms. Rejects if an operation fails. */
 export async function probe(operation: () => Promise<unknown>, end: AbortSignal): Promise<number[]> {
   const durations: number[] = []
   while (!end.aborted) {

@@ -1,4 +1,4 @@
-// The clusters of the run `near`, and what its parts have in common.
+// The clusters and helpers that all measurements of the `near` run share.
 import type { NodeStatus } from '@quorate/node'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
@@ -34,7 +34,7 @@ export class NearBenchClusters {
     this.#clusters.set(isNear, cluster)
     await cluster.start(2 * TIMEOUT_MS)
     if (isNear) {
-      // The first near cache raises the cluster's level, which no measurement should pay for.
+      // Use a near cache once up front, because the first use raises the cluster's feature level, which would distort a measurement.
       const first = await NearBenchClient.open(cluster.endpoints)
       await first.readUntilCached('first')
       await first.cache.close()

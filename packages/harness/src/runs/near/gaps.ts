@@ -1,4 +1,4 @@
-// Measures the longest wait of reads and writes after `kill -9` of a leader and after a hand-over, with near caches and without.
+// Measures the longest read and write latency after `kill -9` of a leader and after a leadership transfer, with and without near caches.
 import type { Cache } from '@quorate/client'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
@@ -7,11 +7,11 @@ import { leaseClient, probe, NearBenchClient, TIMEOUT_MS } from './clients.ts'
 import { type Stat, formatQuantity } from './stat.ts'
 import { SHARD, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
-/** Longer than the 600 ms for which a change counts as recent, and for which a new leader may hold answers back. */
+/** Longer than the 600 ms for which a change is treated as recent, and for which a new leader may delay answers. */
 const SETTLE_MS = 800
 const PROBES = ['read of an unchanged key', 'read of a changing key', 'write'] as const
 
-/** Replaces the leader, and resolves when the fault is made. */
+/** Forces a leader change, and resolves once the fault has been injected. */
 type Fault = (cluster: QuorateCluster, leader: string, client: Cache) => Promise<unknown>
 
 const faults: Readonly<Record<string, Fault>> = {
@@ -41,7 +41,10 @@ export async function measureGaps(clusters: NearBenchClusters, { rounds }: RunOp
   return stats
 }
 
-/** Resolves with the longest duration of each of `PROBES`. Each probe has its own client, because a request waits as a whole. */
+/**
+ * Resolves with the longest latency for each of `PROBES`. Each probe has its own client, because operations batched into one request would
+ * delay each other.
+ */
 async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fault): Promise<number[]> {
   const { endpoints } = cluster
   const writer = await leaseClient(endpoints, false)
@@ -52,7 +55,7 @@ async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fau
   const inject = async (): Promise<void> => {
     await sleep(SETTLE_MS)
     await fault(cluster, await leaderOf(cluster), writer)
-    // A write that begins after the fault ends only when the new leader holds nothing back any more.
+    // Wait for the failover to finish: a write issued after the fault only completes once the new leader has stopped delaying answers.
     await writer.set('after', 'new')
     await sleep(SETTLE_MS / 4)
   }

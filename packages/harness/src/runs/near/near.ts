@@ -1,4 +1,4 @@
-// Measures near caches on real processes, and prints each figure beside its target (docs/guide/near-cache.md).
+// Benchmarks near caches on real processes, and prints each result next to its target (docs/guide/near-cache.md).
 import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { amount, count, text } from '../../command/flags.ts'

@@ -1,4 +1,4 @@
-// Measures awaited reads of known keys in one process, beside an async function over lru-cache and beside ioredis.
+// Measures sequential reads of cached keys in one process, and compares them with an async wrapper around lru-cache and with ioredis.
 import { Redis } from 'ioredis'
 import { LRUCache } from 'lru-cache'
 import { startRedisServer } from '../../answers/redis-server.ts'
@@ -10,7 +10,7 @@ import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 const KEYS = Array.from({ length: 1000 }, (_, index) => `key:${index}`)
 const TEXT = 'x'.repeat(100)
 const OBJECT = { id: 7, name: 'Ada Lovelace', isAdmin: false, roles: ['reader', 'author'] }
-/** The median comes from a pass of its own, as looking at the clock twice costs a good part of a read. */
+/** Latency is measured in separate passes from throughput, because reading the clock twice costs a large fraction of a cached read. */
 const TIMED_PASSES = 5
 const READS_PER_SECOND_MIN = 1_000_000
 const LRU_RATIO_MIN = 0.3
@@ -53,7 +53,7 @@ export async function measureReads(
   ]
   for (const { read } of [...ours, ...others])
     for (const key of KEYS) if ((await read(key)) == null) throw new Error(`${key} is missing`)
-  // Node compiles the code in a round that does not count.
+  // Warm up the JIT compiler with a round whose results are discarded.
   for (const { read } of [...ours, ...others]) await measureRound(read, seconds / 2)
   const readsAtNodes = () => countOf(cluster, ({ clients }) => clients?.reads)
   const before = await readsAtNodes()

@@ -1,18 +1,18 @@
-// Measures how long writes wait for a program that remembers their key and is stopped or killed.
+// Measures how long writes stall when a client that has their key in its near cache is paused or killed.
 import { leaseClient, probe } from './clients.ts'
 import { atMost, type Stat, reportOnly } from './stat.ts'
 import { ClientProcess } from './client-process.ts'
 import type { NearBenchClusters } from './clusters.ts'
 
-/** Long enough for a second wait of 600 ms to show. */
+/** Long enough to reveal a second 600 ms stall after the first. */
 const WATCH_MS = 1500
 const WAIT_MS_MAX = 700
-/** A write that takes longer has waited for a near cache; no disk that is fit for this run needs so long. */
+/** A slower write must have waited for a near cache, because no disk suitable for this benchmark takes that long. */
 const DELAYED_MS = 150
 
 export async function measureStalls(clusters: NearBenchClusters): Promise<Stat[]> {
   const { endpoints } = await clusters.cluster(true)
-  // Two clients, because operations of one client share requests, and a request waits as a whole.
+  // Use two clients, because one client batches its operations into requests, and a stalled write would delay its whole batch.
   const [writer, bystander] = [await leaseClient(endpoints, false), await leaseClient(endpoints, false)]
   const watch = (key: string) => {
     const end = AbortSignal.timeout(WATCH_MS)

@@ -1,16 +1,16 @@
-// A measured figure, beside its target.
+// A measured value together with its target.
 import { formatTable } from '../../process/table.ts'
 
 export interface Stat {
   readonly what: string
   readonly seen: string
-  /** Absent for a figure that is only shown. */
+  /** Absent if the value is only reported, not checked. */
   readonly target?: { readonly expected: string; readonly isMet: boolean }
-  /** A figure of speed depends on the machine, so a run prints its miss but does not fail for it. */
+  /** If true, a missed target is printed but does not fail the run. Used for speeds, which depend on the machine. */
   readonly isAdvisory?: boolean
 }
 
-/** Formats a number with three digits or all of its whole ones, and its unit. */
+/** Formats a number with its unit: as an integer from 100 up, and with three significant digits below that. */
 export function formatQuantity(value: number, unit: string): string {
   const digits = value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 }
   return `${value.toLocaleString('en', digits)} ${unit}`.trimEnd()
@@ -43,7 +43,7 @@ export function formatStats(title: string, stats: readonly Stat[]): string {
   return formatTable([title, 'seen', 'asked', ''], rows)
 }
 
-/** Returns a sentence for each figure that misses its target and fails the run. */
+/** Returns a message for each stat that misses an enforced target. */
 export const missedTargets = (stats: readonly Stat[]): string[] =>
   stats.flatMap(({ what, seen, target, isAdvisory }) =>
     target?.isMet === false && isAdvisory !== true ? [`${what}: ${seen}, expected ${target.expected}`] : [],

@@ -1,4 +1,5 @@
-// Measures what near caches cost writers: writes of keys that programs remember, and a counter that all programs read and write.
+// Measures the cost of near caches for writers, with writes to keys that clients have cached, and a counter that all clients read and
+// write.
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { leaseClient, timed } from './clients.ts'
@@ -6,11 +7,11 @@ import { atLeast, atMost, type Stat, reportOnly, advisory } from './stat.ts'
 import { ClientProcess } from './client-process.ts'
 import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
-/** Programs read so many keys, and then the keys are written. A near cache lapses 10 s after its last read, so a block must be quicker. */
+/** Keys are cached and then written in blocks of this size. A block must finish within 10 s, after which an unused near cache expires. */
 const BLOCK_KEYS = 250
 const PROCESSES = 2
 const VALUE = 'x'.repeat(100)
-/** How much longer a write may take if one program remembers its key, and if many do. */
+/** The maximum slowdown of a write if one client has cached its key, and if many clients have. */
 const FACTOR_MAX = { one: 1.1, many: 2 }
 const COUNTING_CLIENTS = 8
 const COUNTER_RATIO_MIN = 0.95
@@ -23,7 +24,9 @@ export async function measureWrites(clusters: NearBenchClusters, sizes: RunOptio
   return stats
 }
 
-/** One write at a time: a remembered key and a key that nobody remembers take turns, so that both meet the same disk and load. */
+/**
+ * Writes sequentially, alternating between a cached and an uncached key, so that both are measured under the same disk and machine load.
+ */
 async function writeCachedKeys(
   cluster: QuorateCluster,
   clients: number,
@@ -64,7 +67,7 @@ async function writeCachedKeys(
         advisory(atMost(`${who}: p${percent}, cached relative to uncached`, near / far, factorMax, 'times')),
       ]
     }),
-    // With fewer recalls the programs did not remember the keys, and the times above would be too good.
+    // Fewer invalidations would mean that the clients had not cached the keys, so the latencies above would be too optimistic.
     atLeast(
       `${who}: invalidations per write, each acknowledged`,
       invalidated / cached.length,
@@ -86,13 +89,13 @@ export async function measureCounter(
       processes: PROCESSES,
       isNear,
     })
-    // Without a remembered key the shard would have no mark, and its writes would not pass the gate.
+    // Cache a key first. Otherwise the shard's tracking flag would be unset, and its writes would skip the invalidation barrier.
     if (isNear)
       await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
     return { programs, rates: [] as number[] }
   }
   const [near, plain] = [await start(true), await start(false)]
-  // Round 0 warms the processes up. The order changes each round, so that a drift of the machine hits both sides.
+  // Round 0 is a warm-up. The order alternates each round, so that any drift in the machine's speed affects both sides equally.
   for (let round = 0; round <= 2 * rounds; round += 1)
     for (const { programs, rates } of round % 2 === 0 ? [near, plain] : [plain, near]) {
       const counts = await Promise.all(

@@ -1,4 +1,4 @@
-// A cluster of the run `shares`, of one build. It asks for tokens, n2 leads its last shard, and n1 leads all others.
+// A cluster of one build for the `shares` run. It requires tokens. Node n2 leads the last shard, and n1 leads all the others.
 import { connect } from '@quorate/client'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
@@ -19,16 +19,16 @@ const KEYS = 1_000
 const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
 
 export interface FairnessCluster {
-  /** Returns where the greedy client or the ordinary ones connect under this load. */
+  /** Returns the endpoints, token and keys that the greedy client or the ordinary clients use under this load. */
   targetOf(who: 'greedy' | 'ordinary', load: Load): Target
   /** The CPU time of the three nodes so far. */
   cpuMs(): number
-  /** Waits until the nodes have done what an earlier load left behind, such as checkpoints and compactions. */
+  /** Waits until the nodes have finished the background work from an earlier load, such as checkpoints and compactions. */
   untilIdle(): Promise<void>
   end(): Promise<void>
 }
 
-/** `launcher` is `bin/quorate.js` of another build. */
+/** To run another build, pass the path of its `bin/quorate.js` as `launcher`. */
 export async function startFairnessCluster(directory: string, launcher?: string): Promise<FairnessCluster> {
   mkdirSync(directory)
   const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }

@@ -1,11 +1,11 @@
-// The connections of the run `shares`: by Quorate's client or by ioredis, with the same three methods.
+// Connections for the `shares` run, which give Quorate's client and ioredis a common interface.
 import { connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 
-/** Where a client connects, and the keys that it uses. */
+/** The addresses, token and keys that a client uses. */
 export interface Target {
   readonly endpoints: readonly string[]
-  /** The port for Redis clients; null for Quorate's own client. */
+  /** The address of the Redis port, or null to use Quorate's own client. */
   readonly redis: string | null
   readonly token: string
   readonly keys: readonly string[]
@@ -17,7 +17,7 @@ export interface KeyValueClient {
   close(): Promise<unknown>
 }
 
-/** Opens connections with a user's defaults, the timeout of five seconds among them. */
+/** Opens connections with the default settings, including the five-second timeout. */
 export const openConnections = (target: Target, count: number): Promise<KeyValueClient[]> =>
   Promise.all(Array.from({ length: count }, () => open(target)))
 

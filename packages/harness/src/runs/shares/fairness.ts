@@ -1,9 +1,9 @@
 /**
- * Measures what a greedy client costs ten ordinary ones, and what shares cost a client that is alone (docs/operations/limits.md, "Greedy
- * clients").
+ * Measures how a greedy client affects ten ordinary clients, and the overhead of fair queuing for a lone client (docs/operations/limits.md,
+ * "Greedy clients").
  *
- * In real use each process has a machine of its own. Here the greedy client has a low priority, so that it takes little CPU from the others.
- * The three nodes and the ordinary clients still wait for the same cores, and the times of the ordinary clients include these waits.
+ * In production each process has its own machine. In this run the greedy client has a low priority instead, so that it takes little CPU
+ * from the others. The three nodes and the ordinary clients still compete for the same cores, and the measured latencies include that wait.
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -23,11 +23,11 @@ import { runSteadyLoad, ORDINARY_CLIENTS, type LatencyStats } from './ordinary-c
 import { type FairnessCluster, startFairnessCluster } from './cluster.ts'
 
 const RATE_RATIO_MIN = 0.95
-/** A node of 66dfe779, which `--beside` may name, treats a client as alone only five seconds after the last request of another. */
+/** A 0.3.0 node, which `--beside` may select, treats a client as its only client once all others have been silent for five seconds. */
 const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
 const WARM_SECONDS = 1
-/** New connections need so long until the compiler has optimized their code, in the clients and in the nodes. */
+/** The warm-up that new connections need until their code is JIT-optimized, in both the clients and the nodes. */
 const ORDINARY_WARM_SECONDS = 4
 
 interface RunOptions {
@@ -42,7 +42,7 @@ interface RunOptions {
 interface Side {
   readonly cluster: FairnessCluster
   readonly greedy: RpcChildProcess<GreedyCommand, GreedyResult>
-  /** The rounds of the greedy client alone: operations a second, and the nodes' CPU for each operation in µs. */
+  /** The results of each round in which the greedy client ran alone: operations per second, and node CPU per operation in µs. */
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
 }
 
@@ -66,7 +66,8 @@ export const fairnessBenchmark: NamedRun = checkRun({
     try {
       clusters.push(await startFairnessCluster(path.join(directory, 'own')))
       if (other !== undefined) clusters.push(await startFairnessCluster(path.join(directory, 'other'), other))
-      // In its first seconds a cluster stalls now and then, which would make the first "before" too high. These figures are dropped.
+      // Run a discarded warm-up, because a new cluster stalls occasionally in its first seconds, which would inflate the first "before"
+      // latency.
       for (const load of chosen.slice(0, 1))
         await measure(clusters, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })
       for (const load of chosen) {
@@ -97,7 +98,7 @@ function launcherOf(checkout: string): string {
   return launcher
 }
 
-/** Resolves with the figures of each site. */
+/** Resolves with the stats of each cluster. */
 async function measure(
   clusters: readonly FairnessCluster[],
   load: Load,
@@ -112,7 +113,7 @@ async function measure(
       await greedy.request({ do: 'ask', seconds: WARM_SECONDS })
     }
     await rested
-    // The order changes each round, so that a drift of the machine hits both builds.
+    // The order alternates each round, so that any drift in the machine's speed affects both builds equally.
     for (let round = 0; round < sizes.rounds; round += 1)
       for (const side of round % 2 === 0 ? sides : sides.toReversed()) await measureAlone(side)
     return await measureContended(sides, load, sizes)
@@ -141,7 +142,7 @@ function aloneStats({ alone }: Side): Stat[] {
   ]
 }
 
-/** The ordinary clients of one side, and their measurements so far. */
+/** The ordinary clients of one build, and their measurements so far. */
 interface Ordinary {
   readonly side: Side
   readonly run: (seconds: number) => Promise<LatencyStats>

@@ -1,11 +1,11 @@
-// The client of the run `shares` that asks as fast as it can. It has a process of its own.
+// The greedy client of the `shares` run, which sends requests as fast as it can. It runs in its own process.
 import { setPriority } from 'node:os'
 import { type KeyValueClient, openConnections, type Target } from './connections.ts'
 import type { Load } from './loads.ts'
 
 export type GreedyCommand =
   | { readonly do: 'join'; readonly target: Target; readonly load: Load; readonly nice: number }
-  /** Begins operations for so long, and waits for the last answer. */
+  /** Sends operations for the given time, and then waits for the last answer. */
   | { readonly do: 'ask'; readonly seconds: number }
 
 export interface GreedyResult {
@@ -22,7 +22,7 @@ export class GreedyClient {
     const { target, load, nice } = order
     setPriority(nice)
     this.#joined = { connections: await openConnections(target, load.connections), keys: target.keys, load }
-    // Reads need keys that exist.
+    // Write the keys first, so that later reads find them.
     return this.#flood(0, 'set')
   }
 

@@ -1,17 +1,17 @@
-// The ways in which a client of the run `shares` is greedy.
+// The load profiles of the greedy client in the `shares` run.
 
 export interface Load {
   readonly about: string
   readonly operation: 'get' | 'set'
-  /** Operations that all its connections together keep under way. */
+  /** The total number of operations kept in flight across all connections. */
   readonly inFlight: number
   readonly valueBytes: number
   readonly connections: number
-  /** All clients, the ordinary ones too, use the port for Redis clients. */
+  /** If true, both the greedy and the ordinary clients use the Redis port. */
   readonly isRedis: boolean
-  /** The greedy client has another token than the ordinary ones. */
+  /** If true, the greedy client uses a different token from the ordinary clients. */
   readonly hasOwnToken: boolean
-  /** The ordinary clients use only a shard that another node leads, which feels the greedy client as a follower. */
+  /** If true, the ordinary clients only use a shard led by another node, which is exposed to the greedy load only as a follower. */
   readonly hasSeparateLeader: boolean
 }
 
@@ -27,7 +27,7 @@ const writes: Load = {
 }
 
 export const loads: Readonly<Record<string, Load>> = {
-  // The control: this client never fills a node's port. It shows what any load costs others on this machine.
+  // The control: this load never saturates a node, so it shows how much any extra load slows other clients on this machine.
   modest: { ...writes, about: '128 small writes in flight', inFlight: 128 },
   writes,
   reads: { ...writes, about: '20,000 reads in flight', operation: 'get' },

@@ -1,4 +1,4 @@
-// The ten clients of the run `shares` that read and write at a steady rate.
+// The ten ordinary clients of the `shares` run, which read and write at a steady rate.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { percentile } from '../../trial/percentile.ts'
 import { timed } from '../near/clients.ts'
@@ -10,19 +10,22 @@ const VALUE = 'x'.repeat(100)
 export interface LatencyStats {
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Operations a second that succeeded, up to the last answer. */
+  /** Successful operations per second, measured up to the last answer. */
   readonly rate: number
   readonly failures: number
 }
 
 export interface SteadyLoad {
   readonly keys: readonly string[]
-  /** Operations a second of all clients together. */
+  /** The total number of operations per second across all clients. */
   readonly rate: number
   readonly seconds: number
 }
 
-/** Reads and writes in turns. An operation begins at its time even if earlier ones have not ended, so that a stall counts for all that it hits. */
+/**
+ * Alternates reads and writes in an open loop: each operation starts on schedule even if earlier operations are pending, so that a stall
+ * shows in the latency of every operation that it delays.
+ */
 export async function runSteadyLoad(
   clients: readonly KeyValueClient[],
   load: SteadyLoad,

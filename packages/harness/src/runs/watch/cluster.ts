@@ -1,4 +1,4 @@
-// A cluster of the run `watch`, with its writers. Watched keys change in one shard, and the other shard takes as many writes as it can.
+// A cluster for the `watch` run, with its writers. One shard holds the watched keys, while the other is written at full speed.
 import { type Cache, connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
@@ -11,14 +11,14 @@ import { PREFIX, stampedValue } from './watcher-pool.ts'
 
 const WATCHED_SHARD = 1
 const OTHER_SHARD = 2
-/** About half of them fall to each shard. */
+/** About half of the keys belong to each of the two shards. */
 const KEYS = 2_000
 const VALUE = 'x'.repeat(100)
 
 export class WatchBenchCluster {
   readonly cluster: QuorateCluster
   readonly #cache: Cache
-  /** The process that leads the watched shard. */
+  /** The pid of the node that leads the watched shard. */
   readonly #pid: number
   readonly #watched: readonly string[]
   readonly #other: readonly string[]
@@ -36,7 +36,7 @@ export class WatchBenchCluster {
     this.#other = keysIn(OTHER_SHARD, 'other:')
   }
 
-  /** One node leads both shards, as in any cluster that is not busy, unless `hasSeparateLeader`. */
+  /** Unless `hasSeparateLeader` is set, one node leads both shards, as in any lightly loaded cluster. */
   static async start(directory: string, hasSeparateLeader: boolean): Promise<WatchBenchCluster> {
     mkdirSync(directory)
     const cluster = await QuorateCluster.open({
@@ -69,7 +69,7 @@ export class WatchBenchCluster {
     return cpuMsOf([this.#pid])
   }
 
-  /** Changes watched keys at a steady rate, whether earlier writes have ended or not. Resolves with the time of each write, ms. */
+  /** Writes watched keys at a fixed rate, without waiting for earlier writes. Resolves with the latency of each write in ms. */
   async change(rate: number, seconds: number): Promise<number[]> {
     const startMs = performance.now()
     const writes: Promise<number>[] = []
@@ -81,7 +81,7 @@ export class WatchBenchCluster {
     return Promise.all(writes)
   }
 
-  /** Keeps so many writes to the other shard under way, and resolves with the writes a second. */
+  /** Keeps `writers` writes to the other shard in flight, and resolves with the number of writes per second. */
   async writeOtherShard(writers: number, seconds: number): Promise<number> {
     const startMs = performance.now()
     let writes = 0

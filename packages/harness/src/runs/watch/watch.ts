@@ -1,9 +1,10 @@
 /**
- * Measures what a thousand watchers of one prefix cost (docs/guide/watch.md), beside a second cluster that never sees a watcher.
+ * Measures the cost of a thousand watchers of one prefix (docs/guide/watch.md), compared with a second cluster that has no watchers.
  *
- * In real use the watchers have machines of their own; here they need more CPU than the node that serves them. Most of them therefore
- * share one process, the crowd, which is stopped (SIGSTOP) during a round. The node sends as always, the kernel keeps the frames, and after
- * the round the crowd has to have every change. Ten watchers in the harness's process, spread over the order of joining, note the delays.
+ * In production, watchers run on their own machines. In this run they would use more CPU than the node that serves them, so most of them
+ * are in one child process, `crowd`, which is paused with SIGSTOP during a round. The node sends as usual and the kernel buffers the
+ * frames. After the round, `crowd` must have received every change. Ten probe watchers in the harness process, spread evenly over the join
+ * order, measure the delivery delay.
  */
 import path from 'node:path'
 import { checkRun } from '../../command/check-run.ts'
@@ -28,7 +29,7 @@ import { WatchBenchCluster } from './cluster.ts'
 
 const PROBES = 10
 const OTHER_SHARD_RATIO_MIN = 0.95
-/** The rate of a new cluster doubles during its first ten seconds of load. */
+/** A long warm-up is needed, because a new cluster's throughput doubles during its first ten seconds of load. */
 const WARM_SECONDS = 15
 
 interface RunOptions {
@@ -53,7 +54,7 @@ export const watchBenchmark: NamedRun = checkRun({
     watchers: count('clients that watch, each over its own connection', 1_000, PROBES),
     rates: text('comma-separated rates to measure, in changes per second', '10,50'),
     rounds: count('rounds in which the delays are measured', 5),
-    // On two shared cores, two rounds of equal clusters differ by a quarter. Five pairs gave shares from 0.7 to 1.3.
+    // Many pairs are needed: on two shared cores, rounds of identical clusters differ by 25%, and five pairs gave ratios from 0.7 to 1.3.
     pairs: count('pairs of rounds in which the other shard is written, with watchers and without', 100, 2),
     seconds: amount('how long a round lasts', 1.5),
     writers: count('writes in flight to the other shard', 16),
@@ -98,7 +99,9 @@ async function join({ watched, crowd, probes }: WatchFixture, watchers: number):
   }
 }
 
-/** Changes watched keys for one round, and resolves when every watcher has them all. `beside` runs for as long as the changes. */
+/**
+ * Writes watched keys for one round, and resolves once every watcher has received all changes. `beside` runs concurrently with the writes.
+ */
 async function round<Beside>(
   { watched, crowd, probes }: WatchFixture,
   { rate, seconds, isCrowdStopped }: { rate: number; seconds: number; isCrowdStopped: boolean },
@@ -122,7 +125,7 @@ async function measureDelivery(
   for (let index = 0; index < rounds; index += 1)
     stopped.push(await round(fixture, { rate, seconds, isCrowdStopped: true }))
 
-  // The CPU is taken while the crowd reads, because waking a reader costs the sender something.
+  // Measure CPU while the `crowd` process is running, because waking a reader adds to the sender's cost.
   const length = rounds * seconds
   const before = { watched: watched.cpuMs(), plain: plain.cpuMs() }
   const running = await round(fixture, { rate, seconds: length, isCrowdStopped: false }, () =>
@@ -170,7 +173,7 @@ async function measureOtherShard(
       alone.push(writes)
     },
   ]
-  // The order changes with each pair, so that a drift of the machine hits both sides.
+  // The order alternates with each pair, so that any drift in the machine's speed affects both sides equally.
   for (let index = 0; index < pairs; index += 1)
     for (const side of index % 2 === 0 ? sides : sides.toReversed()) await side()
   const { mean, min, max } = pairedRatio(beside.map((writes, index) => [writes, alone[index] ?? NaN]))

@@ -1,4 +1,4 @@
-// Clients of one process that each watch the prefix over connections of their own, and note how late each change arrives.
+// A pool of clients in one process. Each watches the prefix over its own connections, and records the delivery delay of each change.
 import { type Cache, connect } from '@quorate/client'
 import { waitFor } from '../../lab/wait-for.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
@@ -9,12 +9,12 @@ const VALUE_LENGTH = 100
 /** All processes of a machine share this clock. */
 const machineMs = (): number => Number(process.hrtime.bigint()) / 1e6
 
-/** Returns a value that tells its watchers when it was written. */
+/** Returns a value that contains the current time, from which watchers compute the delivery delay. */
 export const stampedValue = (): string => String(machineMs()).padEnd(VALUE_LENGTH)
 
 export type WatcherCommand =
   | { readonly do: 'join'; readonly endpoints: readonly string[]; readonly clients: number }
-  /** Waits until each client has been told so many changes since the last such order. */
+  /** Waits until each client has received this many changes since the previous `collect`. */
   | { readonly do: 'collect'; readonly changes: number }
 
 export class WatcherPool {
@@ -22,7 +22,7 @@ export class WatcherPool {
   #delays: number[] = []
   #failure: unknown = null
 
-  /** Resolves with the delays in ms for `collect`, otherwise with none. Rejects if a watch has ended, or has had a gap. */
+  /** Resolves with the delays in ms for `collect`, and with an empty list for `join`. Rejects if a watch has failed or reported a gap. */
   async execute(order: WatcherCommand): Promise<number[]> {
     if (order.do === 'join') {
       await Promise.all(Array.from({ length: order.clients }, () => this.#join(order.endpoints)))

@@ -2,7 +2,7 @@
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'
 
-/** A leader that is stuck for so long steps down: one election timeout after it asked another voter to lead. */
+/** A leader that is stuck for this long steps down: one election timeout after it asked another voter to lead. */
 const STEP_DOWN_MS = 2_400
 
 export type ProgressVerdict = 'wait' | 'transfer' | 'stepDown'
@@ -22,7 +22,7 @@ interface CommitStall {
   matchIndexesAtHalfTime: ReadonlyMap<number, number> | null
 }
 
-/** Looks at every leader with uncommitted entries, at each tick. */
+/** Examines every leader with uncommitted entries, at each tick. */
 export class CommitWatchdog {
   readonly #stuck = new Map<number, CommitStall>()
 
@@ -69,8 +69,8 @@ function matchIndexesOf(raft: Raft): Map<number, number> {
 }
 
 /**
- * Returns true if there will be a quorum together with the voters that are still catching up. Any other leader would have to wait for them,
- * too, and what they have of a snapshot is of use to this leader alone.
+ * Returns true if the voters that are catching up will complete a quorum. Another leader would have to wait for them too, and their partial
+ * snapshots would be wasted.
  */
 function isQuorumCatchingUp(
   raft: Raft,

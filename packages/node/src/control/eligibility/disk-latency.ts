@@ -1,4 +1,4 @@
-// Measures how long writes of the log take lately. What is counted since the start would hide a disk that has become slow.
+// Measures the recent latency of log writes. An average since the start would hide a disk that has become slow.
 import type { Durations } from '@quorate/storage'
 
 const WINDOW_MS = 30_000
@@ -11,7 +11,7 @@ interface Sample {
 
 export class DiskLatency {
   readonly #durations: () => Durations
-  /** The beginnings of the window before and of the one that runs. */
+  /** The counters at the start of the previous and the current window. */
   #previousWindow: Sample
   #currentWindow: Sample
 

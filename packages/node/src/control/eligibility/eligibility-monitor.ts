@@ -1,4 +1,4 @@
-// Judges whether this node should lead, by its disk and by what its groups achieve, and hands leaderships over if it should not.
+// Decides from disk health and commit progress whether this node should lead, and transfers its leaderships if not.
 import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -37,7 +37,7 @@ export class EligibilityMonitor {
     this.#resignations = new Resignations(deps)
   }
 
-  /** How long a write of the log takes lately, ms; null if there was none. */
+  /** How long a write of the log takes recently, ms; null if there was none. */
   get meanWriteMs(): number | null {
     return this.#latency.meanWriteMs(this.#deps.now())
   }
@@ -46,7 +46,7 @@ export class EligibilityMonitor {
     return this.#disk === 'well'
   }
 
-  /** Called when the node is to stop. Nobody may count on it any more, though it does its part until then. */
+  /** Marks the node as stopping. It keeps working, but peers must no longer rely on it. */
   markStopping(): void {
     this.#isStopping = true
   }
@@ -66,7 +66,7 @@ export class EligibilityMonitor {
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
     const { map, peerHealth } = this.#deps
-    // Every write asks, and usually no disk is full.
+    // This fast path matters because every write calls this method.
     if (!peerHealth.anyDiskIsFull) return false
     const reportedBy = (voter: number): LeaderEligibility | null => {
       if (voter === incarnation) return 'fit'
@@ -82,7 +82,7 @@ export class EligibilityMonitor {
 
   /**
    * Judges the disk; called at each tick. Groups must not wait for a write or sync that does not end if other nodes could lead them.
-   * Returns true if the verdict changed: then each replica that leads, or waited to campaign, has to be looked at in this tick.
+   * Returns true if the verdict changed: then each replica that leads, or waited to campaign, has to be examined in this tick.
    */
   checkDisk(): boolean {
     const { now, storage, event } = this.#deps

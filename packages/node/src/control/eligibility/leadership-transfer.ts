@@ -5,7 +5,7 @@ import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
 
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
 const TRANSFER_TIMEOUT_MS = 400
-/** A replica that does not lead after so long has refused, is away or is slow: the next one is asked. */
+/** A replica that does not lead after this long has refused, is away or is slow: the next one is asked. */
 const NEXT_TARGET_MS = 125
 const POLL_MS = 10
 
@@ -56,7 +56,7 @@ export interface TransferDeps {
   readonly peerHealth: Pick<PeerHealth, 'isEligible'>
 }
 
-/** The same among the voters whose nodes answer and have a fit disk. */
+/** Like `transferLeadership`, but only to voters whose nodes are reachable and have a healthy disk. */
 export function transferToEligible({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
   return transferLeadership(replica, (voter) => {
     const node = map.nodeOf(replica.group, voter)

@@ -8,7 +8,7 @@ import type { NodeContext } from '../../base/context.ts'
 import { type TransferDeps, transferToEligible } from './leadership-transfer.ts'
 import type { NodeReplica } from '../../replication/group/host.ts'
 
-/** Longest time for that: five election timeouts, during which nobody else can be elected. */
+/** A resignation takes at most five election timeouts, because no other leader can be elected meanwhile. */
 const RESIGN_TIMEOUT_MS = 5 * limits.electionTimeoutMsMax
 
 type ResignationDeps = TransferDeps & Pick<NodeContext, 'now'>

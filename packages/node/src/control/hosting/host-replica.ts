@@ -34,7 +34,7 @@ export interface HostReplicaDeps {
   readonly startedAt: number
 }
 
-/** What a replica goes on from: what recovery found, or nothing. */
+/** A replica's initial state, either recovered or empty. */
 export interface ReplicaStart {
   readonly group: GroupId
   readonly incarnation: number
@@ -53,7 +53,7 @@ export async function hostReplica(
   const { host, storage, joining, startedAt } = deps
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()
-  // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
+  // The key hash seed reuses the Raft core's random number. Outsiders can observe that number only through this replica's election timing.
   const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
   const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)

@@ -1,4 +1,4 @@
-// Lets the shards of a node share its memory for entries, also when one comes or goes.
+// Divides a node's entry memory among its shards as they are added and removed.
 import type { GroupId } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ReplicaHost } from '../../replication/group/host.ts'

@@ -1,4 +1,4 @@
-// Tells whether a replica was removed from its group, and deletes it: first its record goes into the log, then its rows go
+// Detects that a replica was removed from its group, and deletes it: first it logs the removal, then it deletes the rows
 // (docs/internals/shards.md, "Identity").
 import type { Configuration } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -27,7 +27,7 @@ interface Removed {
   readonly group: number
   /** Null if the record of the removal is in the log already. */
   readonly incarnation: number | null
-  /** Returns the generation of its rows, null if it never had any. Asked only when no snapshot can install another one any more. */
+  /** Returns the generation of the replica's rows, or null. It is called only after no snapshot can install another. */
   readonly generation: () => number | null
 }
 

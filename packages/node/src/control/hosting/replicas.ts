@@ -37,15 +37,13 @@ export class Replicas {
   readonly #quotas: MemoryQuotas
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
-  /** Replicas that were condemned before this start or by recovery. They are shown and say nothing, until the map drops them. */
+  /** Replicas that were quarantined before this start or by recovery. They are shown and say nothing, until the map drops them. */
   readonly #quarantined = new Map<GroupId, RecoveredReplica>()
-  /** The newest incarnation that this directory has had of each group. None up to it is ever created again. */
+  /** The latest incarnation of each group in this directory. No incarnation up to it is ever created again. */
   readonly #latestIncarnations = new Map<GroupId, number>()
   /** Groups whose replica is being created or removed; nothing else happens to them meanwhile. */
   readonly #busy = new Set<GroupId>()
-  /**
-   * False until recovery has ended. Before that nothing is created, as a group without a replica here may still be about to get it back.
-   */
+  /** False until recovery has finished. No replica is created before that, because it may still be recovered from disk. */
   #recovered = false
   #map: ShardMap | null = null
   #snapshots = 0
@@ -76,7 +74,7 @@ export class Replicas {
     return all
   }
 
-  /** Returns the same for each shard. */
+  /** Yields `storedBytes` for each shard. */
   *storedByShard(): Iterable<{ readonly group: GroupId; readonly bytes: number }> {
     for (const [group, { shard }] of this.#hosted)
       if (shard !== null) yield { group, bytes: shard.state.stats.bytes + shard.state.storedAnswerBytes }
@@ -106,12 +104,12 @@ export class Replicas {
     }
   }
 
-  /** Replicas that were condemned before this start or by recovery. */
+  /** Replicas that were quarantined before this start or by recovery. */
   quarantined(): RecoveredReplica[] {
     return [...this.#quarantined.values()]
   }
 
-  /** Groups whose replica here was condemned, now or before this start. */
+  /** Groups whose replica here was quarantined, now or before this start. */
   quarantinedGroups(): GroupId[] {
     const now = [...this.#hosted.values()].filter(({ replica }) => replica.condition === 'condemned')
     return [...new Set([...this.#quarantined.keys(), ...now.map(({ replica }) => replica.group)])]
@@ -150,7 +148,7 @@ export class Replicas {
       const own = replicas.find((one) => one.node === this.#deps.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue
       if (this.isIncarnationUsed(group, own.incarnation)) continue
-      // The founders of a group all know its first members. Later members learn the configuration from its log.
+      // The initial members of a group all know its first members. Later members learn the configuration from its log.
       const voters = founders.includes(own.incarnation) ? founders : []
       this.create(group, own.incarnation, { voters, outgoing: [], learners: [], learnersNext: [] }).catch(
         this.#failed,
@@ -196,7 +194,7 @@ export class Replicas {
     if (this.#map !== null) this.applyMap(this.#map)
   }
 
-  /** Tells replicas that the log is synced up to `ticket`. Asks only those that wait, as a node may host a thousand. */
+  /** Notifies replicas that the log is synced up to `ticket`. Only waiting replicas are visited, because a node may host a thousand. */
   synced(ticket: number): void {
     for (const replica of this.#waiting) if (!replica.synced(ticket)) this.#waiting.delete(replica)
   }
@@ -310,7 +308,8 @@ export class Replicas {
   }
 
   /**
-   * Recovers a replica. Data that does not read back as it was written condemns this replica only; any other failure ends the node's start.
+   * Recovers a replica. Data that does not read back as it was written quarantines this replica only; any other failure ends the node's
+   * start.
    */
   async #recoverOrQuarantine(log: RecoveredReplica, head: ReplicaHead | null): Promise<void> {
     try {
@@ -321,7 +320,7 @@ export class Replicas {
     }
   }
 
-  /** Deletes rows that a crash left behind. A damaged store takes no writes. A damaged row condemned its replica when it was found. */
+  /** Deletes rows that a crash left behind. A damaged store takes no writes. A damaged row quarantined its replica when it was found. */
   async #dropOrphanedRows(): Promise<void> {
     const { store } = this.#deps.storage
     if (store.damage !== null) return
@@ -341,7 +340,7 @@ export class Replicas {
     await host.journal.whenSynced(host.journal.append({ kind: 'condemned', group, incarnation, reason }))
   }
 
-  /** Keeps a condemned replica for the status, and says so at every start: storage condemns what it finds damaged without a word. */
+  /** Keeps a quarantined replica for the status and logs it at every start, because storage quarantines silently. */
   #trackQuarantined(log: RecoveredReplica): void {
     this.#quarantined.set(log.group, log)
     this.#deps.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })

@@ -21,7 +21,7 @@ import type { Placement } from './placement.ts'
 import type { PlanHolder } from './plan-holder.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
-/** The founder's note, written to its disk before the cluster existed. */
+/** The record that the bootstrapping node writes to its disk before the cluster exists. */
 export interface BootstrapRecord {
   readonly clusterId: string
   readonly nodes: readonly MapNode[]
@@ -39,7 +39,7 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly placement: Placement
   /** `bootstrapRecord` is null unless this node formed the cluster. */
   readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
-  /** Is asked when a shard was recovered, and older nodes could not read in the log what follows from that. */
+  /** Called after a shard's recovery to raise the level, because older nodes could not read the resulting log entries. */
   readonly meta: { allowSlotMoves(): void }
 }
 
@@ -65,7 +65,7 @@ export class MetaController implements ReplicaBehaviour {
     return this.#replica.state as MetaState
   }
 
-  /** Notes that a blank node asks to be added. Only the leader acts on that. */
+  /** Records that a blank node asks to be added. Only the leader acts on that. */
   join(node: MapNode): void {
     if (this.#joining.length < WAITING_MAX && !this.#joining.some((one) => one.dirId === node.dirId))
       this.#joining.push(node)
@@ -100,7 +100,7 @@ export class MetaController implements ReplicaBehaviour {
 
   roleChanged(): void {
     this.#joining.length = 0
-    // Also what nodes told a follower: it never forgets that it was told of damage which is long repaired.
+    // Also drop the reports received as a follower. They never expire there, and may describe damage that was repaired long ago.
     this.#deps.placement.clear()
     if (this.#replica.isLeader) return
     this.#reports.length = 0
@@ -134,7 +134,7 @@ export class MetaController implements ReplicaBehaviour {
     slotMoves.offer(state.slots)
   }
 
-  /** Takes the next step that the committed state asks for, if this node leads and has applied all that is committed. */
+  /** Takes the next step that the committed state requests, if this node leads and has applied all that is committed. */
   readonly #next = (): void => {
     const replica = this.#replica
     if (!replica.isLeader || !replica.raft.servesReads || replica.condition !== 'live') return
@@ -220,8 +220,8 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   /**
-   * Returns true if a majority of the named nodes was heard lately. That is no replicated state, so it is judged here, and not in apply;
-   * the group's own leader judges it again (rule 9).
+   * Returns true if a majority of the named nodes is active. Liveness is not replicated state, so it is checked here and not in apply. The
+   * group's own leader checks it again (rule 9).
    */
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
@@ -243,7 +243,7 @@ export class MetaController implements ReplicaBehaviour {
           callbacks.applied()
           this.#deps.turn.at('propose', this.#next)
         }),
-        // A leader that hands over refuses everything for a while. What is next is tried again at the next tick.
+        // A leader refuses all proposals during a leadership transfer. The next tick retries.
         refused: ended(callbacks.refused),
         open: ended(callbacks.open),
       },
@@ -277,5 +277,5 @@ const isKnownNode = (state: MetaState, node: MapNode): boolean =>
       one.clientAddress === node.clientAddress,
   )
 
-/** Most nodes that may wait to be added, and most reports and requests. Any more have to ask again. */
+/** Most nodes that may wait to be added, and most reports and requests. Any more have to retry. */
 const WAITING_MAX = 64

@@ -2,7 +2,7 @@
 import type { NodeUtilization } from '@quorate/protocol'
 import type { CpuLoad } from '@quorate/runtime'
 
-/** What was longer ago counts less: a third after this time. */
+/** The time constant of the moving average: a sample's weight falls to about a third after this time. */
 const DECAY_MS = 10_000
 /** More CPUs than any machine has. */
 const CPU_PERCENT_MAX = 1_000_000

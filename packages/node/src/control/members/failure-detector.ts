@@ -1,23 +1,26 @@
-// Which nodes have been silent for so long that others take their place. The leader of the meta group judges. It tells the other members of the
-// group, so that the next one goes on from there (decision 25).
+// Detects nodes that have been down long enough to be replaced. The meta leader decides, and sends the downtimes to its followers so that
+// the next leader can continue (decision 25).
 import { isSuperseded } from '@quorate/cluster'
 import { type DirId, limits, type MapNode } from '@quorate/protocol'
 import { REPORT_VALIDITY_TICKS, REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
 
-/** The old directory of a wiped node is lost after so long. Two processes that share a name by mistake are both heard, and keep theirs. */
+/**
+ * The old directory of a wiped node is considered lost after this long. If two live processes share a name by mistake, both respond and
+ * neither is lost.
+ */
 const SUPERSEDED_MS = 10_000
 
-/** What a leader told counts for so long, 30 s. Behind a longer time without any leader a node may have come back and gone again. */
+/** A leader's report is valid for 30 s. During a longer time without a leader, a node may have returned and failed again. */
 const REPORT_EXPIRY_TICKS = 30 * REPORT_INTERVAL_TICKS
 
-/** Ticks are counted, not time: a stall of this process is nobody's absence. */
+/** Counts ticks instead of time, so that a local stall is not mistaken for another node's downtime. */
 export class FailureDetector {
   readonly #replaceAfterMs: number
   readonly #silentTicks = new Map<DirId, number>()
   readonly #lost = new Set<DirId>()
-  /** Ticks since this node began to judge; 0 while another one does. */
+  /** Ticks since this node became the meta leader; 0 on a follower. */
   #leaderTicks = 0
-  /** Ticks since any leader judged, as far as this node has heard. */
+  /** Ticks since the last known report of any leader. */
   #ticksSinceReport = 0
 
   /** 0 = no node is ever lost. */
@@ -25,7 +28,7 @@ export class FailureDetector {
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  /** Called at each tick while this node judges; `isSilent` tells who is away or of no use now. */
+  /** Called on each tick at the meta leader. `isSilent` returns true for a node that is unreachable or unusable. */
   tickAsLeader(nodes: readonly MapNode[], isSilent: (node: DirId) => boolean): void {
     if (this.#replaceAfterMs === 0) return
     this.#leaderTicks += 1
@@ -34,7 +37,7 @@ export class FailureDetector {
     for (const dirId of this.#silentTicks.keys()) if (!known.has(dirId)) this.#forget(dirId)
     for (const node of nodes) {
       const silent = isSilent(node.dirId)
-      // At first the members have not said yet whom they miss. Until then a node that was silent is neither back nor lost.
+      // A new leader has no failure reports yet. Until they can have arrived, a silent node is neither recovered nor lost.
       const isUndecided = this.#leaderTicks <= REPORT_VALIDITY_TICKS && this.#silentTicks.has(node.dirId)
       if (!silent && !isUndecided) {
         this.#forget(node.dirId)
@@ -58,21 +61,21 @@ export class FailureDetector {
     return [...this.#silentTicks].map(([node, ticks]) => [node, ticks * limits.heartbeatMs])
   }
 
-  /** Takes what the node that judges has told. */
+  /** Adopts the downtimes that the meta leader has reported. */
   applyLeaderReport(silences: readonly (readonly [DirId, number])[]): void {
     this.#silentTicks.clear()
     for (const [node, ms] of silences) this.#silentTicks.set(node, Math.floor(ms / limits.heartbeatMs))
     this.#ticksSinceReport = 0
   }
 
-  /** Called at each tick while another node judges, or nobody. */
+  /** Called on each tick while this node does not lead the meta group. */
   tickAsFollower(): void {
     this.#ticksSinceReport += 1
     if (this.#ticksSinceReport > REPORT_EXPIRY_TICKS) this.#silentTicks.clear()
     for (const [node, ticks] of this.#silentTicks) this.#silentTicks.set(node, ticks + 1)
   }
 
-  /** Called when this node begins to judge, or does so no more. */
+  /** Called when this node gains or loses the leadership of the meta group. */
   roleChanged(): void {
     this.#leaderTicks = 0
     this.#lost.clear()

@@ -1,16 +1,16 @@
-// What members tell the leader of the meta group: replicas that are condemned, and members that they do not hear.
+// The failure reports that the meta leader has received: quarantined replicas and unreachable members.
 import type { DirId, GroupId, PeerFrame } from '@quorate/protocol'
 
 type FailureReportFrame = Extract<PeerFrame, { type: 'findings' }>
 
-/** Ticks between two tellings of the same, and for how long one counts. */
+/** The ticks between repetitions of a report, and the ticks for which a report stays valid. */
 export const REPORT_INTERVAL_TICKS = 20
 export const REPORT_VALIDITY_TICKS: number = 3 * REPORT_INTERVAL_TICKS
 
 export class FailureReportTable {
   #ticks = 0
   readonly #reports = new Map<DirId, { readonly at: number; readonly frame: FailureReportFrame }>()
-  /** The members that miss a node, by node. */
+  /** For each node, the members that cannot reach it. */
   readonly #suspectedBy = new Map<DirId, Set<DirId>>()
 
   tick(): void {
@@ -28,7 +28,9 @@ export class FailureReportTable {
     }
   }
 
-  /** The members of the group have changed: what was told before is about replicas that are gone. Nodes repeat what still holds. */
+  /**
+   * Drops the group's reports after a membership change, because they may concern removed replicas. Nodes repeat those that still apply.
+   */
   membersChanged(group: GroupId): void {
     for (const [member, { at, frame }] of this.#reports)
       if (frame.quarantined.includes(group)) {
@@ -42,8 +44,8 @@ export class FailureReportTable {
   }
 
   /**
-   * Returns true if a majority of the members that can tell misses the node. A link that is cut between two nodes is no reason to replace
-   * either. Nobody speaks about itself.
+   * Returns true if a majority of the observers, excluding the node itself, cannot reach it. One broken link is no reason to replace a
+   * node.
    */
   isSuspectedByMajority(node: DirId, observers: ReadonlySet<DirId>): boolean {
     const reporters = this.#suspectedBy.get(node)

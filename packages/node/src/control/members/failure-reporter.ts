@@ -1,4 +1,4 @@
-// Tells the members of the meta group which nodes are silent and which replicas are condemned, so that its leader can replace them.
+// Tells the members of the meta group which nodes are silent and which replicas are quarantined, so that its leader can replace them.
 import { levels, META_GROUP } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -18,14 +18,14 @@ export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly pairs: Pick<PeerTransport, 'send'>
 }
 
-/** How often it is told that nobody is silent any more. Some of that may be lost. */
+/** How often an empty downtime report is sent once all nodes are back, in case some are lost. */
 const EMPTY_REPORT_REPEATS = 5
 
 export class FailureReporter {
   readonly #deps: FailureReporterDeps
   #ticks = 0
   #hadFailures = false
-  /** How often the silences are told once more, though there are none. */
+  /** The remaining repetitions of the empty downtime report. */
   #emptyReportsLeft = 0
 
   constructor(deps: FailureReporterDeps) {
@@ -39,7 +39,7 @@ export class FailureReporter {
     this.#sendDowntimes()
   }
 
-  /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
+  /** Reports the failures that this node sees. Once there are none, it sends one empty report and then stops. */
   #sendFailureReport(): void {
     const { self, map, nodes, replicas, placement, pairs } = this.#deps
     const quarantined = replicas.quarantinedGroups()

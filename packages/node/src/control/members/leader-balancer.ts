@@ -1,4 +1,4 @@
-// Puts leaders where they cost least. Each node decides for the shards that it leads, from what the nodes tell each other.
+// Balances leadership. Each node decides for the shards that it leads, based on the load reports that nodes exchange.
 import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
 import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
@@ -24,22 +24,22 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
   readonly pairs: Pick<PeerTransport, 'broadcastLater'>
 }
 
-/** Nodes tell their counts at every check. A count that was not repeated for so many checks is ignored. */
+/** Nodes tell their counts at every check. A count that was not repeated for this many checks is ignored. */
 const LOAD_EXPIRY_CHECKS = 2
 /**
- * A node gets leaderships only after it has told its counts for so many checks without a pause, 10 s by default. One that has just
- * (re)started still reads its log and catches up, and if nodes come and go, each transfer would add to the gaps.
+ * A node receives leaderships only after reporting its load for this many consecutive checks, 10 s by default. A restarted node is still
+ * catching up, and transfers to a flapping node would add unavailability.
  */
 const WARMUP_CHECKS = 20
-/** A leadership that is still here after so long will not go: the core gives up after one election timeout. */
+/** A transfer that has not completed by then has failed, because Raft aborts it after one election timeout. */
 const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
 /** Pause after a failed transfer, as writes waited while it was tried. */
 const FAILURE_BACKOFF_MS = 10_000
-/** After so many checks a leader that was handed over may go on to a third node. It would not stop otherwise while leaders are spread. */
+/** A transferred leadership may move again only after this many checks. Otherwise spreading leaders would never converge. */
 const COOLDOWN_CHECKS = 20
-/** A leader stays so long before it goes to others only because that costs less. A node that has just started need not wait. */
+/** A leadership must be this old before it is moved merely to save CPU. A node that has just started need not wait. */
 const SETTLED_MS = 300_000
-/** After leaderships have left a busy node it shows only later whether that was enough. */
+/** After a busy node has shed leaderships, it waits this long to see whether that was enough. */
 const SHED_COOLDOWN_MS = 20_000
 
 interface ReplicaScan {
@@ -79,7 +79,10 @@ export class LeaderBalancer {
   /** Nothing is handed over before. */
   #pausedUntil = 0
   #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
-  /** How many leaderships each node may get at once: twice as many as it has taken, as all wait if it does not take them. */
+  /**
+   * How many leaderships each node may receive at once. The number doubles with each success, because a failed transfer stalls all groups
+   * in the batch.
+   */
   readonly #batchSizes = new Map<DirId, number>()
 
   constructor(deps: BalancerDeps) {
@@ -113,7 +116,7 @@ export class LeaderBalancer {
     const time = this.#time.read(now)
     // A node that is to be emptied hands over all that it leads.
     const isDrained = plan.isDrained(self)
-    // A node that tells no counts gets no leaderships. One with a backlog says nothing, as its replicas would not take over.
+    // A node with an apply backlog sends no load report, so that it receives no leaderships.
     if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)
@@ -201,7 +204,7 @@ export class LeaderBalancer {
     return { group, isSettled, successors }
   }
 
-  /** Returns true while leaderships are under way to a node, since there is one such node at a time, and when one has just failed. */
+  /** Returns true during a transfer, because there is one target node at a time, and during the backoff after a failed one. */
   #waitsForTransfer(now: number): boolean {
     if (this.#inFlight === null) return false
     const { to, groups, endsAt } = this.#inFlight

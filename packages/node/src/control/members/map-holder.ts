@@ -19,7 +19,7 @@ import type { PlanHolder } from './plan-holder.ts'
 export const MAP_FILE = 'map'
 
 export interface MapHolderDeps extends StateFileDeps {
-  /** Operators may have changed what the cluster keeps. */
+  /** The plan may override the cluster's size limit. */
   readonly plan: Pick<PlanHolder, 'record'>
 }
 

@@ -9,7 +9,7 @@ import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 
-/** A report to the meta group is repeated after so long, until the map shows that it arrived. */
+/** A report to the meta group is repeated after this long, until the map shows that it arrived. */
 const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
@@ -23,7 +23,7 @@ interface ChangeProgress {
   readonly change: number
   readonly term: number
   readonly learners: Map<number, CatchUpTracker>
-  /** The step under way, and when it was last tried. */
+  /** The step in flight, and when it was last tried. */
   step: string
   actedAt: number
   transferAttempts: number
@@ -133,9 +133,7 @@ export class MembershipDriver {
   }
 }
 
-/**
- * Most attempts to hand over the leadership. After that a leader that is no longer a member leaves without, and its successor is elected.
- */
+/** The most attempts to transfer leadership. After that a removed leader just steps down, and the group holds an election. */
 const TRANSFER_ATTEMPTS_MAX = 2
 /** Longer than the core refuses proposals because of a transfer. */
 const TRANSFER_RETRY_MS = 2 * limits.electionTimeoutMsMax

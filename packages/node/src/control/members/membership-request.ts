@@ -21,8 +21,8 @@ export class MembershipRefusedError extends Error {
 export interface PlanRequest {
   readonly type: 'plan'
   /**
-   * Called with the newest state, once every change before this one is in it: two operators at the same time would otherwise undo what the
-   * other one said. Returns null if nothing shall change.
+   * Computes the new plan from a state that includes all earlier changes, so that concurrent operators do not overwrite each other. Returns
+   * null for no change.
    */
   readonly textFor: (state: MetaState) => string | null
 }

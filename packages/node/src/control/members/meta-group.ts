@@ -33,7 +33,7 @@ export class MetaGroup {
   readonly #deps: MetaGroupDeps
   /** Null if no replica of the meta group is hosted here. */
   #controller: MetaController | null = null
-  /** What keeps slots of recovered shards from being served; undefined while that is being asked. */
+  /** Why the slots of recovered shards cannot be served yet; undefined while the request to raise the level is in flight. */
   #blocker: string | null | undefined = null
 
   constructor(deps: MetaGroupDeps) {
@@ -72,7 +72,7 @@ export class MetaGroup {
     this.#controller?.tick()
   }
 
-  /** Asks for a change. Resolves with the log index at which it was accepted; rejects with a `MembershipRefusedError`. */
+  /** Requests a change. Resolves with the log index at which it was accepted; rejects with a `MembershipRefusedError`. */
   request(command: MembershipRequest['command']): Promise<number> {
     return new Promise((resolve, reject) => {
       const refused = (code: MembershipRefusedError['code']): void =>
@@ -82,7 +82,7 @@ export class MetaGroup {
     })
   }
 
-  /** The same for a request of people, who call nodes by their names. */
+  /** Like `request`, but identifies nodes by name. */
   async requestByNames(request: AdminRequest): Promise<number> {
     const dirIdOf = (name: string): DirId => {
       const known = this.#deps.map.map?.nodes.find((node) => node.name === name)
@@ -129,7 +129,7 @@ export class MetaGroup {
     const { map, pairs, replicas } = this.#deps
     const { replica } = this
     if (replica === undefined) {
-      // Only the request of the node itself, or requests would go round between nodes with old maps.
+      // Forward only a node's own request. Otherwise requests could loop between nodes with outdated maps.
       if (from !== frame.dirId) return
       for (const node of map.hostsOf(META_GROUP)) pairs.send(node, frame)
       return
@@ -140,7 +140,7 @@ export class MetaGroup {
   }
 
   /**
-   * Lets slots move, also if no operator has ever asked for that: a recovered shard needs it. Called at the leader of the meta group, again
+   * Lets slots move, also if no operator has ever requested that: a recovered shard needs it. Called at the leader of the meta group, again
    * and again while such a shard waits.
    */
   allowSlotMoves(): void {

@@ -1,4 +1,4 @@
-// How the nodes of the cluster look from here. This node itself counts as heard, fit and of the newest level.
+// This node's view of the cluster's nodes. It always counts itself as active, eligible and of the latest level.
 import type { MetaState } from '@quorate/cluster'
 import { type DirId, LEVEL, LEVEL_MIN, type LeaderEligibility, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -17,7 +17,7 @@ export class NodeViews {
     this.#deps = deps
   }
 
-  /** Returns true if the node was heard lately. */
+  /** Returns true if the node was heard recently. */
   readonly isActive = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isActive(node)
 
@@ -25,20 +25,17 @@ export class NodeViews {
   readonly isEligible = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isEligible(node)
 
-  /** Returns what the node last said of its disk; null if it was not heard lately. */
+  /** Returns what the node last said of its disk; null if it was not heard recently. */
   eligibilityOf(node: DirId): LeaderEligibility | null {
     return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.eligibilityOf(node)
   }
 
-  /** Returns true if the node has told this level or a higher one. */
+  /** Returns true if the node has reported this level or a higher one. */
   supportsLevel(node: DirId, level: number): boolean {
     return (this.#levelOf(node) ?? 0) >= level
   }
 
-  /**
-   * Returns a refusal if the plan cannot get this level, as a node is heard that does not know it. An older node that is away is refused
-   * when it comes back.
-   */
+  /** Returns a refusal if an active node does not support this level. An older node that is down is refused when it returns. */
   levelBlocker({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
     if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
     const active = map.nodes.filter(({ dirId }) => this.isActive(dirId))
@@ -52,7 +49,7 @@ export class NodeViews {
       const message = `${older} must be upgraded first: older versions do not support this feature`
       return { ok: false, code: 'MIXED_VERSIONS', message }
     }
-    // Such a node has just lost its connection, and says hello or is silent in a moment. Until then the operation is tried again.
+    // An active node without a known level has just disconnected. The operation is retried until the node reconnects or times out.
     const unknown = names((known) => known === null)
     if (unknown === '') return null
     return { ok: false, code: 'NO_LEADER', message: `the version of ${unknown} is not known yet` }

@@ -1,4 +1,4 @@
-// Carries out operations at the node that leads the group they are about: the meta group, or the shard whose leadership moves.
+// Executes operations at the node that leads the group they are about: the meta group, or the shard whose leadership moves.
 import { planFingerprint, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
 import {
   type ClusterPlan,
@@ -29,11 +29,11 @@ export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'r
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
   readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
-  /** Takes questions to the leaders of shards. */
+  /** Takes requests to the leaders of shards. */
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-/** Shards that are asked for their forecast at the same time. */
+/** Shards that are requested their forecast at the same time. */
 const FORECAST_CONCURRENCY = 16
 const SECRET_BYTES = 32
 
@@ -72,7 +72,9 @@ export class OperationExecutor {
     return { ok: true, view: null, forecast }
   }
 
-  /** Says what a change of `maxBytes` evicts, or why it cannot be: entries of `evict: false` would not fit. Leaves other answers as they are. */
+  /**
+   * Adds an eviction forecast to a change of `maxBytes`, or refuses the change if pinned entries would not fit. Other answers pass through.
+   */
   async #withForecast(
     { map, plan }: MetaState,
     change: PlanChange | undefined,
@@ -82,7 +84,7 @@ export class OperationExecutor {
     if (maxBytes === undefined || !answer.ok || answer.view === null) return answer
     const shards = map.groups.flatMap(({ group }) => (group === META_GROUP ? [] : group))
     const total = await this.#forecastOf(shards, maxBytes)
-    // With the code NO_LEADER the whole operation would be tried again: the meta group has a leader.
+    // Do not pass on a shard's NO_LEADER, because the caller would blame the meta group and retry the whole operation.
     if ('ok' in total)
       return refusal('UNSAFE', `cannot estimate how much the new limit would evict: ${total.message}`)
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
@@ -94,7 +96,7 @@ export class OperationExecutor {
     return { ...answer, view: { ...answer.view, forecast: total } }
   }
 
-  /** Asks the leader of each shard what another `maxBytes` would do. Resolves with the sum, or with the answer of the first that could not tell. */
+  /** Queries each shard's leader for the effect of a new `maxBytes`. Resolves with the sum, or with the first refusal. */
   async #forecastOf(
     shards: readonly GroupId[],
     maxBytes: number,
@@ -179,8 +181,8 @@ export class OperationExecutor {
   }
 
   /**
-   * Asks each open change of a shard that may have been ordered to be undone; its log decides whether it still can be. Returns the answer if that is not known of all:
-   * the plan is changed by now, so that the operation must not be passed on to the next leader as if nothing had happened.
+   * Requests the cancellation of each open membership change that may have been manual; the shard's log decides if that is still possible.
+   * Returns an answer if any outcome is unknown. The plan has already changed, so the operation must not be retried at the next leader.
    */
   async #undoOpenChanges(): Promise<OperationAnswer | null> {
     const groups = this.#deps.meta.state?.map.groups ?? []
@@ -260,8 +262,8 @@ const mergeForecasts = (sum: LimitForecast, one: LimitForecast): LimitForecast =
 })
 
 /**
- * Gives the plan the secret by which nodes recognise grants of sessions. The plan has one from its first token on, and keeps it: with
- * another one, clients would lose their sessions.
+ * Adds the secret that signs session grants. It is created with the first token and never changes, because clients would lose their
+ * sessions.
  */
 const withSessionSecret = (plan: ClusterPlan, random: Random): ClusterPlan =>
   plan.tokens.length === 0 || plan.sessionSecret !== ''

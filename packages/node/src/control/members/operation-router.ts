@@ -1,4 +1,4 @@
-// Brings an operator's operation to the node that leads the group it is about. Any node takes operations.
+// Routes an admin operation from any node to the leader of the group that it concerns.
 import {
   describeOverload,
   type DirId,
@@ -18,7 +18,7 @@ import type { MapHolder } from './map-holder.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
-/** What nodes ask each other. `who`: only the node that leads the group answers. */
+/** A request between nodes. Only the group's leader answers `who`. */
 type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
@@ -31,16 +31,16 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
   readonly overloads: OverloadCounts
 }
 
-/** Operations that are under way at a node; more are refused. */
+/** Operations that are in flight at a node; more are refused. */
 const IN_FLIGHT_MAX = 64
-/** A leader is looked for so many times, at this distance: longer than two elections take. */
+/** The number of attempts to find a leader, and the pause between them. Together they outlast two elections. */
 const ATTEMPTS_MAX = 20
 const RETRY_MS = 250
-/** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_TIMEOUT_MS`. */
+/** Eviction forecasts get fewer attempts, because their operation must finish within `VIEW_TIMEOUT_MS`. */
 const FORECAST_ATTEMPTS_MAX = 3
-/** The node that leads has so long to answer. */
+/** The timeout for the leader's answer. */
 const ANSWER_TIMEOUT_MS = 5_000
-/** After so long somebody is asked for a view again, as that does no harm. */
+/** A view is retried after this shorter timeout, because it has no side effects. */
 const VIEW_TIMEOUT_MS = 1_000
 
 export class OperationRouter {
@@ -61,12 +61,12 @@ export class OperationRouter {
     return this.#operate(tryParseJson(json))
   }
 
-  /** Carries out an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
+  /** Executes an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
   operate(operation: Operation): Promise<OperationAnswer> {
     return this.#operate(operation)
   }
 
-  /** Ends what is still under way without an answer, as the node stops. */
+  /** Ends what is still in flight without an answer, as the node stops. */
   close(): void {
     this.#waits.close()
   }
@@ -92,7 +92,7 @@ export class OperationRouter {
     this.#inFlight += 1
     try {
       const answer = await this.#route(operation)
-      // The node that decides has only one reason for this code.
+      // The leader answers `OVERLOADED` only at its limit of admin operations.
       return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
     } catch (error) {
       this.#deps.halt(asError(error))
@@ -118,7 +118,7 @@ export class OperationRouter {
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
-      // It did not lead any more, and did nothing.
+      // `NO_LEADER` means that the node no longer led and did nothing, so a retry is safe.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
       await this.#waits.pause(RETRY_MS)
     }
@@ -141,7 +141,7 @@ export class OperationRouter {
   /** Resolves with the node that leads the group; with undefined if none says so in time. */
   async #findLeader(group: GroupId): Promise<DirId | undefined> {
     const { self, map } = this.#deps
-    // There may be none for a moment, after a start.
+    // The list of hosts may be empty briefly after a start.
     const others = map.hostsOf(group).filter((node) => node !== self)
     const reply = await this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group }))
     return reply?.from
@@ -176,7 +176,7 @@ function tryParseJson(json: string): unknown {
   }
 }
 
-/** Returns null for anything that is no answer: a peer's mistake must not end this node. */
+/** Returns null for a malformed answer, because a peer's mistake must not halt this node. */
 function parseAnswer(json: string): OperationAnswer | null {
   const value = tryParseJson(json)
   const isAnswer = typeof value === 'object' && value !== null && 'ok' in value

@@ -48,21 +48,21 @@ export class Placement {
   #ticks = 0
   /** The tick at which each open change was first met. */
   readonly #seenAt = new Map<number, number>()
-  /** What this node began the changes for that are under way. */
+  /** The planned move behind each open change that this node started. */
   readonly #started = new Map<number, StartedMove>()
   /** New nodes that get no copies yet, each with the tick up to which it may still tell its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   #proposed: (StartedMove & { readonly group: GroupId }) | null = null
   /** Moves that are to begin now, in order. */
   #toStart: PlannedMove[] = []
-  /** Moves of the newest plan that come after these. They begin when others end: to plan anew each time would take a large cluster's leader too long. */
+  /** The remaining moves of the latest plan. They start as others finish, because replanning each time is too slow in a large cluster. */
   #queued: readonly PlannedMove[] = []
-  /** Who was heard when they were planned. */
+  /** The nodes that were active when the moves were planned. */
   #activeNodes: readonly DirId[] = []
   #hasCapacity = false
   /** The tick up to which nothing is planned, as the meta group has refused the newest command: it would refuse it again at once. */
   #pausedUntil = 0
-  /** The placement is planned once for each second of ticks, as a plan looks at all replicas. */
+  /** The placement is planned once for each second of ticks, as a plan examines all replicas. */
   #isDue = false
 
   constructor(deps: PlacementDeps) {
@@ -86,8 +86,8 @@ export class Placement {
   }
 
   /**
-   * Called before a node is added that may have labels. It can tell them only as a member, and until then it looks like a machine of its own,
-   * which may take a copy of any shard. It therefore gets no copies until its labels are in the plan, or overdue.
+   * Called before adding a node that may have labels. It can publish them only as a member, and until then it would count as a separate
+   * machine. So it gets no replicas until its labels are in the plan or overdue.
    */
   awaitLabels(node: DirId): void {
     this.#labelsDue.set(node, this.#ticks + LABELS_TICKS)
@@ -121,7 +121,7 @@ export class Placement {
     this.#failureDetector.applyLeaderReport(silences)
   }
 
-  /** This node has begun to lead, or does not any more: but for the silences it begins anew. */
+  /** Resets everything except the nodes' downtimes, when this node gains or loses leadership. */
   clear(): void {
     this.#failureDetector.roleChanged()
     this.#failureReports.clear()
@@ -156,7 +156,7 @@ export class Placement {
     const stopped = planCancel(
       map,
       views,
-      // Nobody knows who comes in a change that another leader began.
+      // For a change that another leader started, it is unknown which nodes are being added.
       (node, change) => this.#started.get(change)?.coming.includes(node) ?? true,
       (change) => this.#isOpenFor(change, CANCEL_MS),
     )
@@ -166,7 +166,7 @@ export class Placement {
     const membersMax =
       this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
     if (meta !== null && meta.length <= membersMax) return { type: 'assign', group: META_GROUP, nodes: meta }
-    // Without such a node, a move that was planned may take a copy that is needed now.
+    // Discard the planned moves if a node has become inactive, because they may remove a replica that is now needed.
     if (this.#toStart.length + this.#queued.length > 0 && !this.#activeNodes.every(views.isReachable))
       this.replanSoon()
     const next = this.#toStart.shift()
@@ -200,7 +200,7 @@ export class Placement {
     if (proposed !== null && change != null) this.#started.set(change.id, proposed)
   }
 
-  /** Returns false if this node began the change by its own plan: undone, it would only begin again. */
+  /** Returns false if this node's own planner started the change. Cancelling it would only start it again. */
   mayBeManual(change: number): boolean {
     const started = this.#started.get(change)
     return started === undefined || started.why === 'ordered'
@@ -243,14 +243,14 @@ export class Placement {
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#failureDetector.isLost(node),
       isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
-      // An older node does not spread copies over the machines that addresses tell.
+      // Older nodes do not infer machines from addresses when they spread replicas.
       spreadOverMachines: map.nodes.every(
         ({ dirId }) => !nodes.isActive(dirId) || nodes.supportsLevel(dirId, levels.machines),
       ),
     }
   }
 
-  /** Removes what is in the way: old directories of wiped nodes, and orders that were carried out. */
+  /** Removes the old directories of wiped nodes, and manual moves that are complete. */
   #cleanUp({ map, plan }: MetaState, { isLost }: PlacementViews): MetaCommand | null {
     const dirId = planRemoval(map, isLost)
     if (dirId !== null) return { type: 'removeNode', dirId }
@@ -273,7 +273,7 @@ export class Placement {
   }
 }
 
-/** A change that leads to a lost or condemned replica is given up after so long. */
+/** A change that leads to a lost or quarantined replica is given up after this long. */
 const CANCEL_MS = 10_000
 
 /** Ticks between two plans of who hosts the shards: a second. */

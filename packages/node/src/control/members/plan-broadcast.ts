@@ -17,7 +17,7 @@ export interface PlanBroadcastDeps {
 
 /** Ticks after which the plan is sent again to everybody: a node that has just started, or missed it, knows it then. */
 const PLAN_RESEND_TICKS = 100
-/** The same while slots move: a node that has just started may lead a shard whose slots stand still. */
+/** The shorter resend interval while slots move, because a restarted node may lead a shard with frozen slots. */
 const MOVES_RESEND_TICKS = 10
 
 export class PlanBroadcast {
@@ -36,7 +36,7 @@ export class PlanBroadcast {
     this.sendSlotMoves()
   }
 
-  /** Called when a peer is connected, in either direction. It may have just started: until it knows the plan, it lets nobody in by a token. */
+  /** Called when a peer connects in either direction. A restarted peer cannot authenticate tokens until it has the plan. */
   peerConnected(peer: DirId): void {
     const { epoch, text } = this.#deps.plan.record
     if (epoch > 0 && this.#leadsWithNewestPlan()) this.#deps.pairs.send(peer, { type: 'plan', epoch, text })

@@ -1,5 +1,5 @@
-// This node's copy of the plan. The leader of the meta group sends it. A small file keeps one that lets clients in with tokens, or lets more
-// into logs than every plan does: a node that starts while the meta group has no majority does the same.
+// This node's copy of the plan, which the meta leader broadcasts. A plan with tokens or a raised level is also stored in a file, so that it
+// applies after a restart while the meta group has no majority.
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
 import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
@@ -9,14 +9,14 @@ import { StateFile, type StateFileDeps } from './state-file.ts'
 const PLAN_FILE = 'plan'
 
 /**
- * Invariant: the epoch never goes back, but from a plan that the disk told to the first one that a leader tells: a meta group that was
- * recovered from an old copy counts from less.
+ * Invariant: the epoch never decreases, except from the stored plan to the first plan from a leader. A meta group that was recovered from
+ * an old replica has lower epochs.
  */
 export class PlanHolder {
   #record: PlanRecord = noPlan
   readonly #listeners: ((record: PlanRecord) => void)[] = []
   readonly #file: StateFile
-  /** There is a file, which must not say anything else than this node has heard. */
+  /** True once the file exists. From then on it must be kept up to date. */
   #isPersisted = false
   #isFromDisk = false
 
@@ -45,12 +45,12 @@ export class PlanHolder {
     return this.#record
   }
 
-  /** The level without which a peer cannot take part: it would skip in its logs what others apply. */
+  /** The minimum level of a peer. An older peer would skip log entries that others apply. */
   get neededLevel(): number {
     return Math.max(LEVEL_MIN, this.#record.plan.level)
   }
 
-  /** Nobody has told this plan since the node has started: there may be newer ones. */
+  /** True if the plan was only loaded from disk, so a newer one may exist. */
   get isFromDisk(): boolean {
     return this.#isFromDisk
   }
@@ -60,7 +60,7 @@ export class PlanHolder {
     return this.#record.plan.drained.includes(node)
   }
 
-  /** `isNewest`: the leader of the meta group tells it. Replicated state that was just recovered may be older than the file. */
+  /** `isNewest` is true if the plan comes from the meta leader. Freshly recovered replicated state may be older than the file. */
   offer(record: PlanRecord, isNewest: boolean = false): void {
     if (record.epoch <= this.#record.epoch && !(isNewest && this.#isFromDisk)) return
     this.#isFromDisk = false

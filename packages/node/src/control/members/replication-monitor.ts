@@ -1,5 +1,5 @@
-// Knows whether other copies are on their way: a node that is new waits for them before it says that it is ready, and one that stops waits for
-// those that take its place (docs/internals/shards.md, "Rolling replacement").
+// Tracks replicas that are being created. A new node waits for them before it reports ready, and a stopping node waits for its replacements
+// (docs/internals/shards.md, "Rolling replacement").
 import {
   copiesToAwait,
   nodesWithCopy,
@@ -29,7 +29,7 @@ export interface ReplicationMonitorDeps
   readonly replicas: Pick<Replicas, 'get'>
 }
 
-/** Where no copy will come, nobody waits for it. */
+/** A missing replica is waited for only if it can actually be created. */
 export const isWaitedFor = ({ prospect }: MissingCopy): boolean =>
   prospect === 'coming' || prospect === 'noMajority' || prospect === 'outage'
 
@@ -67,7 +67,7 @@ export class ReplicationMonitor {
     })
   }
 
-  /** Reads what the process before has noted. */
+  /** Loads the state that the previous process stored. */
   load(): void {
     try {
       this.#isFilling = this.#file.read()?.[0] === 1
@@ -78,14 +78,14 @@ export class ReplicationMonitor {
   }
 
   /**
-   * True from when this node hosts no shard until it has some, and no copy is missing that will come. A disk remembers it: a node that restarts
-   * half-way has copies of some shards, and the others still need it.
+   * True from when this node hosts no shard until it has some and no expected replica is missing. It is stored on disk, because a node that
+   * restarts halfway has some replicas but is still needed for others.
    */
   get isFilling(): boolean {
     return this.#isFilling
   }
 
-  /** Returns true while a copy of the group is being made here. This node does its part without it. */
+  /** Returns true while a replica of the group is being created here. That does not make the node unready. */
   isArriving(group: MapGroup): boolean {
     const { self } = this.#deps
     const isHost = group.replicas.some(({ node }) => node === self)

@@ -17,7 +17,7 @@ import {
 } from '@quorate/cluster'
 import { type GroupId, limits, levels, serializePlan } from '@quorate/protocol'
 
-/** After slots came back, others of the same two shards wait for so long, and twice as long each time. */
+/** After a rollback, further moves between the same two shards back off for this long, doubling each time. */
 const BACKOFF_MS = 10_000
 const BACKOFF_MS_MAX = 600_000
 /** Ticks between two looks while nothing changes. */
@@ -39,10 +39,10 @@ export class SlotPlacement {
   #idle = { index: -1, ticks: 0 }
   /** When each shard that is to be retired was first met without slots. */
   readonly #emptySince = new Map<GroupId, number>()
-  /** Pairs of shards between which slots came back, by both ids. */
+  /** The backoffs of shard pairs whose move was rolled back, keyed by both ids. */
   readonly #backoffs = new Map<string, Backoff>()
 
-  /** `retireMs`: how long a shard that is to go stays without slots. */
+  /** `retireMs` is how long a retiring shard is kept after losing its last slot. */
   constructor(retireMs: number) {
     this.#retireMs = retireMs
   }
@@ -58,7 +58,7 @@ export class SlotPlacement {
     this.#backoffs.clear()
   }
 
-  /** Called when a report was applied. Slots that came back although they were to go had stood still for too long. */
+  /** Called when a report was applied. An unrequested rollback means that the slots were frozen for too long. */
   reported(report: MetaReport, { slots }: SlotState): void {
     if (report.type !== 'slotsMoved') return
     const move = slots.moves.find(({ id }) => id === report.move)
@@ -81,7 +81,7 @@ export class SlotPlacement {
     if (plan.level < levels.slotMoves || !isReadable) return null
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
-    // Shards that such a node leads would not say after a recovery which slots they have.
+    // Keep the oldest nodes out first, because shards that they lead would not report their slots after a recovery.
     if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: serializePlan(plan) }
     const command = this.#next(state, views)
     if (command === null) this.#idle = { index: state.appliedIndex, ticks: this.#ticks }

@@ -1,4 +1,4 @@
-// A small file with the newest of what a node has heard. What comes while a write is under way is written after it, and only the last of it.
+// A small file that holds the latest value of some state. Updates during a write are coalesced into one further write.
 import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'

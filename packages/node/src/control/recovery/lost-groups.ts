@@ -44,7 +44,7 @@ export function lostGroups(
       if (hosts.some((host) => host.incarnation === incarnation)) {
         if (hasQuorum(configuration.voters, gone) && hasQuorum(configuration.outgoing, gone)) return []
       } else if (group !== META_GROUP || hasQuorum(incarnationsOf(hosts), gone)) {
-        // Others have taken its place. An old copy of the meta group is of use all the same, as nodes know the newest map.
+        // The replica has been replaced. Only an old replica of the meta group is still usable, because the nodes know the latest map.
         return []
       }
       const others = hosts

@@ -1,5 +1,5 @@
-// Lets the last copy of groups go on alone, after all others are lost for good: their logs are told so while the node is stopped
-// (docs/operations/tasks.md, "When most copies are lost").
+// Forces groups to continue with their last surviving replica, by editing its log while the node is stopped (docs/operations/tasks.md,
+// "When most copies are lost").
 import { type BanCommand, banNodes, encodeMetaCommand } from '@quorate/cluster'
 import {
   decodeShardMap,
@@ -40,8 +40,8 @@ export interface RecoveryOptions {
   /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
   readonly openStateStore?: OpenStateStore
   /**
-   * Returns the maps of the nodes that live, where the directory has a copy of the meta group. `map` is what the directory knows. Nodes delete
-   * copies that are in no map, so a copy of the meta group goes on with the newest of them.
+   * Fetches the maps of the live nodes, if the directory has a meta replica. `map` is the directory's own. The recovered meta group
+   * continues from the latest map, because nodes delete replicas that are not in the map.
    */
   readonly askOthers?: (map: ShardMap) => Promise<readonly ShardMap[]>
   /** Length of new segments of the log. Default 64 MiB. */
@@ -55,13 +55,13 @@ export class RecoveryRefusedError extends Error {
 }
 
 /**
- * Terms that are left out, so that no node that was taken for lost can ever have led in the term of the recovery: two leaders of one term
- * would write different entries that count as the same.
+ * Recovery skips this many terms, so that no node presumed lost can have led in the new term. Two leaders of one term could write different
+ * entries that Raft would consider equal.
  */
 const TERM_BUMP = 1_048_576
-/** More versions than a shard can have given to writes that are lost with its other copies. */
+/** Recovery skips this many versions, which is more than the lost writes can have used. */
 const VERSION_BUMP = 4_294_967_296
-/** Epochs above that of the newest known map, which a map may have had that only lost nodes have heard of. */
+/** Recovery skips this many epochs, because the lost nodes may have known newer maps. */
 const EPOCH_BUMP = 1_048_576
 
 /** What a recovery needs to open the directory. */
@@ -108,7 +108,7 @@ export class UnsafeRecovery {
     const found = await inspectStorage(storageOptions)
     if (found === null) throw new RecoveryRefusedError(`${directory} is not a Quorate data directory`)
     const map = await newestMap(found, options.askOthers)
-    // Drawn, so that no answer to an earlier recovery of the same shard is taken for one to this.
+    // The id is random, so that an answer to an earlier recovery of the shard cannot match this one.
     const recoveryId = limits.moveMax + 1 + Math.floor(random.next() * (limits.moveMax - 2))
     const lost = lostIds(map, options.lost, found.identity.dirId)
     return new UnsafeRecovery(storageOptions, found, map, lost, recoveryId)
@@ -120,7 +120,7 @@ export class UnsafeRecovery {
     const blocked = chosen.find(({ obstacle }) => obstacle !== null)
     if (blocked?.obstacle != null)
       throw new RecoveryRefusedError(`group ${blocked.group} cannot be recovered here: ${blocked.obstacle}`)
-    // The lost nodes may have let clients remember keys until a moment ago, under a mark that never reached this replica.
+    // Wait for near caches to expire. The lost nodes may have granted keys under a tracking flag that never reached this replica.
     await new Promise<void>((resolve) => void this.#storageOptions.timers.after(limits.nearWaitMs, resolve))
     let failure: Error | null = null
     const storage = await openStorage({
@@ -141,7 +141,7 @@ export class UnsafeRecovery {
   async #write(storage: Storage, chosen: readonly LostGroup[]): Promise<void> {
     const { log } = storage
     const replicas = storage.replicas.map((one) => one.log)
-    // The directory was free between the look and this.
+    // Check again, because the directory was unlocked since `open` inspected it.
     const now = lostGroups(replicas, this.map, this.#lost, this.#self)
     const isUnchanged = (one: LostGroup): boolean =>
       now.some((other) => JSON.stringify(other) === JSON.stringify(one))
@@ -175,7 +175,7 @@ export class UnsafeRecovery {
     }
   }
 
-  /** Does nothing, as nothing stays open: programs call it since the time when the directory did. */
+  /** Does nothing, because nothing stays open. It exists for programs written against earlier releases. */
   async close(): Promise<void> {}
 
   #ban(survivors: readonly LostGroup[]): BanCommand {
@@ -190,8 +190,8 @@ export class UnsafeRecovery {
   }
 
   /**
-   * Gives this directory a map that is newer than all others, and in which the recovered copy of the meta group stands. Else a node that
-   * knows of another member in its place could say so before the copy has said anything, and it would be deleted.
+   * Stores a map that is newer than all others and includes the recovered meta replica. Otherwise a peer could first send a map in which
+   * the replica was replaced, and it would be deleted.
    */
   async #persistMap(storage: Storage, ban: BanCommand): Promise<void> {
     if (ban.map === undefined) return
@@ -204,7 +204,7 @@ export class UnsafeRecovery {
 const raiseVersions = (group: GroupId): Uint8Array =>
   encodeSection({ kind: 'raise', group, versions: VERSION_BUMP })
 
-/** The last copy may not know that slots have gone, or come: the shard serves none until the meta group has said which are its own. */
+/** The surviving replica may have missed slot moves, so it serves no slots until the meta group has assigned them. */
 const fenceAllSlots = (group: GroupId, move: number): Uint8Array =>
   encodeSection({
     kind: 'move',

@@ -1,5 +1,5 @@
-// A shard's part in a census: its leader says which slots are here, and is told which are its own (docs/internals/shards.md, "Slots after a
-// recovery").
+// A shard leader's side of a reconciliation: it reports the slots that it holds, and receives those that it owns (docs/internals/shards.md,
+// "Slots after a recovery").
 import {
   type ReconciliationRequest,
   limits,
@@ -18,9 +18,9 @@ type OwnRequest = Extract<ReconciliationRequest, { type: 'own' }>
 
 const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
-/** Returns the number that the shard's recovery has left; 0 if it was not recovered, or has been told since what is its own. */
+/** Returns the id of the shard's recovery; 0 if it was never recovered or has been reconciled since. */
 export function recoveryIdOf({ state }: Pick<MovingShard, 'state'>): number {
-  // A recovery marks all slots, and a census all of them again.
+  // Checking one slot is enough, because recovery and reconciliation both update all slots.
   const owner = state.slotOwner(0)
   return awaitsReconciliation(owner) ? owner.lastMove : 0
 }
@@ -33,14 +33,14 @@ export async function answerReconciliation(
   if (!shard.leads) return refused('NOT_LEADER')
   if (request.type === 'own') return (await takeOwnership(shard, request, event)) ?? refused('OVERLOADED')
   const doubt = recoveryIdOf(shard)
-  // This may be a census from before the newest recovery, as the one who asks does not know that.
+  // The requester does not know the latest recovery, so its reconciliation may be outdated.
   if (doubt !== 0 && doubt !== request.recoveryId) return refused('NOT_HERE')
   const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
   return { type: 'told', reported: localSlots(shard) }
 }
 
-/** Returns the slots that are served, and those that have rows which were, by when they came. */
+/** Returns the slots that are served here or still have rows from when they were, grouped by epoch. */
 function localSlots({ state }: MovingShard): ReportedSlots[] {
   const reported = new Map<string, { isServed: boolean; epoch: number; slots: number[] }>()
   for (const slot of allSlots) {

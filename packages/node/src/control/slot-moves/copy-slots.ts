@@ -1,4 +1,4 @@
-// Makes the rows of slots at the target of a move as they are at its source (docs/internals/shards.md, "Moving slots").
+// Synchronizes the rows of moving slots from the source shard to the target (docs/internals/shards.md, "Moving slots").
 import { slotOf, type StagedEntry } from '@quorate/protocol'
 import {
   type MovingShard,
@@ -15,9 +15,9 @@ const VERSIONS_PER_PAGE = 4_000
 const DELETES_PER_BATCH = 2_000
 /** The same beside a page of rows. */
 const PIGGYBACKED_DELETES_MAX = 90
-/** Single rows that are asked for at a time. */
+/** Single rows that are requested at a time. */
 const ROWS_PER_FETCH = 500
-/** 64 KiB: so much is copied anew rather than compared first, as every further question makes clients wait longer. */
+/** Slots up to 64 KiB are copied again without a comparison, because each extra round trip makes clients wait longer. */
 const FULL_COPY_BYTES_MAX = 65_536
 
 export interface PickedEntries {
@@ -27,18 +27,18 @@ export interface PickedEntries {
 
 export interface CopyDeps {
   readonly target: Pick<MovingShard, 'state' | 'versions'>
-  /** Ask the source. Resolve with null if it does not answer in time, or not with that. */
+  /** These query the source. They resolve with null after a timeout or an unexpected answer. */
   readonly versions: (range: RowRange) => Promise<RowPage<RowVersion> | null>
   readonly entries: (range: RowRange) => Promise<RowPage<StagedEntry> | null>
-  /** Asks the source for the first entry behind each place, if there is one: `places` says how many of them were looked at. */
+  /** Fetches from the source the first entry after each cursor. The result says how many cursors were processed. */
   readonly picked: (places: readonly RowCursor[]) => Promise<PickedEntries | null>
-  /** Makes rows in the target's log. Resolves with false if that is not known to have happened. */
+  /** Stages rows through the target's log. Resolves with false if that failed or its outcome is unknown. */
   readonly stage: (entries: readonly StagedEntry[], absent: readonly Uint8Array[]) => Promise<boolean>
 }
 
 /**
- * Copies the slots. Where the target has nothing yet, it takes all rows at once; elsewhere it first compares keys and versions, as an
- * earlier leader, or an earlier copy of the same slot, has left most of them. Resolves with false if it could not finish.
+ * Copies the slots, and resolves with false if it could not finish. Slots that are empty at the target are copied whole. For others it
+ * first compares keys and versions, because an earlier attempt has left most rows.
  */
 export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
   const isEmpty = (slot: number): boolean => deps.target.state.slotContent(slot).count === 0
@@ -48,7 +48,7 @@ export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promi
 }
 
 async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): Promise<boolean> {
-  // The next page is asked for while the target's log takes this one.
+  // Fetch the next page while the target's log commits this one.
   let staged: Promise<boolean> = Promise.resolve(true)
   for (let range = rangeFrom(slots, null); range !== null;) {
     const page = await entries({ ...range, limit: VERSIONS_PER_PAGE })
@@ -140,7 +140,7 @@ function differences<Row extends RowVersion>(
   return { wanted, absent }
 }
 
-/** Returns the place in front of each of these rows, by which the source finds it. */
+/** Returns the cursor just before each of these rows, with which the source can find the row. */
 function cursorsOf(
   rows: ReadonlySet<RowVersion>,
   remote: readonly RowVersion[],
@@ -169,7 +169,7 @@ async function repair(
   while (wanted.length > 0) {
     const found = await picked(wanted.slice(0, ROWS_PER_FETCH))
     if (found === null || found.cursors === 0) return false
-    // A row that is gone meanwhile shows at the next comparison, or with the seal.
+    // A row that was deleted meanwhile is detected by the next comparison or by the digest.
     if (found.entries.length > 0 && !(await stage(found.entries, []))) return false
     wanted.splice(0, found.cursors)
   }

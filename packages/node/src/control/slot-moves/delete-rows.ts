@@ -1,4 +1,4 @@
-// Deletes rows of slots that are served elsewhere: at the source of a move behind its `accept`, at its target behind its `drop`.
+// Deletes the rows of slots that are served elsewhere: at a move's source after `accept`, and at its target after `drop`.
 import { limits } from '@quorate/protocol'
 import { type MovingShard, type RowCursor, noKey } from '../../shard/moving-shard.ts'
 import { rangeFrom } from './copy-slots.ts'
@@ -7,16 +7,16 @@ import { rangeFrom } from './copy-slots.ts'
 const DELETES_PER_ENTRY = 1_000
 
 /**
- * Where the rows begin that are still to be deleted, by state. Those in front are in the store until the next checkpoint: to pass them anew
- * for each page would take longer and longer.
+ * The position at which deletion resumes, for each state. Deleted rows stay in the store until the next checkpoint, so rescanning from the
+ * start would get slower with each page.
  */
 const cursors = new WeakMap<MovingShard['state'], { readonly move: number; readonly next: RowCursor }>()
 
 /**
- * Deletes some rows that the move has left in these slots. Resolves with those in which none is left, by the log of this shard; with null
- * if that is not known, or there is no room for changes now.
+ * Deletes a batch of the rows that the move left in these slots. Resolves with the slots that are now empty, or with null if the outcome is
+ * unknown or memory is full.
  *
- * Proposes an entry in any case: a leader that was deposed without knowing it may have a state from before the slots were frozen.
+ * It always proposes an entry, because a leader that was deposed without knowing it may have a state from before the freeze.
  */
 export async function deleteRows(
   shard: MovingShard,
@@ -30,7 +30,7 @@ export async function deleteRows(
   const before = cursors.get(state)
   const behind = before?.move === move ? rangeFrom(left, before.next) : null
   let page = behind === null ? null : await shard.versions({ ...behind, limit })
-  // Slots in front of that place may have been added.
+  // Restart from the beginning, because slots before the cursor may have been added.
   if (left.length > 0 && !page?.entries.length)
     page = await shard.versions({ slots: left, after: noKey, limit })
   if (left.length > 0 && page === null) return null

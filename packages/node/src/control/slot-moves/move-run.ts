@@ -1,4 +1,4 @@
-// Carries out one move at the leader of its target, step by step, until that leader or the record of the move is gone.
+// Executes one slot move at the target shard's leader, until the move ends or leadership is lost.
 import {
   type GroupId,
   limits,
@@ -18,13 +18,13 @@ import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, SlotMoveProgress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
-/** Pause before a step is tried again, or the record is looked at again. */
+/** Pause before a step is tried again, or the record is examined again. */
 const RETRY_MS = 25
 /** Longest time for an answer of the source, and for an entry of the target. */
 const TIMEOUT_MS = 500
 /** Pause while the clocks of both shards differ too much. */
 const CLOCK_SKEW_RETRY_MS = 1_000
-/** How often the source is asked whether it serves the slots still, while the target has no space for them. */
+/** How often to check that the source still serves the slots while the target lacks space for them. */
 const SERVED_POLL_MS = 500
 
 export interface MoveRunDeps extends Pick<NodeContext, 'now' | 'event'> {
@@ -54,15 +54,15 @@ export class MoveRun {
   readonly #progress = new SlotMoveProgress()
   /** The version counter and log clock of the source, as its last freeze answered. */
   #source = { lastVersion: 0, clock: 0 }
-  /** All slots of the move, ascending. Its record only ever loses some. */
+  /** All slots of the move, ascending. The move's record only shrinks, so this stays complete. */
   #slots: readonly number[] | null = null
   #hasEnded = false
   #hasLoggedClockSkew = false
-  /** What has come under this leader: how many slots, and the longest time for which some of them stood still, ms. */
+  /** The number of slots moved under this leader, and their longest freeze in ms. */
   #moved = { slots: 0, pauseMs: 0 }
-  /** The last rows that were asked for are of slots that the source does not hold in the state that was expected. */
+  /** True if the last fetch found the source's slots in an unexpected state. */
   #isElsewhere = false
-  /** Whether the last rows that were staged while slots stand still have arrived. */
+  /** Resolves with whether the last rows staged during the freeze were committed. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
 
   constructor(deps: MoveRunDeps, { move, target, rpc, waits }: MoveStart) {
@@ -75,7 +75,7 @@ export class MoveRun {
     this.#waits = waits
   }
 
-  /** Resolves when there is nothing more to do here. Never rejects but for a broken invariant. */
+  /** Resolves when this node's work on the move is done. Rejects only on a broken invariant. */
   async run(): Promise<void> {
     await this.#takeOver()
     for (let view = this.#view(); view !== null; view = this.#view()) {
@@ -86,8 +86,8 @@ export class MoveRun {
   }
 
   /**
-   * Finds out whether slots stand still that an earlier leader has expected: it may have frozen them, nobody knows when. Only a single slot
-   * can hold so much that it is worth a question: if its source still serves it, most of it is copied before the freeze.
+   * Takes over slots that an earlier leader was receiving and may have frozen at an unknown time. Only a single slot can be large enough to
+   * justify querying the source: if it is still served, most of it is copied before the freeze.
    */
   async #takeOver(): Promise<void> {
     const view = this.#view()
@@ -104,7 +104,7 @@ export class MoveRun {
     this.#progress.bytes.set(only, size.bytes[0] ?? 0)
   }
 
-  /** Asks the source whether it serves the slot still. Resolves with null if it does not say. */
+  /** Queries whether the source still serves the slot. Resolves with null without an answer. */
   async #isServed(move: number, slot: number): Promise<boolean | null> {
     const request = {
       type: 'versions',
@@ -119,13 +119,16 @@ export class MoveRun {
     return answer?.type === 'versions' ? true : null
   }
 
-  /** An `accept` may be applied after this leader has given up waiting for it. Nothing stands still then, and no later step has to hurry. */
+  /**
+   * An `accept` may be applied after this leader has stopped waiting for it. The slots are then no longer frozen, so the freeze deadline is
+   * cleared.
+   */
   #forgetDecided({ move, slots }: MoveView): void {
     if (this.#progress.frozenAt !== null && !slots.some((slot) => this.#isArriving(slot, move.id)))
       this.#endBatch()
   }
 
-  /** Returns what the meta group has to hear of the move; null if there is nothing new. `isAll`: nothing else of it is open. */
+  /** Returns the progress to report to the meta group; null if there is none. `isAll` means that no other slot of the move is open. */
   pendingReport():
     | {
         readonly type: 'decided'
@@ -160,7 +163,7 @@ export class MoveRun {
     return { move, slots: this.#slots, ownerOf, sealOf, now: this.#deps.now() }
   }
 
-  /** Returns the slots that are open, and those that were decided under earlier leaders: something of them may be left to delete. */
+  /** Returns the open slots, and those decided under earlier leaders, which may still have rows to delete. */
   #slotsOf({ id, slots }: SlotMove): number[] {
     const { state } = this.#target
     const open = new Set(slots)
@@ -208,8 +211,8 @@ export class MoveRun {
   }
 
   /**
-   * Returns true if nothing of the move is left at either side. A leader that was deposed without knowing it may have a state from before
-   * the move: that shows nothing to delete either. So one more entry has to be committed first.
+   * Returns true if neither shard has leftovers of the move. It commits one more entry first, because a deposed leader's state from before
+   * the move would also show nothing to delete.
    */
   async #isAllGone(): Promise<boolean> {
     const target = this.#target
@@ -254,15 +257,15 @@ export class MoveRun {
   }
 
   /**
-   * Returns true if the log clock of the source is close enough to that of the target: entries would else expire early here, or this clock
-   * be carried ahead. The source read its clock between `requestedAt` and now.
+   * Returns true if the two shards' log clocks are close enough. Otherwise entries would expire early here, or this clock would jump
+   * forward. The source read its clock between `requestedAt` and now.
    */
   #clocksAgree(clock: number, requestedAt: number): boolean {
     const now = this.#target.leaderTime()
     return clock >= requestedAt - limits.clockSkewMs && clock <= now + limits.clockSkewMs
   }
 
-  /** Tells once that the move waits because the clocks differ. */
+  /** Reports once that the move waits because the clocks differ. */
   #logClockSkew(clock: number): void {
     if (this.#hasLoggedClockSkew) return
     this.#hasLoggedClockSkew = true
@@ -285,7 +288,7 @@ export class MoveRun {
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
     const isComplete = await copySlots(this.#copyDeps(move, isFrozen), slots)
-    // The slots do not stand still as far as this leader knows, but a late command of an earlier one may have come: it finds out next.
+    // This leader has not frozen the slots, but a delayed command of an earlier leader may have. The next step checks that.
     if (isComplete || (!isFrozen && this.#isElsewhere))
       for (const slot of slots) (isFrozen ? copied : preCopied).add(slot)
     this.#isElsewhere = false
@@ -319,9 +322,9 @@ export class MoveRun {
         if (isFrozen && !(await this.#lastStaged)) return false
         const staged = this.#withTimeout(target.propose(section)).then((answer) => answer?.type === 'applied')
         if (!isFrozen) return staged
-        // `accept` may follow in the log at once: it holds only for slots that these rows have made equal.
+        // `accept` can be proposed without waiting, because it takes effect only for slots whose rows match the source's.
         this.#lastStaged = staged
-        // What broke shows where somebody waits for it, which may be later.
+        // Avoid an unhandled rejection. The error surfaces later, where the promise is awaited.
         staged.catch(() => undefined)
         return true
       },
@@ -341,8 +344,8 @@ export class MoveRun {
   }
 
   /**
-   * The same for these entries, as long as their source serves them. A late command of an earlier leader may have frozen them, so that
-   * clients wait: then it resolves with false.
+   * Like `#waitForSpace`, but resolves with false once the source stops serving the entries. A delayed command of an earlier leader may
+   * have frozen them, which blocks clients.
    */
   async #waitForSpaceWhileServed(
     entries: readonly StagedEntry[],
@@ -387,7 +390,7 @@ export class MoveRun {
         ? 'slots were frozen for too long'
         : `the copy differed from the source ${mismatches} times`
     if (this.#progress.rollbackReason === null) {
-      // What is left of the move goes back too: whoever planned it decides when to try again.
+      // Roll back the rest of the move too. The planner decides when to retry.
       this.#progress.rollbackReason = cause
     }
     const held = await this.#propose('drop', move.id, slots)
@@ -433,7 +436,7 @@ export class MoveRun {
     return type === 'purge' || answer.slots.length > 0 ? 'done' : 'again'
   }
 
-  /** Does a step to the slots in the target's log. Resolves with the number of slots for which it holds; null if that is none, or unknown. */
+  /** Proposes a move step for the slots in the target's log. Resolves with the number of slots affected; null if none or unknown. */
   async #propose(step: MoveStep, move: number, slots: readonly number[]): Promise<number | null> {
     const target = this.#target
     const answer = await this.#withTimeout(target.propose(moveSection(target, step, move, slots)))
@@ -441,12 +444,12 @@ export class MoveRun {
     return answer.result.holds.length === 0 ? null : answer.result.holds.length
   }
 
-  /** Asks the source. Resolves with null if no answer comes in time. After a copy that did not fit, rows come from another replica. */
+  /** Queries the source, and resolves with null on a timeout. After a digest mismatch, rows are fetched from another replica. */
   async #querySource(request: SlotRequest): Promise<SlotAnswer | null> {
     return this.#rpc.request(this.#from, request, Math.max(1, this.#remainingMs()), this.#progress.mismatches)
   }
 
-  /** Returns how long a step may take: not beyond the time for which slots may stand still, as they then have to be given back. */
+  /** Returns the timeout for a step. It never extends past the maximum freeze time, after which the slots must be rolled back. */
   #remainingMs(): number {
     const { frozenAt, rollbackReason } = this.#progress
     const move = this.#record()
@@ -454,7 +457,7 @@ export class MoveRun {
     return Math.min(TIMEOUT_MS, frozenAt + move.maxPauseMs - this.#deps.now())
   }
 
-  /** Resolves with null if the entry is not applied in time. It may still be, and then the next look at the slots shows it. */
+  /** Resolves with null if the entry is not applied in time. It may still be, and then the next examine the slots shows it. */
   #withTimeout<Result>(result: Promise<Result | null>): Promise<Result | null> {
     return this.#waits.withTimeout(Math.max(1, this.#remainingMs()), result)
   }

@@ -3,23 +3,22 @@
 import type { SlotMove, SlotDigest } from '@quorate/protocol'
 import { awaitsReconciliation, type SlotOwner } from '@quorate/state-machine'
 
-/** 1 MiB: slots of one batch hold about as much, or there is one slot in it. What clients change meanwhile is copied while they stand still. */
+/** A batch holds about 1 MiB, or a single larger slot. Changes made during its copy are transferred while the slots are frozen. */
 const BATCH_BYTES = 1_048_576
 /** Slots of one batch, however little they hold. */
 const BATCH_SLOTS = 4_096
-/** Copies of a batch that do not equal the source before the batch is given back. */
+/** The number of digest mismatches after which a batch is rolled back. */
 const MISMATCHES_MAX = 3
-/** Slots whose size is asked for at a time. */
+/** Slots whose size is requested at a time. */
 const SIZE_QUERY_SLOTS = 1_024
 
-/**
- * What this leader has heard of the source and done so far. All of it can be found out again: the next leader begins with nothing, and
- * relies on the two logs.
- */
+/** This leader's volatile progress in a move. A new leader starts empty, and reconstructs it from the two shards' logs. */
 export class SlotMoveProgress {
   /** Bytes of slots at the source, while it still served them. */
   readonly bytes: Map<number, number> = new Map()
-  /** Seals of slots that the source has frozen. They hold as long as the slot is `arriving` here, as nothing thaws it before. */
+  /**
+   * The digests of the slots that the source has frozen. They stay valid while a slot is `arriving` here, because nothing thaws it earlier.
+   */
   readonly seals: Map<number, SlotDigest> = new Map()
   /** Slots that were copied since they were frozen. */
   readonly copied: Set<number> = new Set()
@@ -29,10 +28,10 @@ export class SlotMoveProgress {
   readonly thawed: Set<number> = new Set()
   /** Slots of which the source holds nothing any more. */
   readonly purged: Set<number> = new Set()
-  /** Since when slots of the batch may stand still; null while none does. */
+  /** The earliest time at which the batch may have been frozen; null if it is not frozen. */
   frozenAt: number | null = null
   mismatches = 0
-  /** Why all that is still open is given back; null if it is not. */
+  /** The reason for rolling back the remaining slots; null if there is no rollback. */
   rollbackReason: string | null = null
 }
 
@@ -42,7 +41,7 @@ export interface MoveView {
   readonly slots: readonly number[]
   /** Returns the slot as the target's log has it. */
   readonly ownerOf: (slot: number) => SlotOwner
-  /** Returns what the slot's rows at the target are, as in the seal of its source. */
+  /** Returns the digest of the slot's rows at the target, for comparison with the source's. */
   readonly sealOf: (slot: number) => SlotDigest
   /** Monotonic ms. */
   readonly now: number
@@ -77,8 +76,8 @@ type Phase =
   | 'other'
 
 /**
- * Returns how far the move is with a slot, by the log of the target. `accepted` and `dropped` are for ever: whichever command came first
- * in this log has decided.
+ * Returns a slot's phase in the move, according to the target's log. `accepted` and `dropped` are final, and the first of the two commands
+ * wins.
  */
 export function phaseOf(owner: SlotOwner, move: number): Phase {
   const { state, move: own, epoch, lastMove } = owner
@@ -106,12 +105,13 @@ export function nextTask(view: MoveView, progress: SlotMoveProgress): MoveTask {
   const arriving = inPhase('arriving')
   if (arriving.length > 0) return taskForBatch(view, progress, arriving)
   if (dropped.length > 0) return { do: 'clean', move: move.id, slots: dropped }
-  // Until the meta group knows of it, a recovery of this shard may give the slot back to its source, which has to have all of it then.
+  // Keep the source's rows until the meta group has recorded the accept. Before that, a recovery of this shard may return the slot to its
+  // source.
   const unpurged = inPhase('accepted').filter((slot) => !open.has(slot) && !progress.purged.has(slot))
   if (unpurged.length > 0) return { do: 'purge', slots: unpurged }
   const [withLeftovers] = inPhase('littered')
   if (withLeftovers !== undefined) {
-    // A later move of a slot proves that the earlier one has ended, and that the rows it left here are nobody's.
+    // A later move of a slot proves that the earlier one has ended, so the rows that it left here are garbage.
     const earlier = ownerOf(withLeftovers).move
     return { do: 'clean', move: earlier, slots: slots.filter((slot) => isLeftBy(ownerOf(slot), earlier)) }
   }
@@ -142,7 +142,7 @@ function taskForBatch(
   )
     return { do: 'drop', slots: arriving }
   const unsealed = arriving.filter((slot) => !seals.has(slot))
-  // What is there before the freeze need not be copied while clients wait.
+  // Copy before the freeze, so that less has to be copied while clients wait.
   const early = arriving.filter((slot) => (bytes.get(slot) ?? 0) > 0 && !preCopied.has(slot))
   if (frozenAt === null && early.length > 0) return { do: 'copy', slots: early, isFrozen: false }
   if (unsealed.length > 0) return { do: 'freeze', slots: unsealed }

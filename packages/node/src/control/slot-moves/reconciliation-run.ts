@@ -1,5 +1,5 @@
-// Carries out a census at the leader of the meta group: asks shards which slots they have, and tells them what is their own
-// (docs/internals/shards.md, "Slots after a recovery").
+// Runs a reconciliation at the meta leader: collects the slots that each shard holds, then assigns ownership (docs/internals/shards.md,
+// "Slots after a recovery").
 import {
   type Reconciliation,
   type ReconcilingShard,
@@ -30,7 +30,7 @@ export class ReconciliationRun {
   readonly #meta: MetaAccess
   readonly #rpc: SlotRpcClient
   readonly #waits: CancellableTimeouts
-  /** What shards have said. Nothing of it changes before they are told what is their own. */
+  /** The shards' reports. They stay valid until the shards are assigned their slots. */
   readonly #reported = new Map<
     GroupId,
     { readonly doubt: number; readonly slots: readonly ReportedSlots[] }
@@ -42,7 +42,7 @@ export class ReconciliationRun {
     this.#waits = waits
   }
 
-  /** Resolves when the census has ended, or another node leads the meta group. */
+  /** Resolves when the reconciliation has ended, or another node leads the meta group. */
   async run(): Promise<void> {
     const number = this.#view()?.slots.reconciliation?.number
     for (let now = this.#view(); now !== null; now = this.#view()) {
@@ -68,7 +68,7 @@ export class ReconciliationRun {
     )
     const found = resolveSlotOwners(reconciliation, map, reported)
     for (const [group, some] of found) this.#meta.report({ type: 'slotsFound', move, group, slots: some })
-    // What was decided counts once the log of the meta group has it: another leader may decide otherwise.
+    // Wait until the decision is in the meta group's log, because another leader could decide differently.
     if (found.size > 0) return
     const open = new Set(slots)
     const owned = new Map<GroupId, number[]>(shards.map(({ group }) => [group, []]))

@@ -1,5 +1,4 @@
-// A node's part in moves of slots: it carries out those whose target it leads, and answers for the shards that are a source
-// (docs/internals/shards.md, "Moving slots").
+// Runs the slot moves whose target shard this node leads, and serves requests for source shards (docs/internals/shards.md, "Moving slots").
 import {
   type DirId,
   type GroupId,
@@ -19,9 +18,9 @@ import { MoveRun, type MoveRunDeps } from './move-run.ts'
 import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
 
-/** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
+/** Requests of other nodes that are answered at a time. Each may hold a page with a large value. */
 const IN_FLIGHT_MAX = 32
-/** A report is repeated after so long, until the record shows that it arrived. */
+/** A report is repeated after this long, until the record shows that it arrived. */
 const REPORT_MS = 250
 /** Clients are told of new owners at most once a second, so that more than one report meanwhile is of no use. */
 const PARTIAL_REPORT_MS = 1_000
@@ -64,7 +63,7 @@ export class SlotMover {
     this.#rpc = new SlotRpcClient(deps, this.#waits, (group, request) => this.#answer(group, request))
   }
 
-  /** Called at every tick of the node: begins what this node has to carry out, and reports what became of it. */
+  /** Called on every tick. Starts the moves that this node must run, and reports their progress. */
   tick(): void {
     for (const move of this.#deps.slotMoves.moves) {
       const running = this.#running.get(move.id)
@@ -72,7 +71,7 @@ export class SlotMover {
       else this.#begin(move)
     }
     const meta = this.#deps.meta.leaderState
-    // Older nodes take the questions for damage.
+    // Older nodes would treat these requests as corrupt frames.
     const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
     if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
       this.#beginReconciliation()
@@ -138,7 +137,7 @@ export class SlotMover {
       .catch((error: unknown) => halt(asError(error)))
   }
 
-  /** Repeats the reports of recovered shards until a census has told them what is their own. */
+  /** Repeats the reports of recovered shards until a reconciliation has assigned their slots. */
   #reportRecoveries(): void {
     const { now, replicas, meta } = this.#deps
     if (now() - this.#recoveriesReportedAt < REPORT_MS) return

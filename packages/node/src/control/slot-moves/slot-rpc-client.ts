@@ -1,4 +1,4 @@
-// Asks the source of a move, wherever its leader is.
+// Sends requests to the leader of a move's source shard.
 import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotRequest } from '@quorate/protocol'
 import { RpcClient, type FrameSender } from '../../base/rpc-client.ts'
 import type { NodeContext } from '../../base/context.ts'
@@ -9,7 +9,7 @@ export interface SlotRpcClientDeps extends Pick<NodeContext, 'self' | 'boot' | '
   readonly pairs: FrameSender
 }
 
-/** Answers a question to this very node. */
+/** Answers a request to this very node. */
 type LocalHandler = (group: GroupId, request: SlotRequest) => Promise<SlotAnswer>
 
 export class SlotRpcClient {
@@ -28,8 +28,8 @@ export class SlotRpcClient {
   }
 
   /**
-   * Resolves with the answer of the group's leader; with null if none comes in time. Rows are the same at each replica that has the freeze:
-   * another `attempt` asks another one, and the leader if that one cannot tell.
+   * Resolves with the group leader's answer, or with null on a timeout. Every replica that has applied the freeze has the same rows, so
+   * each `attempt` tries another replica and falls back to the leader.
    */
   async request(
     group: GroupId,

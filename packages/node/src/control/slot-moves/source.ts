@@ -1,4 +1,4 @@
-// The source of a move answers its target. It remembers nothing between two questions: its log has all there is to know.
+// Serves the target's requests at the source shard of a move. It keeps no state outside the shard's log.
 import {
   type ReconciliationRequest,
   type MoveStep,
@@ -38,7 +38,7 @@ export async function answerTarget(
   }
 }
 
-/** Returns true if this replica has the rows that are asked for. A follower may not have applied the freeze yet. */
+/** Returns true if this replica has the rows that are requested. A follower may not have applied the freeze yet. */
 function hasRows({ state }: MovingShard, request: RowsRequest): boolean {
   const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
   return slots.every((slot) => {

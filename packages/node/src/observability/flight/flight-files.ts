@@ -1,4 +1,4 @@
-// Flight recordings in the data directory. The newest few are kept, and each is synced before its name is told.
+// Stores flight recordings in the data directory. The newest few are kept, and each is synced before its path is returned.
 import type { Disk } from '@quorate/runtime'
 
 export const FLIGHT_DIRECTORY = 'flight'

@@ -1,5 +1,4 @@
-// Writes a flight recording of a replica, when something broke in it or when somebody asks (docs/operations/troubleshooting.md, "The
-// flight recorder").
+// Writes a replica's flight recording after a failure or on request (docs/operations/troubleshooting.md, "The flight recorder").
 import type { Raft } from '@quorate/raft'
 import type { ReplicaHead, Storage } from '@quorate/storage'
 import type { Checkpointer } from '../../replication/checkpoint/checkpointer.ts'
@@ -14,7 +13,7 @@ import { recordedStore, runMachine } from './run-machine.ts'
 
 /** Bytes of log entries since the checkpoint that a recording can take. If there are more, it has no machine part. */
 const ENTRY_BYTES_MAX = 67_108_864
-/** Most recordings of breaks: one that happens again and again shows nothing new. */
+/** The most recordings that failures trigger, because a recurring failure shows nothing new. */
 const FAILURE_RECORDINGS_MAX = 4
 
 export interface RecordedInputsDeps extends Pick<NodeContext, 'clock' | 'timers' | 'disk' | 'event'> {
@@ -67,7 +66,7 @@ export class FlightRecorder {
 
   /** Writes a recording. Resolves with the path of the file. */
   async record(replica: RecordedReplica, reason: string): Promise<string> {
-    // Core and machine must be of one moment, and everything below may change while the store is read.
+    // Capture the Raft core and the state machine at the same instant, because both may change while the store is read.
     const core = coreOf(replica.flight.flight, replica.raft.image(), null)
     try {
       const machine = await this.#recordMachine(replica)
@@ -89,7 +88,7 @@ export class FlightRecorder {
       throw new MachineNotRecordedError('there is too much behind the newest checkpoint')
     return checkpointer.exclusively(async () => {
       const head = checkpointer.durableHead(group)
-      // A checkpoint that was under way may have ended meanwhile.
+      // A checkpoint that was in flight may have ended meanwhile.
       if (head !== null && head.appliedIndex > to)
         throw new MachineNotRecordedError('a checkpoint overtook the recording')
       const reads: StoreRead[] = []

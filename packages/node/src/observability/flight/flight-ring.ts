@@ -1,11 +1,11 @@
-// Keeps the last inputs of each replica's core, and the state that the first of them found: what a replay needs, in bounded memory.
+// Keeps the recent inputs of each replica's Raft core and the state before them, in bounded memory, so that they can be replayed.
 import type { Input, Raft, RaftImage } from '@quorate/raft'
 import type { RecordedInputs, InputRecorder } from '../../replication/group/host.ts'
 import { InputTape } from './input-tape.ts'
 
 /**
- * Numbers on one tape, 4 MiB: some 60,000 inputs of all replicas of a node. One to two full tapes are kept. Each replica that is stepped
- * takes an image of its core for every new tape, so that shorter tapes would cost more than they save.
+ * One tape has 4 MiB, enough for about 60,000 inputs of all replicas. One to two full tapes are kept. Every active replica copies its Raft
+ * state for each new tape, so shorter tapes would cost more than they save.
  */
 const NUMBERS_PER_TAPE = 524_288
 
@@ -13,7 +13,7 @@ const NUMBERS_PER_TAPE = 524_288
 export class SharedTapes {
   /** The newest two tapes, written in turns. */
   readonly #tapes: readonly [InputTape, InputTape]
-  /** Rings with inputs on the tape of the same place. Each has an image of its core before the first of them. */
+  /** For each of the two tapes, the rings that have inputs on it. Each ring has an image of its core from before those inputs. */
   readonly #rings: readonly [FlightRing[], FlightRing[]] = [[], []]
   #newest = 0
   #owners = 0
@@ -34,14 +34,14 @@ export class SharedTapes {
       this.#newest += 1
       const index = this.#newest % 2 === 0 ? 0 : 1
       this.#tapes[index].clear()
-      // Includes rings that are not stepped any more. Otherwise each of many replicas would keep the image of its last busy time for ever.
+      // This includes idle rings. Otherwise each idle replica would keep its last image for ever.
       for (const other of this.#rings[index].splice(0)) other.forgetBefore(this.#newest - 1)
       this.#tapes[index].write(ring.owner, input)
     }
     return this.#newest
   }
 
-  /** Notes that the ring has inputs on the newest tape. */
+  /** Records that the ring has inputs on the newest tape. */
   register(ring: FlightRing): void {
     this.#rings[this.#newest % 2 === 0 ? 0 : 1].push(ring)
   }
@@ -64,7 +64,7 @@ export class FlightRing implements InputRecorder {
   readonly owner: number
   readonly #sharedTapes: SharedTapes
   readonly #raft: Raft
-  /** If both are there, their tapes follow each other. */
+  /** If both starts are set, they belong to consecutive tapes. */
   #older: TapeStart | null = null
   #newer: TapeStart | null = null
 

@@ -24,16 +24,16 @@ const kind = {
   object: 10,
 } as const
 
-/** Rows one after another, written once, and read only if something broke. Each belongs to an owner, a number. */
+/** An append-only buffer of input rows, which is read only after a failure. Each row carries its owner's number. */
 export class InputTape {
   readonly #weightMax: number
   #numbers: Float64Array = new Float64Array(INITIAL_LENGTH)
   #end = 0
   #objects: Input[] = []
-  /** Everything that is on the tape, in numbers of 8 bytes. */
+  /** The total size of the tape's contents, in units of 8 bytes. */
   #weight = 0
 
-  /** The array grows only as far as it was ever needed. */
+  /** The array grows on demand. */
   constructor(weightMax: number) {
     this.#weightMax = weightMax
   }
@@ -92,7 +92,9 @@ function rowMax(input: Input): number {
   return isAppend ? ROW_MAX + 2 * input.message.entries.length : ROW_MAX
 }
 
-/** Returns the weight of an input that is kept as an object. Peers decide how much an append holds, so that each of its parts counts. */
+/**
+ * Returns the weight of an input that is kept as an object. Each entry of an append is counted, because peers control how many there are.
+ */
 function objectWeight(input: Input): number {
   if (input.type === 'snapshotInstalled') return OBJECT_WEIGHT + configurationWeight(input.configuration)
   if (input.type !== 'message' || input.message.type !== 'appendRequest') return OBJECT_WEIGHT

@@ -65,7 +65,7 @@ export interface MachineEnd {
   readonly broken: string | null
 }
 
-/** Thrown for bytes that are no recording, or not a whole one. */
+/** Thrown if the bytes are not a complete recording. */
 export class BadRecordingError extends Error {
   /** Always `BadRecordingError`. */
   override readonly name = 'BadRecordingError'

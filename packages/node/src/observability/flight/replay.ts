@@ -28,7 +28,7 @@ export interface Replay {
   readonly same: boolean
 }
 
-/** Replays a recording. Rejects with a `BadRecordingError` if its parts do not fit together. */
+/** Replays a recording. Rejects with a `BadRecordingError` if it is inconsistent. */
 export async function replayRecording(recording: Recording): Promise<Replay> {
   const core = replayCore(recording.core)
   const { machine: recorded, group } = recording

@@ -1,6 +1,9 @@
 // Finds the names with most weight among any number of them, in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
 
-/** Names that are kept when there are twice as many. What a name has may be too little by a thousandth of all weight, never too much. */
+/**
+ * The table is cut to this size when it reaches twice as many names. A weight may be underestimated by a thousandth of the total, but never
+ * overestimated.
+ */
 const CAPACITY = 1000
 
 export interface WeightedItem {
@@ -30,7 +33,10 @@ export class FrequentItems {
       .slice(0, count)
   }
 
-  /** Takes the same from each name, so that the light ones go. As much is lost of more than a thousand names, which bounds the error. */
+  /**
+   * Subtracts the same weight from every name, which removes the lightest. More than a thousand names lose that weight, which bounds the
+   * error.
+   */
   #shrink(): void {
     const sorted = Float64Array.from(this.#weights.values()).toSorted()
     const loss = sorted[sorted.length - CAPACITY - 1] ?? 0

@@ -1,4 +1,4 @@
-// Finds the busiest and the largest keys of the shards that this node leads. It costs something only while somebody waits for its report.
+// Finds the busiest and largest keys of the shards that this node leads. It has a cost only while a report is being collected.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeDeps } from '../../lifecycle/node-deps.ts'
@@ -11,7 +11,7 @@ import { type SampledShard, SizeSample } from './size-sample.ts'
 const TOP_COUNT = 20
 
 interface LedShard extends SampledShard {
-  /** What is in the shard. */
+  /** The size of the shard. */
   readonly keys: number
   readonly bytes: number
 }
@@ -19,7 +19,7 @@ interface LedShard extends SampledShard {
 type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
 
 export class HotKeySampler {
-  /** Null while nobody asks, which is all that doors look at then. */
+  /** Null unless a sample is running, so that the request path normally pays only a null check. */
   counts: KeyCounts | null = null
   readonly #deps: HotKeySamplerDeps
   #inFlight: Promise<HotReport> | null = null
@@ -30,7 +30,7 @@ export class HotKeySampler {
     this.#deps = deps
   }
 
-  /** Resolves after this time. Whoever asks meanwhile gets the same report, so that many who look cost as much as one. */
+  /** Resolves with a report after `durationMs`. Concurrent callers get the same report at no extra cost. */
   sample(durationMs: number): Promise<HotReport> {
     this.#inFlight ??= this.#count(durationMs).finally(() => {
       this.#inFlight = null

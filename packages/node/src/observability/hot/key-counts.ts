@@ -1,4 +1,4 @@
-// Counts which keys clients read and change, while somebody wants to know.
+// Counts the keys that clients read and change during a sample.
 import { CommandCursor, isCommandSection } from '@quorate/protocol'
 import { FrequentItems } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'

@@ -1,5 +1,5 @@
-// Looks at entries of the shards that this node leads, from a random slot on. Keys are spread over slots by their hashes, so that the first
-// thousands of entries are like all others.
+// Samples the entries of the shards that this node leads, starting at a random slot. Keys are hashed to slots, so the first few thousand
+// entries are representative.
 import { type Answer, type GroupId, limits, type ScannedEntry, type ScanCursor } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
@@ -13,7 +13,7 @@ const PAGE_ENTRIES = 100
 /** After each page the sample rests, for longer if values are large: it needs less than a twentieth of the event loop. */
 const PAUSE_MS = 20
 const BYTES_PER_MS = 20_000
-/** The largest keys are kept when there are twice as many. */
+/** The list of largest keys is cut to this length when it grows twice as long. */
 const KEPT = 100
 
 export interface SampledShard {
@@ -61,7 +61,7 @@ export class SizeSample {
     this.#next()
   }
 
-  /** Entries that were looked at, and their bytes. */
+  /** Entries that were examined, and their bytes. */
   get entries(): number {
     return this.#entries
   }
@@ -98,7 +98,7 @@ export class SizeSample {
           this.#left.push({ ...range, slots: bitsFrom(range.slots, cursor.slot), after: cursor.after })
         ended()
       },
-      // The shard is led elsewhere by now, or has given slots away, or has too much to do.
+      // The shard has another leader now, has lost slots, or is overloaded.
       refused: ended,
     })
   }

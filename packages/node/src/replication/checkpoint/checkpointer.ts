@@ -1,4 +1,4 @@
-// Writes what apply changed into the state store, whole replicas at a time, and then lets the log be deleted up to there
+// Writes applied changes to the state store, each replica atomically, and then compacts the log up to that checkpoint
 // (docs/internals/storage.md).
 import { encodeConfiguration } from '@quorate/protocol'
 import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
@@ -11,7 +11,7 @@ import type { SpaceReclaimer } from './space-reclaimer.ts'
 
 interface CheckpointedReplica {
   readonly replica: Replica
-  /** The log behind `compactionIndexMax` is needed by snapshots under way, or by followers that have just installed one. */
+  /** The log after `compactionIndexMax` is still needed by snapshots in flight, or by followers that have just installed a snapshot. */
   readonly sender: { readonly compactionIndexMax: number }
 }
 
@@ -32,10 +32,10 @@ interface CheckpointRequest {
   readonly reject: (error: Error) => void
 }
 
-/** Pause before the next checkpoint if something waits for one. */
+/** Delay before the next checkpoint when a caller is waiting for it. */
 const RESCHEDULE_MS = 2
 
-/** At most one checkpoint, install or removal is under way at a time (`exclusively`). */
+/** Runs at most one checkpoint, snapshot install or replica removal at a time (see `exclusively`). */
 export class Checkpointer {
   readonly #deps: CheckpointerDeps
   /** Newest durable head of each group, and the checkpoint that wrote it. */
@@ -56,7 +56,7 @@ export class Checkpointer {
     this.#arm()
   }
 
-  /** Notes a head that recovery or a snapshot install made durable. */
+  /** Records a replica head that recovery or a snapshot install made durable. */
   adopt(head: ReplicaHead, checkpoint: number): void {
     this.#durable.set(head.group, { head, checkpoint })
   }
@@ -69,7 +69,7 @@ export class Checkpointer {
     this.#wanted = this.#wanted.filter((one) => one.group !== group)
   }
 
-  /** Returns the index that the group's newest durable checkpoint has applied; 0 if there is none. */
+  /** Returns the applied index of the group's newest durable checkpoint, or 0 if there is none. */
   durableIndex(group: number): number {
     return this.#durable.get(group)?.head.appliedIndex ?? 0
   }
@@ -78,7 +78,7 @@ export class Checkpointer {
     return this.#durable.get(group)?.head ?? null
   }
 
-  /** Makes a checkpoint that includes everything the group has applied by now. Resolves with its number. */
+  /** Writes a checkpoint that includes everything the group has applied so far. Resolves with the checkpoint's number. */
   now(group: number): Promise<number> {
     return new Promise((resolve, reject) => {
       if (this.#stopped) return reject(new Error('the node is shutting down'))
@@ -87,7 +87,7 @@ export class Checkpointer {
     })
   }
 
-  /** Runs `work` alone: no checkpoint begins before it ends. */
+  /** Runs `work` exclusively: no checkpoint starts until it has finished. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#chain.then(() => {
       this.#busy = true
@@ -101,15 +101,15 @@ export class Checkpointer {
     return result
   }
 
-  /** Calls `again` once, after the next checkpoint, and asks for that checkpoint. */
+  /** Requests a checkpoint, and calls `again` once when the next checkpoint completes. */
   onRelease(again: () => void): void {
     this.#onRelease.add(again)
     this.#start()
   }
 
   /**
-   * Deletes the log up to durable checkpoints, but only as much as the log asks for. The rest stays for followers that lag, which would
-   * need a snapshot otherwise. Called after each checkpoint, and regularly in between, as the log may have begun a new file.
+   * Compacts the log up to the durable checkpoints, but no further than the log requests. The rest is kept for lagging followers, which
+   * would otherwise need a snapshot. Called after each checkpoint, and periodically in between because the log may have started a new file.
    */
   compact(): void {
     for (const wanted of this.#deps.storage.log.compactionWanted()) {
@@ -119,12 +119,12 @@ export class Checkpointer {
       if (durable === undefined || hosted === undefined) continue
       const { replica, sender } = hosted
       if (replica.condition !== 'live' || replica.installing) continue
-      // This may be less than the log asks for: more may be written during a checkpoint than the log is to keep.
+      // This index may be lower than the log requested, because the writes during one checkpoint can exceed the log's target size.
       const index = Math.min(wanted.index, durable.head.appliedIndex, sender.compactionIndexMax)
       const term = index < replica.firstIndex ? null : replica.raft.termAt(index)
       if (term === null) continue
       const placed = replica.raft.configurationAt(index)
-      // The core is told first, as it asserts that compaction passes neither the applied index nor the beginning of the log.
+      // Notify the Raft core first, because it asserts that the compaction index lies between the start of the log and the applied index.
       replica.step({ type: 'compacted', index })
       this.#deps.journal.append({
         kind: 'compacted',
@@ -139,7 +139,7 @@ export class Checkpointer {
     }
   }
 
-  /** Ends the checkpointer, after the checkpoint under way. */
+  /** Stops the checkpointer, and waits for the checkpoint in progress. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#deps.reclaimer.close()
@@ -150,8 +150,8 @@ export class Checkpointer {
   }
 
   /**
-   * Begins the next checkpoint if something waits for it, in a later turn: one that has nothing to write ends at once, and would begin
-   * again for ever.
+   * Schedules another checkpoint if a caller is waiting for it. A timer is needed because a checkpoint with nothing to write finishes
+   * immediately, and would otherwise restart in a busy loop.
    */
   #scheduleNext(): void {
     if (
@@ -180,7 +180,7 @@ export class Checkpointer {
     const { settings, storage, memorySizes, now } = this.#deps
     const elapsed = now() - this.#lastAt
     if (elapsed < settings.checkpointMsMin) return false
-    // A small disk, or little memory, wants checkpoints more often than the settings.
+    // A small disk or little memory requires more frequent checkpoints than the settings specify.
     const logBytesMax = Math.min(
       settings.checkpointLogBytes,
       storage.sizes.checkpointLogBytesMax,
@@ -212,8 +212,8 @@ export class Checkpointer {
       chosen.push({ replica, checkpoint: freeze(replica) })
     }
     if (chosen.length > 0) {
-      // A checkpoint must never be ahead of this node's own log (rule 13). It waits for the sync after the freeze, not before it: a leader
-      // with a slower disk than its followers always has applied more than it has synced, and would never get to freeze.
+      // A checkpoint must never be ahead of this node's own log (rule 13). Wait for the sync after freezing, not before: a leader whose
+      // disk is slower than its followers' has always applied more than it has synced, so it would never get to freeze.
       await journal.whenSynced()
       const number = await store.checkpoint(
         chosen.map((one) => one.checkpoint),

@@ -1,12 +1,13 @@
-// Decides how long a leader keeps its log for the receiver of a snapshot: until that has also caught up with what was written meanwhile.
+// Decides how long a leader retains its log for a snapshot's receiver: until the receiver has also caught up with the entries written
+// during the transfer.
 import type { Storage } from '@quorate/storage'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import { fixed } from '../../base/settings.ts'
 
-/** The log behind a snapshot is kept for its receiver for at most this long (docs/internals/storage.md). */
+/** Maximum time for which the log after a snapshot is retained for the snapshot's receiver (docs/internals/storage.md). */
 export const SNAPSHOT_RETENTION_MS = 600_000
-/** 1 GiB of that log is kept in any case, more if there is room. */
+/** Up to 1 GiB of log is always retained for a snapshot's receiver, and more if the disk has space. */
 export const SNAPSHOT_RETENTION_BYTES = 1_073_741_824
 
 /** When a snapshot began, and how much had been written to the log by then. */
@@ -22,9 +23,8 @@ interface Follower {
 }
 
 /**
- * An installed snapshot shows the state of the time at which it began. If the log since then were deleted as soon as the snapshot ends, the
- * receiver would need another snapshot before it could acknowledge anything; if that took as long, it would need yet another one, for ever
- * (snapshot loop).
+ * Prevents a snapshot loop. A snapshot contains the state as of its start. If the later log were deleted as soon as the transfer ended, the
+ * receiver would need another snapshot before it could acknowledge anything, and this could repeat forever.
  */
 export class LogRetention {
   readonly #host: ReplicaHost
@@ -43,9 +43,9 @@ export class LogRetention {
   }
 
   /**
-   * Returns true if the log since `start` may be kept no longer, for any receiver; a new snapshot then begins further on. Under steady
-   * writes that one would take as long again. A snapshot that advances is therefore given up only if its log needs too much space, or after
-   * `SNAPSHOT_RETENTION_MS`.
+   * Returns true if the log since `start` can no longer be retained for any receiver, so that a newer snapshot is needed. Under steady
+   * writes the newer snapshot would take just as long. A snapshot that makes progress is therefore abandoned only if its log needs too much
+   * space, or after `SNAPSHOT_RETENTION_MS`.
    */
   exceedsLimit(start: RetentionStart): boolean {
     if (this.#host.now() - start.at >= SNAPSHOT_RETENTION_MS) return true
@@ -53,7 +53,7 @@ export class LogRetention {
     return held >= SNAPSHOT_RETENTION_BYTES && !this.#storage.hasHeadroomAfter(held)
   }
 
-  /** Notes that the peer has installed a snapshot up to `index`, and needs the log after it. */
+  /** Records that the peer has installed a snapshot up to `index`, and needs the log after that index. */
   installed(peer: number, start: RetentionStart, index: number): void {
     this.#followers.set(peer, { start, matchIndex: index, advancedAt: this.#host.now() })
   }

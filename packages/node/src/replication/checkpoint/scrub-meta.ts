@@ -1,13 +1,13 @@
-// The scrubber's check of the meta group: together with its head, its rows must read back as a state.
+// The scrubber's check of the meta group: the stored head and rows must decode to a valid state.
 import { BadFrameError } from '@quorate/protocol'
 import type { Scrub } from '@quorate/state-machine'
 import type { ReplicaHead } from '@quorate/storage'
 import { MetaState } from '@quorate/cluster'
 
-/** The map, the plan, and the moves of slots. */
+/** One row each for the cluster map, the plan and the slot moves. */
 const ROWS_MAX = 3
 
-/** `head` belongs to the checkpoint whose rows are given to `rows`. */
+/** `head` must come from the same checkpoint as the rows that are passed to `rows`. */
 export function createMetaScrub(head: ReplicaHead): Scrub {
   const rows: Uint8Array[] = []
   return {

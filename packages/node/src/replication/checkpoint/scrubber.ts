@@ -1,4 +1,4 @@
-// Reads everything in the state store about once per `scrubMs`, slowly, to find damage before it is needed (docs/internals/storage.md).
+// Slowly reads the whole state store about once per `scrubMs`, to detect damage before the data is needed (docs/internals/storage.md).
 import { META_GROUP } from '@quorate/protocol'
 import { asError, type Random, type Timer } from '@quorate/runtime'
 import { createScrub, type Scrub } from '@quorate/state-machine'
@@ -23,29 +23,29 @@ export interface ScrubberDeps extends Pick<NodeContext, 'now' | 'timers' | 'even
   readonly random: Pick<Random, 'next'>
   readonly storage: {
     readonly store: Pick<StateStore, 'openSnapshot' | 'verifyFiles'>
-    /** No view may be open while this is true, as LevelDB keeps files for a view that could go. */
+    /** No store snapshot may be open while this is true, because a snapshot keeps LevelDB from deleting obsolete files. */
     readonly lowOnSpace: boolean
     readonly sizes: Pick<Storage['sizes'], 'isSmall'>
   }
   readonly replicas: {
     /** Returns all replicas of the node, in whatever condition. */
     all(): Iterable<{ readonly replica: ScrubbedReplica }>
-    /** About how many bytes the store holds for them. */
+    /** Approximate size of all replicas in the store, in bytes. */
     readonly storedBytes: number
   }
   readonly checkpointer: Pick<Checkpointer, 'durableHead' | 'exclusively'>
 }
 
-/** Bytes that one step reads and checks: well under a millisecond of the event loop. */
+/** Bytes read and checked per step. This blocks the event loop for well under a millisecond. */
 const PAGE_BYTES = 65_536
-/** Shortest pause between two pages (6 MiB/s), however much there is to read. If there is very much, a pass takes longer than `scrubMs`. */
+/** Minimum pause between two pages (6 MiB/s). With a very large store, a pass therefore takes longer than `scrubMs`. */
 const PAGE_MS_MIN = 10
 /**
- * Longest pause between two pages (64 KiB/s), however little there is to read. While a view is open, LevelDB cannot drop what is
- * overwritten, so that a walk must not be stretched over the day. The pass rests after its walks instead.
+ * Maximum pause between two pages (64 KiB/s). LevelDB cannot drop overwritten data while a view is open, so reading a small replica must
+ * not be spread over the whole day. The scrubber sleeps at the end of the pass instead.
  */
 const PAGE_MS_MAX = 1_000
-/** Pause before the next look whether a full disk has space again. */
+/** Interval between checks of whether a full disk has free space again. */
 const DISK_FULL_RETRY_MS = 10_000
 
 interface Walk {
@@ -56,15 +56,15 @@ interface Walk {
 }
 
 /**
- * A pass reads the live replicas one after another, each through a frozen view of its newest checkpoint, then checks the store's files by
- * LevelDB's own checksums, then rests until `scrubMs` are over. A difference condemns its replica, a damaged file all replicas of the node.
- * If a replica ended or installed a snapshot during its walk, the walk proves nothing.
+ * A pass reads each live replica through a frozen view of its newest checkpoint, verifies the store's files against LevelDB's own
+ * checksums, and then sleeps for the rest of `scrubMs`. A mismatch quarantines the affected replica, and a damaged file quarantines all
+ * replicas of the node. The result is ignored for a replica that stopped or installed a snapshot while it was being read.
  */
 export class Scrubber {
   readonly #deps: ScrubberDeps
   #stopped = false
   #timer: Timer | null = null
-  /** Ends the wait under way; there is at most one. */
+  /** Cancels the current wait. The scrubber waits for only one thing at a time. */
   #cancelWait: () => void = () => {}
   #running: Promise<void> | null = null
   #rows = 0
@@ -73,16 +73,16 @@ export class Scrubber {
     this.#deps = deps
   }
 
-  /** Starts the passes. Idempotent; without effect after `stop`. */
+  /** Starts scrubbing. Idempotent, and does nothing after `stop`. */
   start(): void {
     if (this.#stopped) return
     this.#running ??= this.#run().catch((error: unknown) => {
-      // A store that is being closed refuses reads, which is no failure after `stop`.
+      // A closing store rejects reads, so errors are expected after `stop`.
       if (!this.#stopped) this.#deps.halt(asError(error))
     })
   }
 
-  /** Resolves when no view is open any more. Waits for the page under way and nothing else. Idempotent. */
+  /** Resolves once all views of the store are closed. Waits only for the page being read. Idempotent. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#timer?.cancel()
@@ -103,7 +103,7 @@ export class Scrubber {
     const { replicas, random, event } = this.#deps
     this.#rows = 0
     const all = [...replicas.all()].map(({ replica }) => replica)
-    // Begins at a random replica: a node that never runs for a whole pass would otherwise read the same replicas each time.
+    // Start at a random replica. Otherwise a node that never stays up for a whole pass would read the same replicas every time.
     const first = Math.floor(random.next() * all.length)
     let walked = 0
     for (const replica of [...all.slice(first), ...all.slice(0, first)])
@@ -112,7 +112,9 @@ export class Scrubber {
     if (!this.#stopped) event({ code: 'scrubbed', replicas: walked, rows: this.#rows })
   }
 
-  /** Reads one replica, from its beginning again if the disk was full meanwhile. Returns true if it was read to its end and is sound. */
+  /**
+   * Reads one replica, and starts over if a full disk interrupts the read. Returns true if the replica was read completely and is intact.
+   */
   async #walk(replica: ScrubbedReplica): Promise<boolean> {
     let isIntact: boolean | 'full'
     do {
@@ -139,11 +141,11 @@ export class Scrubber {
     }
   }
 
-  /** Opens a view while nothing is written, so that it shows exactly the checkpoint of this head. */
+  /** Opens a view of the store. Runs while no checkpoint is being written, so the view matches the durable head exactly. */
   #open(replica: ScrubbedReplica): Walk | null {
     const { group, generation, condition } = replica
     const head = this.#deps.checkpointer.durableHead(group)
-    // This may run after the stop, when nobody would close the view.
+    // This may run after `stop`, and a view opened then would never be closed.
     if (this.#stopped || condition !== 'live' || head === null || head.generation !== generation) return null
     const scrub = group === META_GROUP ? createMetaScrub(head) : createScrub(group, head.machine)
     return { replica, head, scrub, view: this.#deps.storage.store.openSnapshot(group, generation) }
@@ -175,13 +177,13 @@ export class Scrubber {
 
   #pageMs(): number {
     const { storage, replicas, settings } = this.#deps
-    // A small disk has no room for what a view holds for minutes: it is read as fast as ever allowed.
+    // A small disk has no space for the files that an open view pins for minutes, so read at the maximum rate.
     if (storage.sizes.isSmall) return PAGE_MS_MIN
     const pages = replicas.storedBytes / PAGE_BYTES + 1
     return Math.min(Math.max(settings.scrubMs / pages, PAGE_MS_MIN), PAGE_MS_MAX)
   }
 
-  /** Checks the store's files. A damaged one can hide a row or bring an older one back, of any replica. */
+  /** Verifies the store's files. A damaged file can hide a row of any replica, or resurrect an older row. */
   async #verifyFiles(): Promise<void> {
     if (this.#stopped) return
     const damage = await this.#unlessStopped(this.#deps.storage.store.verifyFiles())
@@ -199,9 +201,10 @@ export class Scrubber {
     )
   }
 
-  /** Waits for `work`, but resolves with null on `stop`: the work may take long, and on a node that halts it may never end. */
+  /** Waits for `work`, but resolves with null on `stop`, because the work may be slow and may never finish on a halting node. */
   #unlessStopped<T>(work: Promise<T>): Promise<T | null> {
-    // No `Promise.race` with one promise of the stop: the list of those that wait for it would grow with every page while the node runs.
+    // `Promise.race` against a single stop promise would leak: that promise would gain a callback with every page for as long as the node
+    // runs.
     return new Promise((resolve, reject) => {
       this.#cancelWait = () => resolve(null)
       work.then(resolve, reject)

@@ -9,19 +9,19 @@ import type { Checkpointer } from './checkpointer.ts'
 import { ThrottledCheckpoints } from './throttled-checkpoints.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** Copies of one node that may be open. LevelDB keeps every table that a view began with. */
+/** Maximum number of open shard copies per node. Each copy pins all LevelDB tables that existed when it was opened. */
 export const COPIES_MAX = 4
-/** A copy that nobody has asked for so long is ended. */
+/** A copy is closed after this long without a read. */
 const IDLE_MS = 30_000
-/** How often open copies are looked at. */
+/** Interval at which open copies are checked for idleness. */
 const IDLE_CHECK_MS = 1_000
-/** 256 KiB or 1,000 entries: a page ends with the rows that reach that. */
+/** A page is complete once it reaches 256 KiB or 1,000 entries. */
 const PAGE_BYTES = 262_144
 const PAGE_ENTRIES = 1_000
-/** 64 KiB: rows that are read and checked at a time, well under a millisecond of the event loop. */
+/** Rows are read and checked 64 KiB at a time, which blocks the event loop for well under a millisecond. */
 const STEP_BYTES = 65_536
 
-/** Why a copy cannot begin or go on. */
+/** Thrown when a shard copy cannot start or continue. */
 export class CopyRefusedError extends Error {
   override readonly name = 'CopyRefusedError'
   readonly code: Rejection
@@ -38,14 +38,14 @@ type CopiedReplica = Pick<Replica, 'generation' | 'condition' | 'failed'> & {
 export interface ShardCopiesDeps extends Pick<NodeContext, 'now' | 'timers' | 'event'> {
   readonly storage: {
     readonly store: Pick<StateStore, 'openSnapshot'>
-    /** No copy is made while this is true, as a view would keep space from being freed. */
+    /** No copy is made while this is true, because an open view keeps disk space from being freed. */
     readonly lowOnSpace: boolean
   }
   readonly checkpointer: Pick<Checkpointer, 'now' | 'exclusively' | 'durableHead'>
   readonly replicas: { get(group: GroupId): { readonly replica: CopiedReplica } | undefined }
 }
 
-/** The copies that this node is making, for whichever client. */
+/** The shard copies that this node is serving, across all clients. */
 export class ShardCopies {
   readonly #deps: ShardCopiesDeps
   readonly #checkpoints: ThrottledCheckpoints
@@ -60,8 +60,9 @@ export class ShardCopies {
   }
 
   /**
-   * Freezes what the replica here has applied by now, or more. `slotBitmap` has a bit for each slot. Whoever calls this has made sure that the
-   * replica is not behind. @throws CopyRefusedError
+   * Opens a frozen copy that includes everything the local replica has applied so far. `slotBitmap` has one bit per slot. The caller must
+   * have verified that the replica is up to date.
+   * @throws CopyRefusedError
    */
   async open(group: GroupId, slotBitmap: Uint8Array): Promise<ShardCopy> {
     this.#admit()
@@ -69,12 +70,12 @@ export class ShardCopies {
     const copy = await this.#freeze(group, slotBitmap).finally(() => {
       this.#opening -= 1
     })
-    // Only a few rows come ahead of the entries: who has which slots, and what is in them.
+    // This reads only the few metadata rows that precede the entries: slot ownership and each slot's totals.
     await copy.begin()
     return copy
   }
 
-  /** Ends all copies, as the node stops. */
+  /** Closes all copies when the node stops. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -122,7 +123,7 @@ export class ShardCopies {
     })
   }
 
-  /** Judges damage as the scrubber would: the rows of a replaced state say nothing about the present one. */
+  /** Handles a failed read. As in the scrubber, damaged rows fail the replica only if they belong to its current generation. */
   #failed(group: GroupId, generation: number, error: unknown): CopyRefusedError {
     const reason = asError(error)
     this.#deps.event({ code: 'copy_failed', group, reason: reason.message })
@@ -133,7 +134,7 @@ export class ShardCopies {
     return new CopyRefusedError('REPLICA_STOPPED', `the copy failed: ${reason.message}`)
   }
 
-  /** Ends copies that nobody reads, or for which there is no space any more. */
+  /** Periodically closes idle copies, or all copies if the disk is low on space. */
   #scheduleIdleCheck(): void {
     this.#timer ??= this.#deps.timers.after(IDLE_CHECK_MS, () => {
       this.#timer = null
@@ -155,13 +156,13 @@ export class ShardCopies {
 interface CopyDeps extends Pick<ShardCopiesDeps, 'now' | 'event'> {
   readonly view: StateSnapshot
   readonly ended: (copy: ShardCopy) => void
-  /** Tells of an error. Returns what the client hears. */
+  /** Reports an error, and returns the refusal to send to the client. */
   readonly failed: (error: unknown) => CopyRefusedError
 }
 
-/** One shard as it was at one moment. */
+/** A point-in-time copy of one shard. */
 export class ShardCopy {
-  /** The log is in the copy up to this index. */
+  /** Index of the last log entry that the copy reflects. */
   readonly index: number
   readonly #frozen: FrozenEntries
   readonly #deps: CopyDeps
@@ -169,7 +170,7 @@ export class ShardCopy {
   #ready: CopiedEntry[] = []
   #usedAt: number
   #isReading = false
-  /** Why there is nothing more to read; null while there is. */
+  /** The reason why the copy was closed, or null while it is open. */
   #end: CopyRefusedError | null = null
 
   constructor(index: number, machine: Uint8Array, slotBitmap: Uint8Array, deps: CopyDeps) {
@@ -179,7 +180,7 @@ export class ShardCopy {
     this.#usedAt = deps.now()
   }
 
-  /** What the copy will have, in whole. */
+  /** A summary of the complete copy. */
   get content(): Pick<FrozenEntries, 'clock' | 'lastVersion' | 'slots' | 'count' | 'bytes'> {
     return this.#frozen
   }
@@ -192,7 +193,10 @@ export class ShardCopy {
     await this.#read(() => this.#frozen.hasMetadata)
   }
 
-  /** Returns the next entries, at least one, unless the page is the last. @throws CopyRefusedError */
+  /**
+   * Returns the next page of entries. Only the last page may be empty.
+   * @throws CopyRefusedError
+   */
   async next(): Promise<{ readonly entries: readonly CopiedEntry[]; readonly isLast: boolean }> {
     let bytes = 0
     let counted = 0
@@ -208,12 +212,12 @@ export class ShardCopy {
     return { entries, isLast: this.#frozen.isDone }
   }
 
-  /** Is called by whoever asked for the copy, and needs no more of it. */
+  /** Called when the requester no longer needs the copy. */
   close(): void {
     void this.end(new CopyRefusedError('CLOSED', 'the shard copy was closed'))
   }
 
-  /** Gives the view back. `reason` is what whoever asks for more hears. */
+  /** Releases the store view. Later reads throw `reason`. */
   async end(reason: CopyRefusedError): Promise<void> {
     if (this.#end !== null) return
     this.#end = reason
@@ -224,7 +228,7 @@ export class ShardCopy {
       .catch((error: unknown) => this.#deps.event({ code: 'copy_failed', reason: String(error) }))
   }
 
-  /** Reads rows until `isEnough` says so, or until there are no more. */
+  /** Reads rows until `isEnough` returns true or no rows remain. */
   async #read(isEnough: () => boolean): Promise<void> {
     if (this.#isReading)
       throw new CopyRefusedError('admin_limit', 'another read of this shard copy is in progress')
@@ -239,7 +243,7 @@ export class ShardCopy {
       this.#isReading = false
       this.#usedAt = this.#deps.now()
     }
-    // A view that was closed meanwhile returned no rows, which is not the end of the shard.
+    // A view that was closed during the read returns no rows, which must not be mistaken for the end of the shard.
     if (this.#end !== null) throw this.#end
   }
 

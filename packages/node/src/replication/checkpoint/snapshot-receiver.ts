@@ -1,5 +1,5 @@
-// The follower's side of a snapshot. Its rows fill a new generation, and one write makes that the state (docs/internals/storage.md,
-// "Snapshots").
+// The follower's side of a snapshot transfer. The received rows fill a new generation, which a single write then activates
+// (docs/internals/storage.md, "Snapshots").
 import { asError } from '@quorate/runtime'
 import {
   encodeConfiguration,
@@ -24,9 +24,9 @@ interface IncomingSnapshot {
   readonly term: number
   readonly index: number
   generation: number
-  /** Number of the first chunk that is not stored. */
+  /** Sequence number of the next chunk to store. */
   next: number
-  /** Chunks that have arrived and are not stored, from `next` on. */
+  /** Chunks that have arrived but are not stored yet, numbered `next` or higher. */
   readonly waiting: Map<number, SnapshotChunk>
   rows: number
   bytes: number
@@ -42,7 +42,7 @@ interface ReceiverDeps {
 /** Builds the state from the rows of a generation that is not visible yet. */
 type Restore = (identity: SnapshotIdentity, generation: number) => Promise<ReplicatedState>
 
-/** Number of ended snapshots that are remembered, so that a late chunk of one is recognised. */
+/** Number of finished snapshots to remember, so that their late chunks are recognised. */
 const FINISHED_MAX = 16
 
 /** A group receives at most one snapshot at a time. A newer one replaces an unfinished one, whose rows are deleted. */
@@ -52,7 +52,7 @@ export class SnapshotReceiver {
   readonly #deps: ReceiverDeps
   readonly #restoreState: Restore
   #incoming: IncomingSnapshot | null = null
-  /** How the last snapshots ended, by id, oldest first. */
+  /** Outcomes of the most recent snapshots, by id, oldest first. */
   readonly #finished = new Map<string, 'installed' | 'refused'>()
 
   constructor(host: ReplicaHost, replica: Replica, deps: ReceiverDeps, restoreState: Restore) {
@@ -71,13 +71,13 @@ export class SnapshotReceiver {
     const incoming = this.#incoming?.id === id ? this.#incoming : this.#begin(chunk)
     if (incoming === null || chunk.from !== incoming.from) return
     const distance = chunk.chunk - incoming.next
-    // The chunk is stored already, or waits for its turn. The answer shows a waiting sender that this side is at work.
+    // This duplicate chunk is already stored or queued. Answer anyway, so that the sender knows the receiver is still working.
     if (distance < 0 || incoming.waiting.has(chunk.chunk)) return this.#answer(chunk, 'more', incoming.next)
     if (distance < limits.snapshotChunksAhead) incoming.waiting.set(chunk.chunk, chunk)
     this.#storeNextChunk(incoming)
   }
 
-  /** Begins a new snapshot with its first chunk. Returns null if the chunk changes nothing. */
+  /** Starts receiving a new snapshot from its first chunk. Returns null if the chunk does not start a snapshot. */
   #begin(chunk: SnapshotChunk): IncomingSnapshot | null {
     const { id, index } = chunk.snapshot
     const before = this.#incoming
@@ -108,9 +108,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Returns true if this replica has committed everything up to `index`. Such a snapshot is answered as installed. If it were refused, a
-   * leader that has lost the answer would send it for ever, as it may have nothing newer to send before this replica acknowledges. The
-   * answer only tells the leader from where to go on; the log proves what this replica holds.
+   * Returns true if this replica has committed everything up to `index`. Such a snapshot is acknowledged as installed. If it were refused,
+   * a leader that missed the original answer could resend it forever, because the leader may have nothing newer to send until this replica
+   * acknowledges. This is safe: the answer only sets where replication resumes, and log matching proves what this replica holds.
    */
   #hasCommitted(index: number): boolean {
     return index <= this.#replica.raft.commitIndex
@@ -129,7 +129,7 @@ export class SnapshotReceiver {
         this.#answer(chunk, outcome, incoming.next)
         if (outcome === 'more') this.#storeNextChunk(incoming)
       },
-      // A store that failed a write takes no more, and nobody knows what it holds: the node halts.
+      // After a failed write the store accepts no more writes and its contents are unknown, so the node halts.
       (error: unknown) => this.#host.halt(asError(error)),
     )
   }
@@ -146,7 +146,7 @@ export class SnapshotReceiver {
     const { store } = this.#host
     for (const row of chunk.rows) if (rowChecksum(row) !== row.checksum) return 'refused'
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
-    // The new rows take space beside the old ones until they replace them. If they filled the disk, every replica of the node would suffer.
+    // The new rows need space alongside the old rows until they replace them. Filling the disk would affect every replica of the node.
     const { storage } = this.#deps
     if (storage.lowOnSpace && !storage.hasHeadroomAfter(incoming.bytes)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
@@ -161,7 +161,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Makes the snapshot the state: first a checkpoint with the new generation, then the log's new beginning, then the core and the answer.
+   * Installs the snapshot in this order: checkpoint the new generation, persist the log's new start, then notify the Raft core and the
+   * sender.
    */
   async #install(identity: SnapshotIdentity, generation: number, from: number): Promise<boolean> {
     const replica = this.#replica
@@ -170,8 +171,8 @@ export class SnapshotReceiver {
     replica.installing = true
     try {
       if (replica.condition !== 'live' || replica.isLeader || this.#hasCommitted(identity.index)) return false
-      // A candidate steps down first. Its own vote may be durable only from now on and make it leader, and it would append to a log that is
-      // about to be deleted.
+      // A candidate must step down first. Otherwise its own vote could become durable during the install and make it leader, and it would
+      // append to a log that is about to be deleted.
       if (replica.raft.role !== 'follower') replica.step({ type: 'stepDown' })
       const state = await this.#restore(identity, generation)
       if (state === null || replica.condition !== 'live') return false
@@ -221,7 +222,10 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Builds the new state. Returns null if the rows are none: the snapshot is refused, and this replica stays as it was. */
+  /**
+   * Builds the new state. Returns null if the rows do not form a valid state, in which case the snapshot is refused and the replica is
+   * unchanged.
+   */
   async #restore(identity: SnapshotIdentity, generation: number): Promise<ReplicatedState | null> {
     try {
       return await this.#restoreState(identity, generation)
@@ -242,7 +246,7 @@ export class SnapshotReceiver {
   }
 
   #answer(chunk: SnapshotChunk, outcome: ChunkOutcome, nextChunk = 0): void {
-    // A condemned or removed replica says nothing (rule 10), not even about a snapshot that it took before.
+    // A quarantined or removed replica must send nothing (rule 10), not even about a snapshot that it accepted earlier.
     const { condition } = this.#replica
     if (condition === 'condemned' || condition === 'removed') return
     this.#host.peers.send(this.#host.map.nodeOf(this.#replica.group, chunk.from), {

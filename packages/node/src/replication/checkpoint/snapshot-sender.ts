@@ -1,4 +1,5 @@
-// The leader's side of a snapshot: a checkpoint, a frozen view of the store, and a window of chunks (docs/internals/storage.md).
+// The leader's side of a snapshot transfer: writes a checkpoint, opens a frozen view of the store, and sends it in a sliding window of
+// chunks (docs/internals/storage.md).
 import {
   limits,
   rowChecksum,
@@ -15,9 +16,9 @@ import type { Checkpointer } from './checkpointer.ts'
 import { type RetentionStart, LogRetention } from './log-retention.ts'
 import type { Replica } from '../group/replica.ts'
 
-/** 1 MiB: unanswered chunks of one snapshot. The first one is sent whatever its size. */
+/** Limit on the unacknowledged chunks of one snapshot (1 MiB). The first chunk is sent regardless of its size. */
 export const SNAPSHOT_WINDOW_BYTES = 1_048_576
-/** A chunk without an answer is sent again after so long. */
+/** An unacknowledged chunk is resent after this delay. */
 const RESEND_MS = 500
 
 type SnapshotAnswer = Extract<SnapshotFrame, { readonly type: 'snapshotAnswer' }>
@@ -30,23 +31,23 @@ interface Chunk {
 
 interface OutgoingSnapshot {
   readonly peer: number
-  /** Gives this snapshot's place among those of the node to the next. */
+  /** Releases this snapshot's permit from the node's snapshot throttle, so that the next snapshot can start. */
   releasePermit: () => void
-  /** When it got that place; null before. */
+  /** When the snapshot acquired its permit, or null while it is waiting. */
   started: RetentionStart | null
   identity: SnapshotIdentity | null
   view: StateSnapshot | null
-  /** Chunks that were sent and are not known to be stored, in order. They are sent again until they are, also over another connection. */
+  /** Chunks that were sent but not yet acknowledged as stored, in order. They are resent until acknowledged, even across reconnects. */
   window: Chunk[]
   windowBytes: number
-  /** Number of chunks made so far. Chunks below `resendBelow` may all have been lost on the way. */
+  /** Number of chunks created so far. Any chunk numbered below `resendBelow` may have been lost in transit. */
   nextChunkNumber: number
   resendBelow: number
   complete: boolean
   isReading: boolean
   rows: number
   lastAckAt: number
-  /** When the receiver last stored something, or was about to begin. */
+  /** When the receiver last stored a chunk. Initially the start of the transfer. */
   storedAt: number
   timer: Timer | null
   ended: boolean
@@ -57,7 +58,7 @@ interface SenderDeps {
   readonly checkpointer: Pick<Checkpointer, 'durableHead'>
 }
 
-/** The snapshots that a group's leader is sending, at most one per peer. The core hears once how each ended. */
+/** The snapshots that a group's leader is sending, at most one per peer. Each outcome is reported to the Raft core exactly once. */
 export class SnapshotSender {
   readonly #host: ReplicaHost
   readonly #replica: Replica
@@ -92,11 +93,11 @@ export class SnapshotSender {
     return upTo
   }
 
-  /** Returns true if the peer is storing a snapshot from here, or if one is being made for it. */
+  /** Returns true if the peer is storing a snapshot from this node, or if a snapshot is being prepared for the peer. */
   isMakingProgress(peer: number): boolean {
     const outgoing = this.#outgoing.get(peer)
     if (outgoing === undefined) return false
-    // After the last rows the receiver needs longer, as it builds a state from all of them.
+    // The timeout is longer after the last chunk, because the receiver then builds its state from all the rows.
     const timeoutMs = outgoing.complete ? fixed.snapshotSilentMs : fixed.progressTransferMs
     return outgoing.identity === null || this.#host.now() - outgoing.storedAt < timeoutMs
   }
@@ -108,7 +109,7 @@ export class SnapshotSender {
     if (answer.outcome !== 'more') return this.#end(outgoing, answer.outcome === 'installed')
     const { window } = outgoing
     const [first] = window
-    // The receiver has lost the beginning: it was restarted, or began with another snapshot in between.
+    // The receiver has lost the earlier chunks, because it restarted or switched to another snapshot.
     if (answer.nextChunk === 0 && (first?.number ?? outgoing.nextChunkNumber) > 0)
       return this.#end(outgoing, false)
     let stored = 0
@@ -120,7 +121,7 @@ export class SnapshotSender {
     this.#readNextChunk(outgoing)
   }
 
-  /** Ends all snapshots, as the leadership or the replica ends. */
+  /** Aborts all snapshots when the replica loses leadership or stops. */
   stop(): void {
     for (const outgoing of this.#outgoing.values()) this.#end(outgoing, false)
     this.#retention.clear()
@@ -160,7 +161,7 @@ export class SnapshotSender {
   #failed(outgoing: OutgoingSnapshot, error: unknown): void {
     this.#host.event({ code: 'snapshot_failed', group: this.#replica.group, reason: String(error) })
     this.#end(outgoing, false)
-    // If this replica's own rows are damaged, that concerns more than this snapshot.
+    // Damaged rows or a failed store affect the whole replica, not just this snapshot.
     if (error instanceof DamagedRowError || error instanceof StoreFailedError) this.#replica.failed(error)
   }
 
@@ -181,7 +182,7 @@ export class SnapshotSender {
         rowCount: 0,
       }
     })
-    // The snapshot ended while its view was being opened, so nobody else closes the view.
+    // If the snapshot ended while its view was being opened, `#end` could not close the view.
     if (outgoing.ended) await outgoing.view?.close()
   }
 
@@ -193,7 +194,7 @@ export class SnapshotSender {
     this.#readNextChunk(outgoing)
   }
 
-  /** Makes the next chunk if the window has room. There is one read of the store at a time, at the pace that the node allows. */
+  /** Reads the next chunk if the window has space. Reads run one at a time, and are rate-limited by the node's snapshot throttle. */
   #readNextChunk(outgoing: OutgoingSnapshot): void {
     const { view, identity, window } = outgoing
     if (outgoing.ended || outgoing.isReading || outgoing.complete || view === null || identity === null)
@@ -247,8 +248,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Sends the first unanswered chunk again after a silence, as a connection may have lost them all. The others follow one by one, as
-   * answers come.
+   * Resends the first unacknowledged chunk when the receiver goes silent, because a connection may have lost the whole window. The other
+   * chunks are resent one by one as acknowledgements arrive.
    */
   #arm(outgoing: OutgoingSnapshot): void {
     outgoing.timer = this.#host.timers.after(RESEND_MS, () => {

@@ -1,25 +1,26 @@
-// Limits what a node sends of snapshots, over all groups and peers: how many at a time, and how many bytes per ms.
+// Limits the concurrency and the byte rate of a node's outgoing snapshots, across all groups and peers.
 
-/** Snapshots that a node sends at the same time; others wait. Bounds the memory that their windows take. */
+/** Maximum number of snapshots that a node sends concurrently; the rest wait. This bounds the memory used by their send windows. */
 const CONCURRENT_SNAPSHOTS_MAX = 4
-/** 64 MiB/s: what a node sends of all snapshots together, so that appends have room. */
+/** Combined rate limit for a node's outgoing snapshots (64 MiB/s), to keep bandwidth free for appends. */
 export const SNAPSHOT_BYTES_PER_MS = 67_109
 
 export class SnapshotThrottle {
   #running = 0
   readonly #waiting = new Set<() => void>()
-  /** Bytes that were let go before their time had come, as of `#countedAt`. */
+  /** Bytes admitted ahead of the rate limit, as of `#countedAt`. */
   #debtBytes = 0
   #countedAt = 0
   readonly #bytesPerSecond: () => number
 
-  /** `bytesPerSecond`: what an operator allows; 0 = as much as fits beside appends. */
+  /** `bytesPerSecond` returns the operator's rate limit. 0 means that only `SNAPSHOT_BYTES_PER_MS` applies. */
   constructor(bytesPerSecond: () => number = () => 0) {
     this.#bytesPerSecond = bytesPerSecond
   }
 
   /**
-   * Calls `start` when there is room, now or later. The function returned gives the place back; called before `start`, it gives up waiting.
+   * Calls `start` as soon as a permit is free, possibly synchronously. The returned function releases the permit, or cancels the wait if
+   * `start` has not run yet.
    */
   acquire(start: () => void): () => void {
     const entry = (): void => start()
@@ -41,7 +42,10 @@ export class SnapshotThrottle {
     }
   }
 
-  /** Returns the ms until so many bytes may leave, and counts them as sent. A new rate holds at once, also for what still waits its turn. */
+  /**
+   * Returns the delay in ms before `bytes` may be sent, and records them as sent. A changed rate applies immediately, including to the
+   * existing backlog.
+   */
   throttle(bytes: number, now: number): number {
     const allowed = this.#bytesPerSecond() / 1_000
     const rate = allowed === 0 ? SNAPSHOT_BYTES_PER_MS : Math.min(allowed, SNAPSHOT_BYTES_PER_MS)

@@ -1,20 +1,20 @@
-// Gives back the space of deleted entries while a disk is full. LevelDB keeps them in its files until writes make it merge these, and a full
-// disk takes no writes.
+// Reclaims the space of deleted entries while the disk is full. LevelDB keeps them in its files until new writes trigger a compaction, but
+// a node with a full disk refuses writes.
 import type { Storage } from '@quorate/storage'
 
 export interface SpaceReclaimerDeps {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'store'>
-  /** `storedByShard` returns the shards here, each with the bytes of its entries. */
+  /** `storedByShard` returns each local shard with the size of its entries in bytes. */
   readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
 }
 
-/** A shard's files are written anew if at least this part of them is deleted: less would cost more than it brings. */
+/** A shard's files are rewritten once this fraction of their data is deleted. Below that, a rewrite is not worth its cost. */
 const DELETED_RATIO_MIN = 1 / 16
 
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
   #isBusy = false
-  /** More was written meanwhile, which may have been deletions. */
+  /** True if a checkpoint, which may contain deletions, was written since the last pass began. */
   #isDue = false
   #isClosed = false
 
@@ -22,12 +22,12 @@ export class SpaceReclaimer {
     this.#deps = deps
   }
 
-  /** Called after each checkpoint, as that brings deletions to the files. */
+  /** Called after each checkpoint, because checkpoints write deletions to the store's files. */
   maybeReclaim(): void {
     this.#isDue = true
     if (this.#isBusy || !this.#deps.storage.lowOnSpace) return
     this.#isBusy = true
-    // If the store has failed, the next checkpoint tells it.
+    // Errors can be ignored, because the next checkpoint reports a failed store.
     this.#run()
       .catch(() => {})
       .finally(() => {
@@ -35,7 +35,7 @@ export class SpaceReclaimer {
       })
   }
 
-  /** Ends after the shard that is under way. */
+  /** Stops reclaiming after the current shard. */
   close(): void {
     this.#isClosed = true
   }
@@ -44,7 +44,7 @@ export class SpaceReclaimer {
     const { storage, replicas } = this.#deps
     while (this.#isDue && storage.lowOnSpace) {
       this.#isDue = false
-      // All shards have their turn, also once there is some space: writes would soon fill it, and be refused again.
+      // Process every shard, even after some space is free. Otherwise writes would soon fill that space and be refused again.
       for (const { group, bytes } of replicas.storedByShard()) {
         if (this.#isClosed) return
         const inFiles = await storage.store.fileBytes(group)

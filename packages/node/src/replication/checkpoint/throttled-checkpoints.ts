@@ -1,4 +1,5 @@
-// Checkpoints that clients ask for, by copies of shards. Each takes disk and event loop from those who write, so that the node rests between them.
+// Throttles the checkpoints that clients trigger by requesting shard copies. Each checkpoint takes disk and event loop time away from
+// writers, so the node pauses between them.
 import type { Timer } from '@quorate/runtime'
 import type { GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -8,12 +9,12 @@ export interface ThrottledCheckpointsDeps extends Pick<NodeContext, 'now' | 'tim
   readonly checkpointer: Pick<Checkpointer, 'now'>
 }
 
-/** The node rests for so many times as long as the last of these checkpoints took: together they get a fifth of its time at most. */
+/** The cooldown is this multiple of the last checkpoint's duration, so these checkpoints use at most a fifth of the node's time. */
 const COOLDOWN_FACTOR = 4
 
 export class ThrottledCheckpoints {
   readonly #deps: ThrottledCheckpointsDeps
-  /** Resolves when the next one may begin. */
+  /** Resolves when the next checkpoint may start. */
   #ready: Promise<void> = Promise.resolve()
   #timer: Timer | null = null
 

@@ -7,23 +7,29 @@ import type { LogEntry } from '@quorate/storage'
 import { fixed } from '../../base/settings.ts'
 import type { ReplicaHost } from './host.ts'
 
-/** 1 MiB: small commands of this size take tens of milliseconds to apply. The first entry is applied whatever its size. */
+/**
+ * Byte budget for one turn of the event loop. Applying 1 MiB of small commands takes tens of milliseconds. The first entry is applied
+ * regardless of its size.
+ */
 export const APPLY_BYTES_PER_TURN = 1_048_576
 
 export interface ApplyTarget {
   readonly group: number
   state(): ReplicatedState
   generation(): number
-  /** The newest entry of the log if that is at hand; it may be far ahead of the one to be applied next. */
+  /** Returns the newest log entry if it is still in memory. It may be far ahead of the next entry to apply. */
   latest(): LogEntry | null
   /** Returns true if a requester waits for the answers of the log entry at `index`. */
   isAwaited(index: number): boolean
-  /** Returns true if somebody wants to hear what the next log entry changes. */
+  /** Returns true if a listener needs the changes that the next log entry makes. */
   wantsChanges(): boolean
   applied(entry: LogEntry, answers: readonly (readonly Answer[])[]): void
-  /** Called whenever apply ends for now: all is applied, the share of this turn is used up, or it waits for rows or memory. */
+  /** Called whenever the loop yields: everything is applied, this turn's budget is used up, or the loop is waiting for rows or memory. */
   caughtUp(): void
-  /** Apply threw. That stops this replica, never the node: after a restart the same entry would stop the node again and again. */
+  /**
+   * Called when applying an entry throws. This stops only the replica, because the same entry would crash the node again after every
+   * restart.
+   */
   failed(error: Error): void
 }
 
@@ -33,14 +39,14 @@ export class ApplyLoop {
   readonly #host: ReplicaHost
   readonly #target: ApplyTarget
   #commitIndex = 0
-  /** `advance` was called since the last run. */
+  /** True if `advance` was called since the last run. */
   #due = false
   #running = false
   #paused = false
-  /** Rows are being read from the store; `pause` waits for the end of it. */
+  /** True while rows are being read from the store. `pause` waits for the read to finish. */
   #fetching = false
   #stopped = false
-  /** Committed log entries that were read ahead of time, without gaps. Kept because apply may pause at each to read rows. */
+  /** Consecutive committed log entries that were read ahead. They are cached because the loop may pause at each entry to read rows. */
   #readAhead: readonly LogEntry[] = NONE
   #onIdle: (() => void)[] = []
 
@@ -54,7 +60,7 @@ export class ApplyLoop {
     return Math.max(0, this.#commitIndex - this.#target.state().appliedIndex)
   }
 
-  /** Notes that everything up to `commitIndex` is committed; it is applied at the end of this turn. */
+  /** Records that everything up to `commitIndex` is committed, and schedules it to be applied at the end of this turn. */
   advance(commitIndex: number): void {
     if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
     this.#due = true
@@ -62,8 +68,8 @@ export class ApplyLoop {
   }
 
   /**
-   * Applies now what the end of this turn would apply, for callers that need the state to match what the core knows. Runs at most once per
-   * `advance`: working off a whole backlog at each call would delay heartbeats (rule 20).
+   * Applies immediately instead of at the end of this turn, for callers that need the state to match the Raft core. Runs at most once per
+   * `advance`, because draining a whole backlog on every call would delay heartbeats (rule 20).
    */
   flush(): void {
     if (this.#due) this.#run()
@@ -119,7 +125,7 @@ export class ApplyLoop {
       if (state.scan !== null) return this.#lookUp(state.scan)
       if (keys.length > 0) return this.#fetch(entry, keys)
       this.#apply(entry, state, [])
-      // The entry may have shown that this replica must not go on.
+      // Applying the entry may have stopped this replica.
       if (this.#stopped) return
     }
     if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
@@ -154,7 +160,7 @@ export class ApplyLoop {
     )
   }
 
-  /** Hands the entry's scan its rows; the next run looks at the entry again. */
+  /** Reads the rows for the log entry's scan. The next run then retries the entry. */
   #lookUp(scan: NonNullable<ReplicatedState['scan']>): void {
     const { group } = this.#target
     this.#read(this.#host.store.scan(group, this.#target.generation(), scan), (_, rows) =>
@@ -170,7 +176,8 @@ export class ApplyLoop {
       (rows) => {
         this.#fetching = false
         for (const idle of this.#onIdle.splice(0)) idle()
-        // A snapshot install paused apply after the read began, and may replace the state: the next run looks at the entry again.
+        // A snapshot install may have paused the loop or replaced the state during the read. If so, discard the rows; the next run retries
+        // the entry.
         if (this.#stopped || this.#paused || this.#target.state() !== state) return
         try {
           then(state, rows)

@@ -1,12 +1,12 @@
-// Adds to an input of the core what each must carry: the time and a random number.
+// Adds the fields that every input to the Raft core must carry: the time and a random number.
 import type { Input } from '@quorate/raft'
 
 type WithoutMoment<T> = T extends unknown ? Omit<T, 'now' | 'draw'> : never
 export type ReplicaInput = WithoutMoment<Input>
 
 /**
- * Completes an input. The frequent ones are written out field by field: a spread over objects of so many shapes costs as much as the core's
- * whole step.
+ * Completes an input. Frequent input types are copied field by field, because a spread over so many object shapes costs as much as a whole
+ * step of the Raft core.
  */
 export function completeInput(input: ReplicaInput, now: number, draw: number): Input {
   switch (input.type) {

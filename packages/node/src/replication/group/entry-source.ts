@@ -1,4 +1,5 @@
-// Makes the log entries that the core wants to persist: a follower takes their bytes from the append that it handles, a leader makes them.
+// Builds the log entries that the Raft core wants to persist. A follower takes the payloads from the append request it is handling, and a
+// leader creates them.
 import { encodeConfiguration, type EntryPayload, type GroupMessage } from '@quorate/protocol'
 import type { Effects, EntryMeta } from '@quorate/raft'
 import type { LogEntry } from '@quorate/storage'
@@ -10,15 +11,15 @@ export interface EntrySourceDeps {
   readonly clock: Pick<LeaderClock, 'stamp'>
   readonly proposals: Pick<Proposals, 'appended'>
   readonly lastStamp: number
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
 }
 
 export class EntrySource {
-  /** The message that is handled now. */
+  /** The message currently being handled. */
   incoming: GroupMessage | null = null
   readonly #deps: EntrySourceDeps
-  /** Sections that the core was asked to append, and has neither appended nor dropped yet. */
+  /** Sections proposed to the Raft core that it has not yet appended or dropped. */
   #proposed: readonly QueuedSection[] | null = null
   #lastStamp: number
   #stampedAt: number | null = null
@@ -34,20 +35,20 @@ export class EntrySource {
     return this.#lastStamp
   }
 
-  /** When that entry came or was made, monotonic ms; null if it was there when this process began. */
+  /** Monotonic time in ms at which the newest entry was received or created, or null if the entry predates this process. */
   get stampedAt(): number | null {
     return this.#stampedAt
   }
 
   /**
-   * The newest entry written; null once everything up to it is applied, so that its payload can be freed. The log has this entry at its
-   * index: another one there would have been written later.
+   * The most recently written entry, or null once it is applied, so that its payload can be freed. It always matches the log, because an
+   * entry that overwrote it would be more recent.
    */
   get latest(): LogEntry | null {
     return this.#latest
   }
 
-  /** Called when the state has everything up to `index`, by apply or by a snapshot. */
+  /** Called when the state has reached `index`, by applying entries or installing a snapshot. */
   appliedUpTo(index: number): void {
     if (this.#latest !== null && this.#latest.index <= index) this.#latest = null
   }
@@ -76,7 +77,10 @@ export class EntrySource {
     })
   }
 
-  /** Written out field by field, as for every log entry: V8 gives each copy that a spread makes of a fraction a hidden class of its own. */
+  /**
+   * Builds the entry field by field, as for all log entries, because V8 gives each spread copy of an object with a floating-point field its
+   * own hidden class.
+   */
   #makeEntry({ index, term, bytes, configuration }: EntryMeta): LogEntry {
     const stamp = this.#deps.clock.stamp()
     if (configuration !== undefined)

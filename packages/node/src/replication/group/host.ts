@@ -1,4 +1,4 @@
-// The interface between a replica and its node. Each member is the part that does the work; all replicas of the node share it.
+// The interface between a replica and its node. Its members are the node's own components, shared by all replicas of the node.
 import type { ChannelMessage, DirId, GroupId, PeerFrame, ShardMap } from '@quorate/protocol'
 import type { Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
@@ -15,7 +15,7 @@ import type { MemoryBudget } from './memory-budget.ts'
 import type { Turn } from '../../base/turn.ts'
 import type { ReplicaInput } from './complete-input.ts'
 
-/** The last inputs of a replica's core, and the state in which the first of them found it. */
+/** The most recent inputs to a replica's Raft core, and the core's state before the first of them. */
 export interface RecordedInputs {
   readonly image: RaftImage
   /** All inputs since the image, in order. The last one may have broken an invariant. */
@@ -24,49 +24,49 @@ export interface RecordedInputs {
 
 export interface InputRecorder {
   /**
-   * Records an input. Called before the core is stepped with it, so that an input that breaks the core is recorded too; nobody may change
-   * the input afterwards.
+   * Records an input. Called before the Raft core is stepped, so that an input that crashes the core is recorded too. The input must not be
+   * mutated afterwards.
    */
   record(input: Input): void
   readonly flight: RecordedInputs
 }
 
-/** A replica as the other parts of its node see it. */
+/** A replica as seen by the other components of its node. */
 export interface NodeReplica extends QuiescibleReplica {
-  /** The generation of rows in the store that is this replica's state. */
+  /** The generation of rows in the store that holds this replica's state. */
   readonly generation: number
   readonly state: ReplicatedState
   readonly flight: InputRecorder
   readonly isLeader: boolean
-  /** True if the replica has so much to apply that it should not lead. */
+  /** True if the replica's apply backlog is so large that it should not lead. */
   readonly isBehind: boolean
   step(input: ReplicaInput): void
   transferTo(voter: number): void
 }
 
-/** The part of the shard map that says where replicas are. */
+/** The view of the shard map that replicas use to locate each other. */
 export interface ReplicaLocations {
   /** The newest map that this node knows. */
   readonly map: ShardMap | null
   /** Returns the node that hosts the replica; null if the map has no such replica. */
   nodeOf(group: GroupId, replica: number): DirId | null
-  /** Bytes that the entries of one shard may take while slots never move; 0 = no limit. */
+  /** Size limit in bytes for one shard's entries, used as long as slots cannot move. 0 means no limit. */
   readonly shardBytesMax: number
-  /** Bytes that the entries of all shards may take; 0 = no limit. */
+  /** Size limit in bytes for the entries of all shards together. 0 means no limit. */
   readonly bytesMax: number
 }
 
 /** Checkpoints of the node's groups, written one at a time. */
 export interface Checkpoints {
-  /** Makes a checkpoint of the group now. Resolves with its number when it is durable. */
+  /** Checkpoints the group now. Resolves with the checkpoint's number once it is durable. */
   now(group: GroupId): Promise<number>
-  /** Runs `work` while no checkpoint is under way. */
+  /** Runs `work` while no checkpoint is in progress. */
   exclusively<T>(work: () => Promise<T>): Promise<T>
-  /** Calls `again` once, after a checkpoint has released changed entries. */
+  /** Calls `again` once, after the next checkpoint has freed the memory of dirty entries. */
   onRelease(again: () => void): void
 }
 
-/** The parts of its node that a replica uses. */
+/** The node components that a replica uses. */
 export interface ReplicaHost {
   readonly turn: Turn
   readonly timers: Timers
@@ -76,7 +76,7 @@ export interface ReplicaHost {
   readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
-  /** `events` are the bits of the keyspace notifications that are switched on. */
+  /** `events` is the bitmask of enabled keyspace notifications. */
   readonly broker: { readonly events: number; notify(message: ChannelMessage): void }
   readonly peerHealth: Pick<PeerHealth, 'clockOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
@@ -90,42 +90,44 @@ export interface ReplicaHost {
   >
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {
-    /** Calls `start` once there is room for another snapshot. The function returned gives the place back, or stops waiting for one. */
+    /** Calls `start` once a permit for another snapshot is free. The returned function releases the permit, or cancels the wait. */
     acquire(start: () => void): () => void
-    /** Returns the ms until so many bytes may leave, and counts them as sent. */
+    /** Returns the delay in ms before `bytes` may be sent, and records them as sent. */
     throttle(bytes: number, now: number): number
   }
   readonly flight: {
     ring(raft: Raft): InputRecorder
-    /** Called when the core broke an invariant, at the input recorded last. */
+    /** Called when the most recently recorded input made the Raft core violate an invariant. */
     recordRaftFailure(replica: NodeReplica, error: unknown): void
     /** Called when the state machine threw, or when its state differs from that of other replicas. */
     recordStateMachineFailure(replica: NodeReplica, reason: string): void
   }
   readonly eligibility: {
-    /** False while the disk is stuck: a leader here could not write its own log. */
+    /** False while the disk is stuck, because a leader on this node could not write its own log. */
     readonly mayLead: boolean
-    /** Returns true if a quorum of the group would take more log entries, were it not for full disks. */
+    /** Returns true if only full disks keep a quorum of the group from accepting more log entries. */
     quorumIsFull(replica: NodeReplica): boolean
-    /** Called by a leader that no longer applies: hands the group to another voter. */
+    /** Transfers leadership to another voter. Called by a leader that has stopped applying entries. */
     resign(replica: NodeReplica): void
   }
-  /** True once every node knows moves of slots. Before that nothing of them may get into a log, as older replicas could not read it. */
+  /**
+   * True once every node supports slot moves. Until then no slot move command may enter a log, because older replicas could not decode it.
+   */
   slotsMayMove(): boolean
-  /** The same for locks. */
+  /** True once every node supports locks, so that lock commands may enter a log. */
   mayLock(): boolean
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   now(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   draw(): number
   /**
-   * Called when role, term, leader, membership, condition or existence of the replica changed: answers to heartbeats may no longer confirm
-   * it.
+   * Called when a replica is created or removed, or its role, term, leader, membership or condition changes. Heartbeat answers must then
+   * re-evaluate whether they confirm the group.
    */
   leadershipChanged(group: GroupId): void
   event(event: NodeEvent): void
-  /** Called with the entries that apply removed without a command of a client: expired or evicted. */
+  /** Called with the entries that expired or were evicted during apply. */
   removed(group: GroupId, removals: readonly Removal[]): void
-  /** Halts the node at once, as it can no longer keep a promise. */
+  /** Halts the node immediately, because it can no longer uphold its guarantees. */
   halt(error: Error): void
 }

@@ -1,4 +1,5 @@
-// Reads L, the log clock of one group at its leader, from the clocks of its members (docs/internals/time.md, "The log clock").
+// Computes L, the leader's reading of a group's log clock, from the clocks of the group's members (docs/internals/time.md, "The log
+// clock").
 import type { ShardMap } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import type { QuorumClock } from '../heartbeat/quorum-clock.ts'
@@ -11,7 +12,7 @@ export interface LeaderClockDeps {
   readonly configuration: () => Configuration
 }
 
-/** The members of a group as the log and the shard map had them, and the clock of the nodes that host them. */
+/** The cached quorum clock of a group's members, with the configuration and shard map that it was derived from. */
 interface Members {
   readonly configuration: Configuration
   readonly map: ShardMap | null
@@ -27,7 +28,10 @@ export class LeaderClock {
     this.#deps = deps
   }
 
-  /** Begins a term; `lastStamp` is the stamp of the last entry in the log, and `stampedAt` when that came, if this process has seen it. */
+  /**
+   * Starts a term. `lastStamp` is the stamp of the last log entry. `stampedAt` is when that entry arrived, or null if it predates this
+   * process.
+   */
   begin(lastStamp: number, stampedAt: number | null): void {
     this.#clock.begin(lastStamp, stampedAt ?? this.#deps.host.now())
   }

@@ -1,11 +1,11 @@
-// Bounds the memory of a node's entries. Changed ones are counted until a checkpoint has written them, and tell whether new writes are let
-// in. The shards share what there is for all others.
+// Bounds the memory used by a node's entries. Dirty entries are tracked until a checkpoint writes them, and their size determines whether
+// new writes are admitted. The budget for clean entries is divided among the shards.
 import type { Storage } from '@quorate/storage'
 import type { MemorySizes } from './memory-sizes.ts'
 
 /**
- * 64 MiB: changed entries of the node, of all groups, beyond which nothing is staged. Where there is little memory it is half of the limit: a
- * quarter of that in the log makes a checkpoint due, which has to come first.
+ * Incoming slots are not staged while the node holds more than 64 MiB of dirty entries. With little memory, the threshold is half the dirty
+ * limit instead. A checkpoint must become due before that, and does so once the log has grown by a quarter of the limit.
  */
 const STAGING_BYTES_MAX = 67_108_864
 
@@ -13,7 +13,7 @@ export class MemoryBudget {
   readonly #storage: Pick<Storage, 'lowOnSpace' | 'sizes'>
   readonly #sizes: MemorySizes
   readonly #byGroup = new Map<number, number>()
-  /** Sum over all groups, kept up to date because every write asks for it. */
+  /** Total dirty bytes of all groups. Maintained incrementally because every write checks it. */
   #bytes = 0
   #shards = 1
 
@@ -27,19 +27,19 @@ export class MemoryBudget {
   }
 
   /**
-   * True if changed entries have reached their limit, 256 MiB or less on a small disk or in little memory. Apply then waits until a checkpoint has
-   * released some, and new writes are refused as OVERLOADED.
+   * True if dirty entries exceed their limit: 256 MiB, or less with a small disk or little memory. Apply then waits for a checkpoint to
+   * free memory, and new writes are refused as OVERLOADED.
    */
   get isFull(): boolean {
     return this.#bytes > this.#changedBytesMax
   }
 
-  /** True if entries of slots that come may be written. They leave room for those of clients. */
+  /** True if the entries of incoming slots may be written. Their lower limit reserves capacity for client writes. */
   get mayStage(): boolean {
     return this.admission === 'open' && this.#bytes < Math.min(STAGING_BYTES_MAX, this.#changedBytesMax / 2)
   }
 
-  /** Whether new writes are let in, or why not. */
+  /** `open` if new writes are admitted, otherwise the reason for refusing them. */
   get admission(): 'open' | 'diskFull' | 'overloaded' {
     if (this.#storage.lowOnSpace) return 'diskFull'
     return this.isFull ? 'overloaded' : 'open'
@@ -49,18 +49,18 @@ export class MemoryBudget {
     return Math.min(this.#storage.sizes.dirtyBytesMax, this.#sizes.changedBytesMax)
   }
 
-  /** Most bytes of unchanged entries in each shard here. */
+  /** Returns each local shard's memory quota for clean entries, in bytes. */
   readonly shardEntryBytes = (): number =>
     Math.min(this.#sizes.shardEntryBytesMax, Math.floor(this.#sizes.entryBytesMax / this.#shards))
 
-  /** Shares the memory for unchanged entries among so many shards. Returns true if that leaves less to each. */
+  /** Divides the memory for clean entries among `shards` shards. Returns true if the quota per shard has shrunk. */
   divideAmong(shards: number): boolean {
     const before = this.shardEntryBytes()
     this.#shards = Math.max(1, shards)
     return this.shardEntryBytes() < before
   }
 
-  /** Notes that the group's changed entries now take `bytes`; 0 for a group that is gone. */
+  /** Records the current size of the group's dirty entries. Pass 0 for a removed group. */
   setDirtyBytes(group: number, bytes: number): void {
     this.#bytes += bytes - (this.#byGroup.get(group) ?? 0)
     if (bytes === 0) this.#byGroup.delete(group)

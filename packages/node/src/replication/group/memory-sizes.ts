@@ -1,41 +1,46 @@
-// Divides the memory that a node may take among its entries. docs/operations/sizing.md, "Memory", has what was measured.
+// Divides a node's memory between clean and dirty entries. The measurements are in docs/operations/sizing.md, "Memory".
 import { HOT_BYTES_MAX } from '@quorate/state-machine'
 
 const MIB = 1_048_576
 
 export interface MemorySizes {
-  /** Most bytes of unchanged entries, of all shards together. */
+  /** Maximum bytes of clean entries across all shards. */
   readonly entryBytesMax: number
-  /** Most of them in one shard. */
+  /** Maximum bytes of clean entries in one shard. */
   readonly shardEntryBytesMax: number
-  /** Most bytes of changed entries that wait for a checkpoint. */
+  /** Maximum bytes of dirty entries waiting for a checkpoint. */
   readonly changedBytesMax: number
 }
 
-/** A node without entries under load: Node itself, its heap and garbage, LevelDB, connections. */
+/** Memory that a node uses under load, excluding entries: Node.js itself, its heap and garbage, LevelDB and connections. */
 const BASE_BYTES = 320 * MIB
-/** What is added if each thread keeps what LevelDB has freed in it. */
+/** Extra memory used if the allocator retains LevelDB's freed memory separately for each thread. */
 const THREADS_BYTES = 160 * MIB
-/** What a byte of entries takes, as memory is taken and given back in pieces. */
+/** Bytes of memory used per byte of entries. The overhead comes from allocating and freeing in blocks. */
 const ENTRY_COST = 1.35
-/** The same for a changed one: it is in the batch of a checkpoint, too, in LevelDB, and in what is not collected yet. */
+/**
+ * Bytes of memory used per byte of dirty entries, which also have copies in the checkpoint batch, in LevelDB and in uncollected garbage.
+ */
 const DIRTY_COST = 5
-/** The part for changed entries, before their cost. From 3 GiB of memory on they get as much as they ever need. */
+/** Fraction of memory for dirty entries, before multiplying by `DIRTY_COST`. With 3 GiB of memory or more, they get their maximum. */
 const DIRTY_FRACTION = 0.1
 const DIRTY_BYTES = { min: 24 * MIB, max: 256 * MIB }
 const ENTRY_BYTES_MIN = 8 * MIB
 
-/** Returns what a node takes before it has any entry. `isShared`: see `ProcessMemory`. */
+/** Returns the memory that a node uses without any entries. For `isShared`, see `ProcessMemory`. */
 export function baseBytes(isShared: boolean): number {
   return isShared ? BASE_BYTES : BASE_BYTES + THREADS_BYTES
 }
 
-/** Returns what entries need at least beside that. `requestedBytes` are what the settings want in memory; undefined if they say nothing. */
+/**
+ * Returns the minimum memory for entries, on top of `baseBytes`. `requestedBytes` is the configured size of the entries to keep in memory,
+ * if any.
+ */
 export function neededBytes(requestedBytes: number = ENTRY_BYTES_MIN): number {
   return Math.ceil(DIRTY_COST * DIRTY_BYTES.min + ENTRY_COST * requestedBytes)
 }
 
-/** Divides `availableBytes`. If entries need more, every part is as small as it gets. */
+/** Divides `availableBytes` between clean and dirty entries. If there is too little memory, each limit is set to its minimum. */
 export function memorySizes(availableBytes: number, requestedBytes?: number): MemorySizes {
   const { min, max } = DIRTY_BYTES
   const besideEntries = (availableBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_MIN)) / DIRTY_COST

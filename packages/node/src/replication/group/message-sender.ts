@@ -1,10 +1,10 @@
-// Sends what a replica's core says to its peers, with the bytes of the log entries that an append carries.
+// Sends the messages of a replica's Raft core to its peers, and attaches the entry payloads to append requests.
 import { type EntryPayload, limits } from '@quorate/protocol'
 import type { EntryMeta, Envelope } from '@quorate/raft'
 import { DamageError, type LogEntry } from '@quorate/storage'
 import type { NodeReplica, ReplicaHost } from './host.ts'
 
-/** Payload bytes of one append: a frame less its own headers and those of 1,024 entries. */
+/** Maximum payload of one append: the frame size minus the frame's headers and the headers of 1,024 entries. */
 const PAYLOAD_BYTES = limits.frameBytes - 65_536
 
 /** The replica whose messages are sent. */
@@ -21,7 +21,9 @@ export class RaftMessageSender {
     this.#replica = replica
   }
 
-  /** `written` are the entries that the step has just written: an append nearly always carries these, and the log need not be asked. */
+  /**
+   * `written` holds the entries that the current step just wrote. An append nearly always carries these entries, which saves a log read.
+   */
   send(envelopes: readonly Envelope[], written: readonly LogEntry[] = []): void {
     const { group, incarnation } = this.#replica
     for (const envelope of envelopes) {
@@ -30,7 +32,7 @@ export class RaftMessageSender {
       let payloads: readonly EntryPayload[] = []
       if (message.type === 'appendRequest' && message.entries.length > 0) {
         const found = isSameSingleEntry(written, message.entries) ? written : this.#payloads(message.entries)
-        // The log was damaged where it was read, which condemned this replica: it says nothing more.
+        // If the log read found damage, this replica is now quarantined and must send nothing more.
         if (this.#replica.condition === 'condemned') return
         if (found === null) {
           this.#replica.step({ type: 'unavailable', peer: to })
@@ -49,8 +51,8 @@ export class RaftMessageSender {
   }
 
   /**
-   * Returns as many of the entries as fit into one frame: the core does not know the lengths of entries that were read from disk. Null if
-   * the log does not hold them.
+   * Returns as many of the entries as fit in one frame, or null if the log does not hold them. The Raft core cannot enforce the frame
+   * limit, because it does not know the sizes of entries that were loaded from disk.
    */
   #payloads(metas: readonly EntryMeta[]): LogEntry[] | null {
     const first = metas[0]
@@ -61,7 +63,7 @@ export class RaftMessageSender {
     return entries.every((entry, at) => entry.term === metas[at]?.term) ? entries : null
   }
 
-  /** Returns null if the log no longer holds the first entry. Bytes that fail their checksum condemn this replica. */
+  /** Returns null if the log no longer holds the first entry. A checksum failure quarantines this replica. */
   #readLog(from: number, to: number): LogEntry[] | null {
     try {
       return this.#host.journal.entries(this.#replica.group, from, to, PAYLOAD_BYTES)
@@ -73,7 +75,7 @@ export class RaftMessageSender {
   }
 }
 
-/** True if both are the same single entry, which fits into a frame whatever its size. */
+/** True if both lists consist of the same single entry. A single entry always fits in a frame. */
 function isSameSingleEntry(written: readonly LogEntry[], metas: readonly EntryMeta[]): boolean {
   const [entry, meta] = [written[0], metas[0]]
   return (

@@ -1,4 +1,4 @@
-// Commands between their arrival and their answers: queued for the next log entry, then in the log until an entry is applied at their
+// Tracks commands from arrival to answer. A command is first queued for the next log entry, and then waits until an entry is applied at its
 // index.
 import { type Answer, limits } from '@quorate/protocol'
 import type { Requester } from '../../base/requests.ts'
@@ -7,7 +7,7 @@ import type { Rejection } from '../../base/overloads.ts'
 export interface QueuedSection {
   readonly bytes: Uint8Array
   readonly requester: Requester
-  /** The section gets a log entry of its own: it changes what sections beside it would meet. */
+  /** True if the section needs its own log entry, because it changes the state that other sections in the batch would run against. */
   readonly needsOwnEntry?: boolean
 }
 
@@ -17,13 +17,17 @@ interface Appended {
 }
 
 /**
- * The proposed sections of one group. Each is answered once: refused before it is in the log, answered when its index is applied, or open.
+ * The proposed sections (encoded commands) of one group. Each is settled exactly once: refused before it enters the log, answered when its
+ * index is applied, or reported as open (outcome unknown).
  */
 export class Proposals {
   readonly #queue: QueuedSection[] = []
   #queuedBytes = 0
   #queuedUnbatchable = 0
-  /** Sections in the log, by index. An index has one entry, as a leader appends to it once in a term, and a lost lead clears them all. */
+  /**
+   * Appended sections by log index. Indexes cannot collide, because a leader appends at each index once per term, and losing leadership
+   * clears the map.
+   */
   readonly #appended = new Map<number, Appended>()
 
   get queuedBytes(): number {
@@ -34,12 +38,12 @@ export class Proposals {
     return this.#queue.length > 0
   }
 
-  /** True if a section that gets an entry of its own is queued: it moves slots, and clients may be waiting for them. */
+  /** True if a section that needs its own log entry is queued. Such a section moves slots, which clients may be waiting for. */
   get hasUnbatchable(): boolean {
     return this.#queuedUnbatchable > 0
   }
 
-  /** The most bytes that the next batch can have. */
+  /** Upper bound on the size of the next batch, in bytes. */
   get nextBytes(): number {
     return Math.max(this.#queue[0]?.bytes.length ?? 0, Math.min(this.#queuedBytes, limits.entryBytes))
   }
@@ -50,7 +54,10 @@ export class Proposals {
     if (section.needsOwnEntry === true) this.#queuedUnbatchable += 1
   }
 
-  /** Takes the sections of the next log entry: as many as fit its limit, but at least one, whatever its size. Empty if none wait. */
+  /**
+   * Dequeues as many sections as fit in the next log entry, but at least one regardless of its size. Returns an empty array if the queue is
+   * empty.
+   */
   takeBatch(): QueuedSection[] {
     let bytes = 0
     let count = 0
@@ -67,24 +74,25 @@ export class Proposals {
     return batch
   }
 
-  /** Notes that this leader appended the batch to its log. */
+  /** Records that this leader appended the batch to its log. */
   appended(index: number, term: number, batch: readonly QueuedSection[]): void {
     this.#appended.set(index, { term, requesters: batch.map((section) => section.requester) })
   }
 
-  /** True if the entry at `index` has requesters here. */
+  /** True if requesters on this node are waiting for the entry at `index`. */
   isAwaited(index: number): boolean {
     return this.#appended.has(index)
   }
 
-  /** Answers the requesters of the entry at `index`, once an entry is applied there: theirs, or another one that took its place. */
+  /** Answers the requesters waiting at `index`. The applied entry is either their proposal or another entry that replaced it. */
   applied(index: number, term: number, answers: readonly (readonly Answer[])[]): void {
     const appended = this.#appended.get(index)
     if (appended === undefined) return
     this.#appended.delete(index)
     for (const [at, requester] of appended.requesters.entries()) {
       const sectionAnswers = answers[at]
-      // Another entry is committed at this index. Only that proves that the proposed one will never be (docs/internals/sessions.md).
+      // If the term differs, another entry was committed at this index. That is the only proof that the proposal will never commit
+      // (docs/internals/sessions.md).
       if (appended.term !== term) requester.refused('NOT_LEADER')
       else if (sectionAnswers === undefined) requester.open('LEADERSHIP_LOST')
       else requester.answers(sectionAnswers)
@@ -92,8 +100,8 @@ export class Proposals {
   }
 
   /**
-   * Ends all proposals of a leader that lost its lead. Queued sections were never appended, so they are refused; appended ones are open, as
-   * the next leader may still commit them.
+   * Settles all proposals when leadership is lost. Queued sections were never appended, so they are refused. Appended sections are reported
+   * as open, because the next leader may still commit them.
    */
   leadershipLost(): void {
     this.refuseQueued('NOT_LEADER')

@@ -1,26 +1,23 @@
-// What a replica is made of, and what it does for the kind of its group.
+// A replica's dependencies, and the hooks that specialize it for a shard or the meta group.
 import type { Configuration, Raft } from '@quorate/raft'
 import type { ReplicatedState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 
-/**
- * The part of a replica that depends on the kind of its group: a shard answers reads and claims its slots, the meta group publishes the
- * map.
- */
+/** The behaviour that depends on the kind of group: a shard answers reads and claims its slots, while the meta group publishes the map. */
 export interface ReplicaBehaviour {
-  /** Role, term or leader changed. */
+  /** Called when the role, term or leader changes. */
   roleChanged(): void
-  /** Calls `transfer` when the group is ready to be handed to another leader. Without this method it always is. */
+  /** Calls `transfer` once the group is ready for a leadership transfer. If this method is absent, the transfer starts immediately. */
   prepareTransfer?(transfer: () => void): void
   readsConfirmed(tag: number, index: number): void
   readsDropped(tag: number): void
-  /** Everything up to `index` is applied: reads that waited for it can be answered. */
+  /** Called when everything up to `index` is applied, so that reads waiting for that index can be answered. */
   appliedUpTo(index: number): void
-  /** Whether apply has to list the changes of the next log entry for `applied`. */
+  /** Whether apply must collect the next log entry's changes for the `applied` hook. */
   readonly wantsChanges?: boolean
-  /** A committed entry was applied. */
+  /** Called after a committed entry is applied. */
   applied(entry: LogEntry): void
-  /** The replica no longer serves: whatever waits in it has to be refused. */
+  /** Called when the replica stops serving. All pending requests must be refused. */
   ended(): void
 }
 

@@ -1,4 +1,4 @@
-// One replica of one group: steps the Raft core with inputs, and carries out its effects in the order that effects.ts demands.
+// One replica of one group. Steps the Raft core with inputs, and executes the resulting effects in the order that effects.ts requires.
 import { asError } from '@quorate/runtime'
 import { type Answer, decodeConfiguration, type GroupMessage } from '@quorate/protocol'
 import { type Configuration, type Effects, InvariantViolation, noEffects, type Raft } from '@quorate/raft'
@@ -16,12 +16,12 @@ import type { ReplicaBehaviour, ReplicaDeps } from './replica-deps.ts'
 import { UnsyncedWrites } from './unsynced-writes.ts'
 
 /**
- * Queued bytes that are proposed without waiting for the log entry before them: a round trip for each must not bound the rate of large
- * values.
+ * Once this many bytes are queued, they are proposed without waiting for the previous log entry to commit. Otherwise one round trip per
+ * entry would limit the throughput of large values.
  */
 const PIPELINED_BYTES = 65_536
 
-/** `removed`: the replica is no longer a member and says nothing; its record and its rows are still to be deleted. */
+/** A `removed` replica is no longer a member and sends nothing, but its record and rows have yet to be deleted. */
 export type ReplicaCondition = 'live' | 'stopped' | 'condemned' | 'removed'
 
 export class Replica<State extends ReplicatedState = ReplicatedState> implements NodeReplica {
@@ -33,7 +33,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   readonly apply: ApplyLoop
   readonly flight: InputRecorder
   state: State
-  /** The generation of rows in the store that is this replica's state. */
+  /** The generation of rows in the store that holds this replica's state. */
   generation: number
   /** The last configuration applied, and its index; checkpoints store both. */
   appliedConfiguration: Configuration
@@ -41,7 +41,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   condition: ReplicaCondition = 'live'
   reason: string | null = null
   /**
-   * A snapshot is about to become the state. Until then nothing may change the log below it, so this replica neither follows appends nor
+   * True while a snapshot is being installed. The log must not change during the install, so the replica neither accepts appends nor
    * campaigns.
    */
   installing = false
@@ -51,7 +51,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   behaviour: ReplicaBehaviour | null = null
   /** Called for each peer that needs a snapshot. Set by the snapshot sender. */
   snapshotWanted: (peer: number) => void = () => {}
-  /** Called when the replica begins to wait for a sync. Set by the part that reports syncs. */
+  /** Called when the replica starts waiting for a log sync. Set by the component that reports syncs. */
   waitsForDisk: () => void = () => {}
   readonly #host: ReplicaHost
   readonly #sender: RaftMessageSender
@@ -105,41 +105,44 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   /**
-   * True if much is committed and not yet applied, as after a restart. Such a leader could serve nothing until it had applied all of it, so
-   * another voter, perhaps without a backlog, should lead meanwhile.
+   * True if the apply backlog is large, for example after a restart. As leader, this replica could serve nothing until it had caught up, so
+   * another voter should lead in the meantime.
    */
   get isBehind(): boolean {
     return this.condition === 'live' && this.apply.backlog > fixed.applyEntriesPerTurn
   }
 
-  /** Bytes of changed entries that wait in memory for a checkpoint; 0 if not live, as then no checkpoint is made. */
+  /** Bytes of dirty entries waiting in memory for a checkpoint. 0 if the replica is not live, because it is then never checkpointed. */
   get #overlayBytes(): number {
     return this.condition === 'live' ? this.state.overlayBytes : 0
   }
 
-  /** Returns L: the log clock as this leader reads it now. */
+  /** Returns this leader's current reading of the log clock (L). */
   leaderTime(): number {
     return this.#clock.read()
   }
 
-  /** Steps the core with an input. Inputs that this causes here are handled before it returns. */
+  /** Steps the Raft core with an input. Any follow-up inputs that the step triggers are handled before this returns. */
   step(input: ReplicaInput): void {
     if (this.condition === 'condemned' || this.#closed) return
-    // The core must know the applied index before it compacts its log. It is told here, and not with each log entry, as only a
-    // configuration matters sooner.
+    // The core must know the applied index before it compacts its log. The index is reported now rather than after every entry, because
+    // only configuration entries need to be reported sooner.
     if (input.type === 'compacted') this.#inputs.push({ type: 'applied', index: this.state.appliedIndex })
     this.#inputs.push(input)
     this.#stepAll()
   }
 
-  /** Hands the leadership to a voter, after what the group has to do first. The core tells the voter to campaign once it holds the whole log. */
+  /**
+   * Transfers leadership to a voter, after any preparation that the group needs. The Raft core instructs the voter to campaign once the
+   * voter has the whole log.
+   */
   transferTo(voter: number): void {
     const transfer = (): void => this.step({ type: 'transferLeadership', to: voter })
     if (this.behaviour?.prepareTransfer === undefined) transfer()
     else this.behaviour.prepareTransfer(transfer)
   }
 
-  /** Steps the core with heartbeats and answers that it has not heard yet, if any. Every other step begins with that, too. */
+  /** Steps the Raft core with any deferred heartbeats and heartbeat answers. Every regular step also does this first. */
   catchUp(): void {
     if (!this.#isMuted()) this.#stepAll()
   }
@@ -161,7 +164,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       if (!this.#isMuted()) this.#stepOne(input, at)
   }
 
-  /** Handles a message from a peer that was already checked against this incarnation. */
+  /** Handles a message from a peer. The caller has already checked that it is addressed to this incarnation. */
   receive(message: GroupMessage): void {
     if (this.condition === 'condemned') return
     if (this.installing && !allowedWhileInstalling.has(message.message.type)) return
@@ -181,7 +184,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
   }
 
-  /** Notes that the log is synced up to `ticket`. Returns true while something waits for a later one. */
+  /** Records that the log is synced up to `ticket`. Returns true if later writes are still waiting for a sync. */
   synced(ticket: number): boolean {
     this.#synced(ticket)
     return !this.#unsynced.isEmpty
@@ -192,32 +195,32 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     const number = done.at(-1)?.number
     if (number === undefined) return
     if (this.condition === 'condemned') return
-    // The core hears of the sync first, so that the messages sent now are no older than what it says next.
+    // Report the sync to the Raft core first, and only then send the messages that were waiting for it.
     this.step({ type: 'persisted', number })
-    // That step may have condemned the replica. Then the record of it must reach the disk before the replica says anything else.
+    // The step above may have quarantined the replica, which must then send nothing before its quarantine record is on disk.
     for (const { after } of done) if (!this.#isMuted()) this.#sender.send(after)
   }
 
-  /** True if condemned or closed: then messages that waited for the disk must not leave. */
+  /** True if the replica is quarantined or closed. Messages that were waiting for a sync must then not be sent. */
   #isMuted(): boolean {
     return this.condition === 'condemned' || this.#closed
   }
 
   /**
-   * Proposes queued sections as log entries. While an entry is under way, sections collect for the next one, as each entry costs every
-   * replica the same, whatever it carries. Only a large amount does not wait, nor do moves of slots, as clients wait for them.
+   * Proposes queued sections as log entries. While an entry is in flight, sections are batched for the next entry, because each entry has a
+   * fixed cost on every replica. Large batches skip this wait, and so do slot moves, because clients are blocked on them.
    */
   readonly proposeQueued = (): void => {
     while (this.proposals.queued) {
       const { lastIndex, commitIndex } = this.raft
       const mayWait = this.proposals.queuedBytes < PIPELINED_BYTES && !this.proposals.hasUnbatchable
       if (lastIndex > commitIndex && mayWait && this.isLeader) return
-      // What does not fit waits here. The core would drop all of the batch.
+      // If the batch does not fit, keep it queued, because the Raft core would drop all of it.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
       const batch = this.proposals.takeBatch()
       this.#entries.propose(batch)
       this.step({ type: 'propose', bytes: batch.reduce((sum, section) => sum + section.bytes.length, 0) })
-      // Neither appended nor dropped: the replica was condemned during the step.
+      // Sections remain only if the replica was quarantined during the step, so that the core neither appended nor dropped them.
       for (const section of this.#entries.takeProposed() ?? []) section.requester.refused('REPLICA_STOPPED')
     }
   }
@@ -238,8 +241,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   /**
-   * Handles an error of apply, a read or a snapshot: damaged bytes condemn the replica, a failed store halts the node, anything else stops
-   * the replica.
+   * Handles an error from apply, a read or a snapshot. Damaged data quarantines the replica, a failed store halts the node, and any other
+   * error stops the replica.
    */
   failed(error: Error): void {
     if (this.#closed) return
@@ -249,8 +252,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   /**
-   * Condemns the replica: its data is damaged, has diverged, or lacks what it acknowledged. The record of that is queued in the log before
-   * anything else that this replica could say.
+   * Quarantines the replica because its data is damaged, has diverged, or lacks acknowledged entries. The quarantine record is queued in
+   * the log before the replica can send anything else.
    */
   quarantine(reason: string): void {
     if (this.condition === 'condemned' || this.#closed) return
@@ -265,7 +268,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.#host.leadershipChanged(this.group)
   }
 
-  /** Takes a snapshot as the new state; the log begins behind it. The caller tells the core afterwards. */
+  /** Adopts a snapshot as the new state, so the log now starts after the snapshot. The caller then notifies the Raft core. */
   installed(
     state: State,
     generation: number,
@@ -280,15 +283,15 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
   }
 
-  /** Releases the changed entries that a checkpoint has made durable. */
+  /** Releases the dirty entries that a checkpoint has made durable. */
   released(): void {
     this.state.release()
     this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
   }
 
   /**
-   * Ends a replica that was removed from its group for good (rule 10). It is silent at once and refuses whatever waits; the record of the
-   * removal follows.
+   * Shuts down a replica that was permanently removed from its group (rule 10). It immediately stops sending and refuses all pending
+   * requests. The removal record is written later.
    */
   leave(): void {
     if (this.#closed) return
@@ -347,7 +350,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   /**
-   * Queues entries in the log before the appends that carry them leave: the bytes of an append are those that the log has. Votes and
+   * Queues entries in the log before any append carries them, so that an append always contains the same bytes as the log. Votes and
    * acknowledgements wait for the sync.
    */
   #persist(effects: Effects, entries: readonly LogEntry[]): void {
@@ -392,7 +395,10 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.#host.event(this.isLeader ? { code: 'leads', group, term } : { code: 'leads_no_more', group, term })
   }
 
-  /** Lets L go on from the last stamp; from the state's clock if that came by a snapshot, and the log has nothing behind it yet. */
+  /**
+   * Resumes the log clock from the last entry's stamp, or from the state's clock if a snapshot was installed and no log entry follows it
+   * yet.
+   */
   #beginClock(): void {
     const { lastStamp, stampedAt } = this.#entries
     const { clock } = this.state
@@ -414,14 +420,14 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   #caughtUp(): void {
-    // Apply went on outside a step. Checks that run at a tick may wait for it, so this replica needs ticks again.
+    // If apply advanced outside a step, resume ticking, because checks that run on a tick may be waiting for that progress.
     if (!this.#stepping) this.#host.quiet.stepped(this)
     this.behaviour?.appliedUpTo(this.state.appliedIndex)
   }
 }
 
-/** Broken invariants that concern only this replica's own log. Any other one is a bug, and the node halts. */
+/** Invariant violations that affect only this replica's own log. Any other violation is a bug and halts the node. */
 const quarantineCodes = new Set(['LOST_ACKNOWLEDGED', 'COMMITTED_CONFLICT'])
 
-/** These messages change term and vote at most. Any other could make this replica a leader or write log entries. */
+/** These messages change at most the term and the vote. Any other message could make this replica leader or write log entries. */
 const allowedWhileInstalling = new Set(['voteRequest', 'termNotice'])

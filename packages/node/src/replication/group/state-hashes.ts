@@ -1,16 +1,16 @@
-// Compares the state hashes of a group's replicas at the same index. A replica that differs from a majority is condemned (rule 21).
+// Compares the state hashes of a group's replicas at the same index. A replica that differs from a majority is quarantined (rule 21).
 import type { ReplicaHost } from './host.ts'
 import type { Replica } from './replica.ts'
 
-/** Hashes kept of each replica: one that lags behind by up to so many comparisons can still be compared. */
+/** Number of hashes kept per replica. A replica that lags by up to this many hashes can still be compared. */
 const HASHES_MAX = 8
 
 export class StateHashes {
   readonly #host: ReplicaHost
   readonly #replica: Replica
   /**
-   * Hashes by replica and index, oldest first. Each replica has a map of its own, so that absurd indexes push out only hashes of the
-   * replica that sent them.
+   * Hashes by replica and index, oldest first. Each replica has its own map, so a replica that sends bogus indexes evicts only its own
+   * hashes.
    */
   readonly #hashes = new Map<number, Map<number, string>>()
 
@@ -19,7 +19,7 @@ export class StateHashes {
     this.#replica = replica
   }
 
-  /** Takes the hash of this replica's state at `index`: sends it to all other members, and compares it with theirs. */
+  /** Sends this replica's state hash at `index` to all other members, and compares it with their hashes. */
   publish(index: number, hash: string): void {
     const { group, incarnation, raft } = this.#replica
     const { voters, outgoing, learners } = raft.configuration
@@ -65,7 +65,7 @@ export class StateHashes {
         this.#host.flight.recordStateMachineFailure(this.#replica, reason)
         return this.#replica.quarantine(reason)
       }
-    // All voters have spoken and no majority agrees. Nobody can know which state is right, so every replica stops.
+    // If all voters have reported and no majority agrees, the correct state cannot be determined, so every replica stops.
     const reportedCount = [...votes.values()].reduce((sum, count) => sum + count, 0)
     if (
       votes.size > 1 &&

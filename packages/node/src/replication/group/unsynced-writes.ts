@@ -1,16 +1,16 @@
-// Writes of a replica that the disk has not synced yet, with the messages that may leave only then.
+// Tracks a replica's unsynced writes, and the messages that may be sent only after each write is synced.
 import type { Envelope } from '@quorate/raft'
 
 export interface UnsyncedWrite {
-  /** The log's ticket of its last record. */
+  /** The log's ticket for the last record of this write. */
   readonly ticket: number
-  /** The core's number of the write. */
+  /** The sequence number that the Raft core assigned to this write. */
   readonly number: number
   readonly after: readonly Envelope[]
 }
 
 export class UnsyncedWrites {
-  /** In the order of their tickets. */
+  /** Ordered by ticket. */
   readonly #writes: UnsyncedWrite[] = []
 
   get isEmpty(): boolean {
@@ -21,7 +21,9 @@ export class UnsyncedWrites {
     this.#writes.push(write)
   }
 
-  /** Lets messages wait for the newest write. Returns false if there is none: then they may leave at once. */
+  /**
+   * Holds the messages until the newest write is synced. Returns false if no write is pending, in which case they can be sent immediately.
+   */
   delay(messages: readonly Envelope[]): boolean {
     const last = this.#writes.pop()
     if (last === undefined) return false
@@ -29,7 +31,7 @@ export class UnsyncedWrites {
     return true
   }
 
-  /** Takes the writes that are synced, as the log is up to `ticket`. */
+  /** Removes and returns the writes covered by a log sync up to `ticket`. */
   takeSynced(ticket: number): readonly UnsyncedWrite[] {
     const waiting = this.#writes.findIndex((one) => one.ticket > ticket)
     return this.#writes.splice(0, waiting === -1 ? this.#writes.length : waiting)

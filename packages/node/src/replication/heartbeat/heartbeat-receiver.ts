@@ -1,4 +1,4 @@
-// The receiving side of the heartbeats between two nodes: which groups a peer leads here, and which of them this node cannot confirm.
+// The receiving side of node-to-node heartbeats. Tracks which groups each peer leads, and which of them this node cannot confirm.
 import {
   type DirId,
   type GroupId,
@@ -13,11 +13,11 @@ import { IDLE_GRACE_MS } from './heartbeat-sender.ts'
 import { validateLedGroup, PeerFault } from './message-validation.ts'
 import type { DeferredInput, QuiescibleReplica } from './quiescible-replica.ts'
 
-/** A group of a peer's led set, as this node follows it. */
+/** This node's follower state for one group that a peer leads. */
 interface FollowedGroup {
   readonly led: LedGroup
   readonly from: SenderState
-  /** Commit index that the newest heartbeat gave, at most what this replica is known to hold. */
+  /** The commit index from the newest heartbeat, capped at the last index that this replica is known to hold. */
   commitIndex: number
   /** True if more may be committed than this replica is known to hold; then the age of a stale read is unknown. */
   capped: boolean
@@ -30,20 +30,20 @@ interface SenderState {
   readonly boot: number
   setNumber: number
   set: Map<GroupId, FollowedGroup>
-  /** Groups of the set that are stepped at every heartbeat, because their replicas do not follow its leader, or not yet. */
+  /** Groups that are stepped on every heartbeat, because the local replica does not (yet) follow the leader on this peer. */
   readonly unquiesced: Set<FollowedGroup>
-  /** Sequence of the newest heartbeat handled in this boot of the peer. */
+  /** Sequence number of the newest heartbeat handled since the peer booted. */
   sequence: number
-  /** Sequence of the newest heartbeat that spoke of the set known here, and the time it came. */
+  /** Sequence number and arrival time of the newest heartbeat that matched `setNumber`. */
   receivedSequence: number
   receivedAt: number
-  /** How much longer than usual the peer may take for its next heartbeat, as the newest one said. */
+  /** Extra time allowed for the peer's next heartbeat, if its newest heartbeat announced that it is idle. */
   idleGraceMs: number
-  /** Nothing came for the shortest election timeout, so that every group runs its own election timer. */
+  /** True if no heartbeat arrived within the minimum election timeout. Every group then runs its own election timer. */
   silent: boolean
   /**
-   * When the heartbeat of this node left that the peer's newest one answers; null if it was of another boot or is forgotten. `confirmedAge`
-   * came with the peer's newest one.
+   * When this node sent the heartbeat that the peer's newest heartbeat acknowledges, or null if it was sent in another boot or is no longer
+   * tracked. `confirmedAge` also comes from the peer's newest heartbeat.
    */
   answeredSentAt: number | null
   confirmedAge: number
@@ -51,23 +51,23 @@ interface SenderState {
 
 export interface ReceiverDeps {
   readonly replicaOf: (group: GroupId) => QuiescibleReplica | undefined
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
-  /** Returns when this node's heartbeat of that sequence left for the peer; null if it was of another boot or is forgotten. */
+  /** Returns when this node sent the given heartbeat to the peer, or null if it was sent in another boot or is no longer tracked. */
   readonly sentAt: (peer: DirId, boot: number, sequence: number) => number | null
-  /** True if, by the shard map, the peer hosts that replica. A peer may speak only for its own replicas (F4). */
+  /** True if the shard map places the replica on this peer. A peer may act only for its own replicas (F4). */
   readonly hosts: (peer: DirId, group: GroupId, replica: number) => boolean
   /** Lets the replica run its own election timer again. */
   readonly startTicking: (replica: QuiescibleReplica) => void
 }
 
 /**
- * One per node. An answer names exceptions: the groups of the peer's set that it does not confirm. These are groups that this node does not
- * host under the incarnation named, or has condemned, or whose durable term is another one.
+ * One instance per node. An answer confirms all groups that the peer leads, apart from a list of exceptions: groups whose named incarnation
+ * this node does not host, whose replica is quarantined, or whose durable term differs.
  *
- * A group is *quiet* while its replica follows the set's leader in the set's term: heartbeats without news do not step it. Before any other
- * step the replica is stepped with the newest heartbeat, at the time it came (`missed`), so that votes, election timers and leases are
- * those of a replica that was stepped with every heartbeat.
+ * A group is *quiesced* while its replica follows the announced leader in the announced term. Heartbeats that change nothing then do not
+ * step the replica. Before its next step, the newest heartbeat is replayed with its arrival time (`missed`), so votes, election timers and
+ * leases behave as if every heartbeat had been processed.
  */
 export class HeartbeatReceiver {
   readonly #senders = new Map<DirId, SenderState>()
@@ -79,7 +79,7 @@ export class HeartbeatReceiver {
     this.#deps = deps
   }
 
-  /** Returns the newest sequence heard from the peer, and the boot of the peer that sent it. */
+  /** Returns the sequence number and boot number of the newest heartbeat received from the peer. */
   newest(peer: DirId): { readonly answers: number; readonly answersBoot: number } {
     const sender = this.#senders.get(peer)
     return sender === undefined
@@ -88,8 +88,8 @@ export class HeartbeatReceiver {
   }
 
   /**
-   * Handles a heartbeat and returns its answer; null for one that was repeated or overtaken, which changes nothing. Throws a `PeerFault`
-   * for what no correct peer sends.
+   * Handles a heartbeat and returns the answer, or null for a duplicate or out-of-order heartbeat, which is ignored. Throws a `PeerFault`
+   * on a protocol violation.
    */
   receive(
     peer: DirId,
@@ -115,8 +115,8 @@ export class HeartbeatReceiver {
       setNumber,
       exceptions,
     })
-    // The heartbeat speaks of a set that was lost on the way. The answer names the set known here, so that the peer sends the new one
-    // again.
+    // The heartbeat refers to a set of led groups that never arrived. Answer with the set number that this node knows, so that the peer
+    // resends the new set.
     if (sender.setNumber !== heartbeat.setNumber) return answer(Math.max(sender.setNumber, 0), [])
     sender.answeredSentAt = this.#deps.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
     sender.confirmedAge = heartbeat.confirmedAge
@@ -124,7 +124,7 @@ export class HeartbeatReceiver {
     return answer(sender.setNumber, this.#applyHeartbeat(sender, heartbeat.commits))
   }
 
-  /** Tells the replicas of all groups that the peer led that their leader may be gone: the peer closed or rebooted. */
+  /** Called when the peer disconnects or restarts. Notifies the replicas of all groups that it led that their leader may be down. */
   lost(peer: DirId): void {
     const sender = this.#senders.get(peer)
     if (sender === undefined) return
@@ -133,11 +133,14 @@ export class HeartbeatReceiver {
     this.#senders.delete(peer)
   }
 
-  /** Called when the replica's term, role, leader, condition or existence changed: the next heartbeat steps it again. */
+  /**
+   * Called when a replica is created or removed, or its term, role, leader or condition changes. The next heartbeat then steps it again.
+   */
   changed(group: GroupId): void {
     const following = this.#quiesced.get(group)
     if (following === undefined) return
-    // An answer has confirmed the newest heartbeat to the leader, so the replica must know of it before anything else happens to it.
+    // This node has already confirmed the newest heartbeat to the leader, so the replica must process that heartbeat before any other
+    // input.
     if (following.from.receivedSequence > following.stepped) this.#deps.replicaOf(group)?.catchUp()
     this.#unquiesce(following)
   }
@@ -148,22 +151,22 @@ export class HeartbeatReceiver {
     if (following === undefined || following.from.receivedSequence <= following.stepped) return null
     const { led, from } = following
     following.stepped = from.receivedSequence
-    // A new commit index steps the replica when it comes, so that none is missed.
+    // A commit index of 0 loses nothing, because a heartbeat with a new commit index is never deferred.
     return {
       input: { type: 'heartbeat', from: led.leader, term: led.term, commitIndex: 0 },
       at: Math.min(this.#deps.now(), from.receivedAt + from.idleGraceMs),
     }
   }
 
-  /** True while the leader's node was heard within the shortest election timeout: the replica's own timer need not run. */
+  /** True if the leader's node sent a heartbeat within the minimum election timeout, so that the replica needs no timer of its own. */
   isQuiesced(group: GroupId): boolean {
     const following = this.#quiesced.get(group)
     return following !== undefined && !following.from.silent
   }
 
   /**
-   * Called at every tick. When a node has fallen silent, the groups that it led run their own election timers, counted from when it was
-   * last heard.
+   * Called on every tick. When a peer goes silent, the groups that it led start their own election timers, measured from its last
+   * heartbeat.
    */
   checkTimeouts(): void {
     const { now, replicaOf, startTicking } = this.#deps
@@ -182,7 +185,7 @@ export class HeartbeatReceiver {
   }
 
   /**
-   * Returns an upper bound in ms for the age of the state at `appliedIndex`, from what the leader's node last said; null if the age is
+   * Returns an upper bound in ms on the age of the state at `appliedIndex`, based on the leader's last heartbeat, or null if the age is
    * unknown (docs/internals/time.md, "The age of a stale read").
    */
   staleAge(group: GroupId, appliedIndex: number): number | null {
@@ -198,7 +201,7 @@ export class HeartbeatReceiver {
     return this.#firstCommits.reached(incarnation, appliedIndex)
   }
 
-  /** Steps the groups that are not quiet, and those with a new commit index. Returns the exceptions of the set. */
+  /** Steps the groups that are not quiesced or have a new commit index. Returns the groups that this node cannot confirm. */
   #applyHeartbeat(sender: SenderState, commits: PairHeartbeat['commits']): GroupId[] {
     sender.receivedSequence = sender.sequence
     sender.receivedAt = this.#deps.now()
@@ -212,7 +215,7 @@ export class HeartbeatReceiver {
       this.#noteCommit(following)
       const replica = this.#deps.replicaOf(group)
       if (replica === undefined || commitIndex <= replica.raft.commitIndex) continue
-      // The step below is for this heartbeat, so that it is not missed.
+      // The loop below steps the replica with this heartbeat, so `missed` must not replay it.
       following.stepped = sender.receivedSequence
       this.#unquiesce(following)
     }
@@ -229,7 +232,10 @@ export class HeartbeatReceiver {
     following.from.unquiesced.add(following)
   }
 
-  /** Steps a replica with the heartbeat. Returns true if this confirms the group: same incarnation, and the same term, durable here. */
+  /**
+   * Steps a replica with the heartbeat. Returns true if this node can confirm the group, which requires the same incarnation and the same
+   * durable term.
+   */
   #step(following: FollowedGroup): boolean {
     const { led, from, commitIndex } = following
     const replica = this.#deps.replicaOf(led.group)
@@ -244,7 +250,7 @@ export class HeartbeatReceiver {
       term: led.term,
       commitIndex: installing ? 0 : commitIndex,
     })
-    // The step may have condemned the replica, which then confirms nothing.
+    // The step may have quarantined the replica, which must then confirm nothing.
     if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isMuted(replica)) return false
     if (raft.role === 'follower' && raft.leader === led.leader && !installing) {
       following.stepped = from.receivedSequence
@@ -255,7 +261,7 @@ export class HeartbeatReceiver {
     return true
   }
 
-  /** Called only for a group whose replica follows the leader: another leader's commit index may be of an earlier term. */
+  /** Call only when the replica follows this leader, because another leader's commit index may come from an earlier term. */
   #noteCommit({ led, commitIndex, capped }: FollowedGroup): void {
     if (!capped) this.#firstCommits.record(led.receiver, commitIndex)
   }
@@ -290,7 +296,7 @@ export class HeartbeatReceiver {
     this.#forget(following)
   }
 
-  /** Forgets a group of the set, after its replica was stepped with the heartbeat that it missed. */
+  /** Stops tracking a group, after stepping its replica with any deferred heartbeat. */
   #forget(following: FollowedGroup): void {
     const { group } = following.led
     if (this.#quiesced.get(group) === following) {
@@ -316,7 +322,7 @@ const newSenderState = (peer: DirId, boot: number): SenderState => ({
   confirmedAge: AGE_UNKNOWN,
 })
 
-/** True if the replica is condemned or removed: it says nothing, not even that it heard a heartbeat. */
+/** True if the replica is quarantined or removed. Such a replica sends nothing, not even a heartbeat confirmation. */
 const isMuted = ({ condition }: QuiescibleReplica): boolean =>
   condition === 'condemned' || condition === 'removed'
 

@@ -1,5 +1,5 @@
-// The sending side of the heartbeats between two nodes: led sets, commit indexes, and what an answer confirms (docs/internals/node.md,
-// "Heartbeats").
+// The sending side of node-to-node heartbeats. Sends each peer the groups that this node leads (the led set) with their commit indexes, and
+// tracks which groups the answers confirm (docs/internals/node.md, "Heartbeats").
 import {
   type DirId,
   type GroupId,
@@ -10,28 +10,28 @@ import {
 } from '@quorate/protocol'
 import type { DeferredInput } from './quiescible-replica.ts'
 
-/** A group led here, as one peer has to know it. */
+/** The information that one peer needs about a group that this node leads. */
 export interface LedGroupUpdate extends LedGroup {
   readonly peer: DirId
-  /** At most the receiver's matchIndex: never more than it is known to hold. */
+  /** Capped at the receiver's matchIndex, so it never exceeds the log that the receiver is known to hold. */
   readonly commitIndex: number
-  /** True if more may be committed than the receiver is told, or if the leader does not know yet how much is. */
+  /** True if the real commit index may be higher than `commitIndex`, or if the leader does not know it yet. */
   readonly capped: boolean
 }
 
-/** A group in the led set of one peer. */
+/** Heartbeat state for one group that this node leads and one peer that follows it. */
 export interface LedRecord {
   readonly led: LedGroup
   readonly pair: ReceiverState
-  /** Sequence of the first heartbeat that names this record. Answers to earlier ones do not speak of it. */
+  /** Sequence number of the first heartbeat that includes this record. Answers to earlier heartbeats do not apply to it. */
   readonly since: number
   commitIndex: number
   capped: boolean
-  /** Counts the changes of `commitIndex` and `capped`. The receiver is told until it has answered the newest version. */
+  /** Incremented when `commitIndex` or `capped` changes. Both are resent until the receiver acknowledges the newest version. */
   version: number
-  /** True while the peer's newest answer confirms the group: then answers do not step its leader. */
+  /** True while the peer's newest answer confirms the group. Further answers then do not step the leader immediately. */
   isConfirmed: boolean
-  /** The newest heartbeat whose confirmation the leader was stepped with: its sequence, and the time it left. */
+  /** Sequence number and send time of the newest heartbeat whose confirmation was passed to the leader's Raft core. */
   steppedSequence: number
   steppedSentAt: number
 }
@@ -41,7 +41,7 @@ interface SentHeartbeat {
   readonly sentAt: number
   readonly setNumber: number
   readonly commits: readonly { readonly record: LedRecord; readonly version: number }[]
-  /** How much longer than usual the answer to the next one may take. */
+  /** Extra time allowed for the answer to the next heartbeat. */
   readonly idleGraceMs: number
 }
 
@@ -49,7 +49,7 @@ interface HeartbeatAck {
   readonly sequence: number
   readonly round: number
   readonly sentAt: number
-  /** Monotonic ms at which the answer came. */
+  /** Monotonic time in ms at which the answer arrived. */
   readonly at: number
   readonly idleGraceMs: number
 }
@@ -57,46 +57,49 @@ interface HeartbeatAck {
 interface ReceiverState {
   sequence: number
   setNumber: number
-  /** By receiver, as an incarnation is never used twice. */
+  /** Keyed by the receiving replica's incarnation, which is never reused. */
   readonly records: Map<number, LedRecord>
   readonly byGroup: Map<GroupId, LedRecord[]>
   setChanged: boolean
-  /** The set number that the receiver is known to hold. */
+  /** Version of the set of led groups that the receiver has acknowledged. */
   confirmedSet: number
-  /** Records whose commit index the receiver is not known to have heard. */
+  /** Records whose commit index the receiver has not acknowledged yet. */
   readonly unacknowledged: Set<LedRecord>
   /** Records that the peer's newest answer does not confirm. */
   readonly unquiesced: Set<LedRecord>
   readonly sent: Map<number, SentHeartbeat>
-  /** Send times by sequence. The peer's own heartbeats name the sequence that they answer, which gives stale reads their age. */
+  /**
+   * Send times by sequence number. The peer's own heartbeats echo the last sequence number it received, and that send time bounds the age
+   * of stale reads.
+   */
   readonly sentAt: Map<number, number>
   answered: HeartbeatAck
 }
 
 /**
- * By so much a heartbeat of a node at rest, and the answer to it, count as later than they came, as if the network had held them back:
- * timers leave the next ones as much time as under load.
+ * An idle node's heartbeats and their answers are treated as arriving this much later, as if the network had delayed them. Timeouts then
+ * allow the next heartbeat the same slack as under load.
  */
 export const IDLE_GRACE_MS: number = limits.idleHeartbeatMs - limits.heartbeatMs
 
-/** Heartbeats kept for their answers. Older ones are forgotten, and an answer to them confirms nothing. */
+/** Maximum number of unanswered heartbeats tracked per peer. An answer to an older heartbeat confirms nothing. */
 const SENT_MAX = 256
 
 export interface HeartbeatSenderDeps {
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
-  /** Steps the group's replica with the confirmations that it missed, because they would be lost or something waits for them. */
+  /** Steps the group's replica with its deferred confirmations. Called when they are needed now or would otherwise be lost. */
   readonly catchUp: (group: GroupId) => void
-  /** Lets the group's replica look at its own timers again. */
+  /** Resumes ticking the group's replica, so that its own timers run again. */
   readonly startTicking: (group: GroupId) => void
 }
 
 /**
- * One per node. Sequences count per peer and per boot of this node, and are never used twice.
+ * One instance per node. Sequence numbers are per peer and per boot of this node, and are never reused.
  *
- * A record is *vouched* for while the newest answer of its peer confirms it. Answers do not step the leader of such a group. Before any
- * other step the leader hears the newest answer of each peer, at the time it came (`missed`). Only news steps it at once: the first
- * confirmation, and the last one before an exception or a silence.
+ * A record is *confirmed* while its peer's newest answer confirms the group. Further answers then do not step the group's leader. Instead,
+ * each peer's newest answer is replayed with its arrival time before the leader's next step (`missed`). Only two confirmations step the
+ * leader immediately: the first, and the last before the peer stops confirming the group or goes silent.
  */
 export class HeartbeatSender {
   readonly #pairs = new Map<DirId, ReceiverState>()
@@ -107,14 +110,14 @@ export class HeartbeatSender {
     this.#deps = deps
   }
 
-  /** Called when the connection to the peer is new: the peer may have forgotten everything, so it is told again. Sequences go on. */
+  /** Called after reconnecting to the peer. The peer may have lost its state, so everything is resent. Sequence numbers are not reset. */
   reconnected(peer: DirId): void {
     const pair = this.#pair(peer)
     pair.confirmedSet = 0
     for (const record of pair.records.values()) pair.unacknowledged.add(bumpVersion(record))
   }
 
-  /** Sets what all peers have to know of the group from now on; an empty list if it is not led here. */
+  /** Sets the information that heartbeats carry to each peer about the group. Pass an empty list if this node does not lead the group. */
   lead(group: GroupId, led: readonly LedGroupUpdate[]): void {
     const before = this.#records.get(group) ?? []
     if (before.length === 0 && led.length === 0) return
@@ -124,7 +127,7 @@ export class HeartbeatSender {
     else this.#records.set(group, records)
   }
 
-  /** Returns the heartbeat that leaves now for `peer`. */
+  /** Builds the next heartbeat for `peer`, and records it as sent. */
   make(
     peer: DirId,
     round: number,
@@ -143,7 +146,7 @@ export class HeartbeatSender {
     pair.sentAt.set(pair.sequence, now)
     forget(pair.sent, pair.sequence - SENT_MAX)
     forget(pair.sentAt, pair.sequence - SENT_MAX)
-    // Written out field by field: a spread would cost more than everything else here, twenty times a second for each peer.
+    // Copied field by field, because a spread would cost more than the rest of this method, which runs twenty times a second per peer.
     const { answers, answersBoot, syncedLog, wallMs, confirmedAge, allowsDelayedAck, confirms, idle } = fields
     const hasUpdates = pair.confirmedSet !== pair.setNumber || records.length > 0 || pair.unquiesced.size > 0
     const staysIdle = idle && !hasUpdates
@@ -166,20 +169,20 @@ export class HeartbeatSender {
     }
   }
 
-  /** Returns the number of the set that the heartbeat of that sequence spoke of; null if it is forgotten. */
+  /** Returns the `setNumber` that the given heartbeat carried, or null if the heartbeat is no longer tracked. */
   setNumberOf(peer: DirId, sequence: number): number | null {
     return this.#pairs.get(peer)?.sent.get(sequence)?.setNumber ?? null
   }
 
-  /** Handles an answer. Returns false if it proves nothing: unknown, repeated, or about another set. */
+  /** Handles a heartbeat answer. Returns false if the answer is unknown, is a duplicate, or refers to a different set of led groups. */
   answered(peer: DirId, answer: HeartbeatAnswer): boolean {
     const pair = this.#pairs.get(peer)
     const sent = pair?.sent.get(answer.sequence)
     if (pair === undefined || sent === undefined) return false
     forget(pair.sent, answer.sequence)
     if (sent.setNumber !== answer.setNumber) {
-      // The peer does not know the set, and may have forgotten it after it had confirmed it. Nothing else would make this node send it
-      // again.
+      // The peer does not know this set of led groups. It may have lost the set after acknowledging it, in which case nothing else would
+      // trigger a resend.
       if (sent.setNumber === pair.setNumber) this.reconnected(peer)
       return false
     }
@@ -204,7 +207,7 @@ export class HeartbeatSender {
     return true
   }
 
-  /** Returns the newest confirmations with which the group's leader was not stepped yet, in the order in which they came. */
+  /** Returns each peer's newest confirmation that the group's leader has not processed yet, in arrival order. */
   missed(group: GroupId): readonly DeferredInput[] {
     const records = this.#records.get(group)
     if (records === undefined) return none
@@ -224,14 +227,14 @@ export class HeartbeatSender {
     return missed === null ? none : missed.toSorted((left, right) => left.at - right.at)
   }
 
-  /** True if all `peers` of the group confirm it, and each was heard within the time that CheckQuorum allows. */
+  /** True if all `peers` of the group have confirmed this leader within the CheckQuorum timeout. */
   isQuiesced(group: GroupId, peers: number): boolean {
     const records = this.#records.get(group)
     return records !== undefined && records.length >= peers && records.every((record) => record.isConfirmed)
   }
 
   /**
-   * Called at every tick. When a peer has fallen silent, its last confirmation reaches the leaders before they judge whether they still
+   * Called on every tick. When a peer goes silent, passes its last confirmation to the local leaders before they check whether they still
    * have a quorum.
    */
   checkTimeouts(): void {
@@ -244,7 +247,7 @@ export class HeartbeatSender {
     }
   }
 
-  /** Returns when the heartbeat left; null if that is forgotten. */
+  /** Returns when the heartbeat was sent, or null if it is no longer tracked. */
   sentAt(peer: DirId, sequence: number): number | null {
     const pair = this.#pairs.get(peer)
     if (pair === undefined) return null
@@ -264,8 +267,8 @@ export class HeartbeatSender {
   }
 
   /**
-   * Returns the ms that the newest answer of the peer took, or that the next one has taken already; Infinity if it did not confirm all that
-   * is led here.
+   * Returns the peer's last round-trip time in ms, or the age of its oldest unanswered heartbeat if that is greater. Returns Infinity
+   * unless the peer has confirmed all its groups that this node leads.
    */
   latencyOf(peer: DirId): number {
     const pair = this.#pairs.get(peer)
@@ -275,7 +278,7 @@ export class HeartbeatSender {
     return Math.max(at - sentAt, waiting === undefined ? 0 : this.#deps.now() - waiting.sentAt)
   }
 
-  /** True if answers are due for more than half of the heartbeats that are kept. */
+  /** True if more than half of `SENT_MAX` heartbeats to the peer are unanswered. */
   lags(peer: DirId): boolean {
     return (this.#pairs.get(peer)?.sent.size ?? 0) > SENT_MAX / 2
   }
@@ -292,7 +295,7 @@ export class HeartbeatSender {
     return record.isConfirmed ? record.pair.answered.sentAt : record.steppedSentAt
   }
 
-  /** Returns when the newest answer that confirms the group came from `receiver`; -Infinity while its answers do not. */
+  /** Returns the arrival time of the newest answer from `receiver`, or -Infinity if that answer does not confirm the group. */
   confirmedAt(group: GroupId, receiver: number): number {
     const record = this.#records.get(group)?.find(({ led }) => led.receiver === receiver)
     return record?.isConfirmed === true ? record.pair.answered.at : -Infinity
@@ -382,20 +385,20 @@ const newReceiverState = (): ReceiverState => ({
   answered: { sequence: 0, round: 0, sentAt: -Infinity, at: -Infinity, idleGraceMs: 0 },
 })
 
-/** Gives the record a new version, so that an answer about an earlier one does not count, even if the values are the same again. */
+/** Increments the record's version, so that an answer to an earlier version is ignored even if the values have changed back. */
 function bumpVersion(record: LedRecord): LedRecord {
   record.version += 1
   return record
 }
 
-/** Returns the led set, ascending by group. */
+/** Returns the led groups to announce to this peer, sorted by group. */
 function setOf(pair: ReceiverState): LedGroup[] {
   return [...pair.records.values()]
     .map(({ led }) => led)
     .toSorted((left, right) => left.group - right.group || left.receiver - right.receiver)
 }
 
-/** Deletes all sequences up to `upTo`. They were inserted in ascending order. */
+/** Deletes all sequence numbers up to `upTo`. Relies on the keys having been inserted in ascending order. */
 function forget(bySequence: Map<number, unknown>, upTo: number): void {
   for (const sequence of bySequence.keys()) {
     if (sequence > upTo) return

@@ -1,7 +1,10 @@
-// Tells whether a node has had nothing to do for a while. Nobody waits for answers then, so that peers may answer a heartbeat with their
-// own next one.
+// Detects when a node has been idle for a while. No request is waiting for heartbeat answers then, so peers may piggyback their answers on
+// their own next heartbeats.
 
-/** Clients that read at least once a second find leases and ages as fresh as under load. */
+/**
+ * A node becomes idle after this long without activity. One read per second therefore keeps leases and staleness bounds as fresh as under
+ * load.
+ */
 const IDLE_MS = 1_000
 
 export class IdleDetector {
@@ -9,17 +12,17 @@ export class IdleDetector {
   #seen = -1
   #since = 0
 
-  /** Counts disturbances: while the number stays the same, no replica has changed. */
+  /** Increases with every activity. While the value stays the same, no replica has changed. */
   get activityCount(): number {
     return this.#activityCount
   }
 
-  /** Called when a replica is stepped, or when a read asks how fresh its state or how certain its leader is. */
+  /** Called when a replica is stepped, or when a read checks the replica's staleness or the leader's lease. */
   recordActivity(): void {
     this.#activityCount += 1
   }
 
-  /** True if nothing has disturbed the node for `IDLE_MS`. Called at each heartbeat; `now` in monotonic ms. */
+  /** True if there has been no activity for `IDLE_MS`. Called at each heartbeat. `now` is monotonic time in ms. */
   isIdle(now: number): boolean {
     if (this.#seen !== this.#activityCount) this.#since = now
     this.#seen = this.#activityCount

@@ -1,5 +1,5 @@
-// Keeps, for the groups led here, what each peer has to hear: that they are led, and how far it may commit. Knows how old the leadership
-// is.
+// Tracks the groups that this node leads: the leadership and commit index to announce to each peer, and how long ago a quorum last
+// confirmed each leadership.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import type { VoterConfig } from './minimal-quorum.ts'
@@ -7,7 +7,7 @@ import { FirstCommits } from './first-commits.ts'
 import type { LedGroupUpdate, HeartbeatSender } from './heartbeat-sender.ts'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
 
-/** Stands for `confirmedAge` when a leader does not know it. */
+/** The value of `confirmedAge` when the leader does not know the age. */
 export const AGE_UNKNOWN: number = Number.MAX_SAFE_INTEGER
 
 export interface LedGroupsDeps {
@@ -17,13 +17,13 @@ export interface LedGroupsDeps {
   readonly self: DirId
 }
 
-/** Many groups share one seat, so that their age is computed once. */
+/** Groups with the same voter nodes share one of these, so that the age of their last quorum confirmation is computed only once. */
 interface SharedVoterConfig extends VoterConfig {
   readonly key: string
   groups: number
 }
 
-/** Notes each group in which something happened, so that a heartbeat looks at no others. */
+/** Tracks which groups have changed, so that a heartbeat needs to refresh only those groups. */
 export class LedGroups {
   readonly #deps: LedGroupsDeps
   readonly #dirty = new Set<GroupId>()
@@ -41,22 +41,22 @@ export class LedGroups {
     this.#dirty.add(group)
   }
 
-  /** Brings the led sets up to date. Called before each heartbeat. */
+  /** Updates the heartbeat sender with the groups that have changed. Called before each heartbeat. */
   refresh(): void {
     for (const group of this.#dirty) this.#refresh(group)
     this.#dirty.clear()
   }
 
-  /** The seats of the groups led here at the last heartbeat: the same list until they change. */
+  /** The voter configurations of the groups that this node led at the last heartbeat. Returns the same array until they change. */
   get voterConfigs(): readonly VoterConfig[] {
     this.#voterConfigList ??= [...this.#voterConfigs.values()]
     return this.#voterConfigList
   }
 
-  /** True if all members of the group have confirmed it lately (`HeartbeatSender`). */
+  /** True if all members of the group have recently confirmed this leader (see `HeartbeatSender`). */
   isQuiesced(group: GroupId): boolean {
     const replica = this.#deps.replicaOf(group)
-    // A group that changed since the last heartbeat may not be in the led sets yet, so nobody has confirmed it.
+    // A group that changed since the last heartbeat may not have been announced yet, so treat it as unconfirmed.
     if (replica === undefined || this.#dirty.has(group)) return false
     return this.#deps.heartbeats.isQuiesced(group, membersOf(replica.raft.configuration).length - 1)
   }
@@ -67,7 +67,8 @@ export class LedGroups {
   }
 
   /**
-   * Returns the ms since a quorum confirmed the group led here whose confirmation is oldest. Followers add this to the age of a stale read.
+   * Returns the age in ms of the oldest quorum confirmation among the groups that this node leads. Followers add this to the age of a stale
+   * read.
    */
   confirmedAge(now: number): number {
     let oldest = now
@@ -81,7 +82,8 @@ export class LedGroups {
   /** Returns the send time of the newest heartbeat that a quorum of the group has confirmed; -Infinity if there is none. */
   confirmedSentAt(group: GroupId, now: number): number {
     const replica = this.#deps.replicaOf(group)
-    // A leader that serves no reads yet tells its followers `capped`, so that they take the age as unknown, whatever is returned here.
+    // A leader that does not serve reads yet marks its commit index as `capped`. Its followers then treat the age as unknown, regardless of
+    // this result.
     if (replica === undefined || !replica.raft.servesReads) return now
     const { voters, outgoing } = replica.raft.configuration
     const sentAt = (voter: number): number =>
@@ -99,8 +101,8 @@ export class LedGroups {
   }
 
   /**
-   * Tells the heartbeats who leads the group and how far each receiver may commit: at most what the receiver is known to hold. A receiver
-   * that is told more than it holds has therefore lost entries.
+   * Passes the group's leader and each receiver's commit index to the heartbeat sender. The commit index is capped at the receiver's match
+   * index, so a receiver that gets an index beyond its log must have lost entries.
    */
   #refresh(group: GroupId): void {
     const { heartbeats, replicaOf, map } = this.#deps

@@ -1,18 +1,22 @@
-// Computes L, the log clock as its leader reads it. A wall clock moves it only if a majority's clocks agree.
+// Computes L, the leader's reading of the log clock. Wall clock time adjusts L only if the clocks of a majority agree.
 import { limits } from '@quorate/protocol'
 
-/** By this part of its rate a log clock is slower while it is far ahead: entries live a tenth longer, and none expires early. */
+/** Fraction by which the log clock slows down while it is far ahead. Entries then last about a tenth longer, and none expires early. */
 const SLEW_RATE = 0.1
 
 /**
- * L = anchor + monotonic time since then; the anchor starts as the stamp of the last entry in the leader's log, at the moment at which that
- * came. If the majority's clock is ahead, L jumps to it. If L is ahead by more than the tolerated skew, it is held at that bound. If L was
- * already read at more than twice the skew ahead, it flows on, as it would stand still for as long as the majority's clock needs to catch
- * up: a tenth slower, if a majority says that it is ahead, so that no shard stays ahead of the others for ever. Invariants: `read` never
- * goes back in a term; `stamp` is never below the last stamp.
+ * L, the leader's reading of the log clock, is an anchor plus the monotonic time elapsed since. The initial anchor is the stamp of the last
+ * log entry, as of that entry's arrival.
+ *
+ * - If the majority's clock is ahead, L jumps forward to it.
+ * - If L is ahead by more than the tolerated skew, L is held at that bound.
+ * - If L was already read more than twice the skew ahead, it keeps running, because holding would freeze it until the majority caught up.
+ *   It runs a tenth slower if a majority confirms that it is ahead, so that no shard stays ahead of the others forever.
+ *
+ * Invariants: `read` never decreases within a term, and `stamp` is never below the last stamp.
  */
 export class LogClock {
-  /** Monotonic ms of the last read. */
+  /** Monotonic time of the last read, in ms. */
   #readAt = 0
   #anchor = 0
   #since = 0
@@ -20,8 +24,8 @@ export class LogClock {
   #latest = 0
 
   /**
-   * Begins a term; `lastStamp` is the stamp of the last entry in the log, applied or not. The time since `stampedAt` (monotonic ms) counts: a
-   * shard that lost it with each election would have a clock behind that of its keys.
+   * Starts a term. `lastStamp` is the stamp of the last log entry, applied or not. The time elapsed since `stampedAt` (monotonic, in ms) is
+   * added, because otherwise the shard's clock would lose that time at every election.
    */
   begin(lastStamp: number, stampedAt: number): void {
     this.#anchor = lastStamp
@@ -31,7 +35,7 @@ export class LogClock {
     this.#readAt = stampedAt
   }
 
-  /** Returns L at `now` (monotonic ms). `agreed` is null without a majority. */
+  /** Returns the log clock at `now` (monotonic, in ms). `agreed` is null if no majority has reported its clocks recently. */
   read(now: number, agreed: QuorumTime | null): number {
     let time = this.#anchor + (now - this.#since)
     if (agreed !== null) {
@@ -48,9 +52,9 @@ export class LogClock {
   }
 
   /**
-   * Holds L at `end`, or at what was already read if that is a little later. A little is due to a leader whose clock runs fast: between two
-   * heartbeats it carries the agreed time too far, and each correction moves `end` back. L waits for `end` then, or it would get a little
-   * further ahead each time. More than that is due to clocks that were wrong, and L flows on.
+   * Holds the log clock at `end`, or at the latest value already read if that is slightly higher. A small excess comes from a leader whose
+   * fast clock extrapolates the agreed time too far between heartbeats, so that each correction moves `end` back. The log clock must then
+   * wait, or the excess would accumulate. A large excess means that clocks were wrong, and the log clock keeps running.
    */
   #clamp(time: number, end: number): void {
     if (time <= end || this.#latest > end + limits.clockSkewMs) return
@@ -64,24 +68,26 @@ export class LogClock {
   }
 }
 
-/** What the wall clocks of a group's voters say. Both are the same where all are heard. */
+/**
+ * Bounds on the time according to the wall clocks of a group's voters. With an odd number of voters, both are equal if all have reported.
+ */
 export interface QuorumTime {
-  /** The latest time that a majority has reached: a minority does not move it, whoever else is silent. */
+  /** The latest time that a majority has reached. A minority cannot advance it, no matter which other voters are silent. */
   readonly reached: number
   /** The earliest time that a majority has not passed. */
   readonly atMost: number
 }
 
-/** A node's wall clock, as last heard. */
+/** A node's most recently reported wall clock time. */
 export interface ClockSample {
   readonly wallMs: number
-  /** Monotonic ms of this node at which it was heard. */
+  /** Local monotonic time in ms at which the sample arrived. */
   readonly receivedAt: number
 }
 
 /**
- * Returns what a majority of the clocks of a group's voters agrees on, each carried forward to `now`. Null if no majority was heard within
- * the longest election timeout. The node's own clock is passed like the others.
+ * Returns the time on which a majority of a group's voters agree, with each sample extrapolated to `now`. Returns null if no majority has
+ * reported within the maximum election timeout. The local clock is passed as one of the `samples`.
  */
 export function agreedTime(samples: readonly (ClockSample | null)[], now: number): QuorumTime | null {
   const clocks: number[] = []

@@ -1,11 +1,12 @@
-// Finds messages that no correct peer sends, whatever was lost, late or repeated. They are refused before the core sees them (decision 10).
+// Detects messages that no correct peer could send, even with loss, delay or duplication. They are rejected before they reach the Raft core
+// (decision 10).
 import { type GroupMessage, limits, type SnapshotFrame } from '@quorate/protocol'
 import type { AppendRequest, Message, Raft } from '@quorate/raft'
 
 type SnapshotChunk = Extract<SnapshotFrame, { readonly type: 'snapshotChunk' }>
 type KnownRaft = Pick<Raft, 'currentTerm' | 'leader' | 'role' | 'lastIndex'>
 
-/** Thrown for such a message. The connection that brought it is closed, and nothing behind it in the frame is believed. */
+/** Thrown for a message that no correct peer could send. The connection is closed, and the rest of the frame is discarded. */
 export class PeerFault extends Error {
   override readonly name = 'PeerFault'
 }
@@ -20,7 +21,7 @@ export function validateMessage(raft: KnownRaft, { from, message, payloads }: Gr
   return validateEntries(message) ?? validateLeader(raft, from, message.term)
 }
 
-/** The same for what a heartbeat says of one group; `term` is the term in which its sender claims to lead. */
+/** Like `validateMessage`, for one group in a heartbeat. `term` is the term in which the sender claims to lead. */
 export function validateLedGroup(
   raft: KnownRaft,
   leader: number,
@@ -31,7 +32,7 @@ export function validateLedGroup(
   return validateTerm(raft, term) ?? validateLeader(raft, leader, term)
 }
 
-/** The same for what a chunk says of its snapshot. */
+/** Like `validateMessage`, for the snapshot metadata in a chunk. */
 export function validateSnapshot(raft: KnownRaft, { term, snapshot }: SnapshotChunk): string | null {
   const { index, configuration, configurationIndex } = snapshot
   if (index === 0 || index > limits.logIndexMax) return 'snapshot index is out of range'
@@ -43,9 +44,9 @@ export function validateSnapshot(raft: KnownRaft, { term, snapshot }: SnapshotCh
 }
 
 /**
- * Refuses terms so far ahead that no elections can have led there; to take one would leave no terms for later elections. Compares whole
- * eras, not distances: if one replica takes a term, others a few terms behind it must take it too, or they would refuse each other for
- * ever.
+ * Rejects a term too far ahead to result from real elections, because adopting it could exhaust the term range. The check compares eras
+ * (fixed blocks of terms) rather than distances: if one replica accepts a term, replicas that lag by a few terms must accept it too, or
+ * they would reject each other forever.
  */
 function validateTerm({ currentTerm }: KnownRaft, term: number): string | null {
   return eraOf(term) > eraOf(currentTerm) + 1 || term > limits.termMax ? `term ${term} is out of range` : null
@@ -54,8 +55,8 @@ function validateTerm({ currentTerm }: KnownRaft, term: number): string | null {
 const eraOf = (term: number): number => Math.floor(term / limits.termsPerEra)
 
 /**
- * A term has one leader (election safety). If this replica knows it, another replica that claims to lead in the term has lost its vote or
- * its memory.
+ * A term has at most one leader (election safety). If the leader is known, any other replica that claims to lead in that term must have
+ * lost its vote or other state.
  */
 function validateLeader({ currentTerm, leader }: KnownRaft, from: number, term: number): string | null {
   if (term !== currentTerm || leader === null || leader === from) return null

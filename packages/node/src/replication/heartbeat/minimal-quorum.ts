@@ -1,15 +1,17 @@
-// Chooses the peers without which the groups led here would have no quorum.
+// Chooses a minimal set of peers that gives a quorum to every group that this node leads.
 import type { DirId } from '@quorate/protocol'
 
-/** The nodes whose confirmations make a quorum, in both halves of a joint configuration. Null: the map does not name the node. */
+/**
+ * The nodes that host a group's voters, for both halves of a joint configuration. An element is null if the map has no node for that voter.
+ */
 export interface VoterConfig {
   readonly voters: readonly (DirId | null)[]
   readonly outgoing: readonly (DirId | null)[]
 }
 
 /**
- * Returns so many of the peers that each seat has a quorum with them and this node, if it has one with all of them. None of them could be
- * left out. `peers`: the best first.
+ * Returns a minimal subset of `peers` that, together with this node, forms a quorum in every voter configuration. Configurations that lack
+ * a quorum even with all peers are ignored. `peers` is ordered by preference, best first.
  */
 export function minimalQuorum(
   peers: readonly DirId[],

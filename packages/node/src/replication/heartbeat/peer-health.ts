@@ -1,25 +1,25 @@
-// Keeps what the other members last said about themselves: their clocks and their disks.
+// Tracks the clock and disk state that each other member last reported.
 import { type DirId, limits, type LeaderEligibility } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 import { QuorumClock } from './quorum-clock.ts'
 import { agreedTime, type QuorumTime, type ClockSample } from './log-clock.ts'
 
 interface PeerReport {
-  /** Monotonic ms at which the member last said anything; -Infinity before. */
+  /** Monotonic time in ms of the last contact with the member, or -Infinity if there was none. */
   lastContactAt: number
-  /** Its newest clock that was read lately; null before there was one. */
+  /** The member's newest clock sample that was fresh on arrival, or null if there is none yet. */
   clock: ClockSample | null
   eligibility: LeaderEligibility
-  /** True if its next heartbeat may take `idleHeartbeatMs`. */
+  /** True if the member is idle, so that its next heartbeat may take up to `idleHeartbeatMs`. */
   isIdle: boolean
 }
 
-/** Listens only to members, which `setMembers` names. */
+/** Tracks only the nodes passed to `setMembers`, and ignores reports from all others. */
 export class PeerHealth {
   readonly #self: DirId
   readonly #clock: Clock
   readonly #members = new Map<DirId, PeerReport>()
-  /** By the nodes whose clocks they read. A node may lead a thousand groups, which are on the same few nodes. */
+  /** Quorum clocks, cached by node list, because a node may lead a thousand groups that are all on the same few nodes. */
   readonly #agreed = new Map<string, QuorumClock>()
 
   constructor(self: DirId, clock: Clock) {
@@ -29,7 +29,7 @@ export class PeerHealth {
 
   /** Sets the other members of the cluster. */
   setMembers(members: ReadonlySet<DirId>): void {
-    // The groups ask again with the map that brought these members.
+    // The cache can be dropped, because groups fetch their quorum clock again after every map change.
     this.#agreed.clear()
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
     for (const dirId of members)
@@ -38,8 +38,9 @@ export class PeerHealth {
   }
 
   /**
-   * Called with each heartbeat and answer. The peer has read its clock after `readAfter`, monotonic ms of this node; -Infinity if nobody knows. What a
-   * network has held back tells how it once was: two clocks that were wrong one after the other would seem to agree.
+   * Called for each heartbeat and answer. The peer read its clock some time after `readAfter` (local monotonic time in ms, or -Infinity if
+   * unknown). Samples that the network delayed are discarded, because two clocks that were wrong at different times could otherwise appear
+   * to agree.
    */
   recordClock(peer: DirId, wallMs: number, readAfter: number): void {
     const member = this.#members.get(peer)
@@ -60,13 +61,13 @@ export class PeerHealth {
     if (member !== undefined) member.eligibility = eligibility
   }
 
-  /** Returns when the peer was last heard, monotonic ms; null if it never was. */
+  /** Returns the monotonic time in ms of the last contact with the peer, or null if there was none. */
   lastContactAt(peer: DirId): number | null {
     const lastContactAt = this.#members.get(peer)?.lastContactAt ?? -Infinity
     return lastContactAt === -Infinity ? null : lastContactAt
   }
 
-  /** Returns the clock that `agreedTime` of these nodes makes, the same one for all who ask. */
+  /** Returns a clock based on the `agreedTime` of these nodes. Callers that pass the same nodes get the same instance. */
   clockOf(nodes: readonly (DirId | null)[]): QuorumClock {
     const name = nodes.join()
     let clock = this.#agreed.get(name)
@@ -78,8 +79,8 @@ export class PeerHealth {
   }
 
   /**
-   * Returns what a majority of these nodes agrees on by their wall clocks, of which this one may be one. Null in `nodes` stands for a node that
-   * the map does not name.
+   * Returns the wall clock time on which a majority of `nodes` agree. The list may include this node, and has null for a node that is
+   * missing from the map.
    */
   agreedTime(nodes: readonly (DirId | null)[]): QuorumTime | null {
     const now = this.#clock.monotonicMs()
@@ -91,8 +92,8 @@ export class PeerHealth {
   }
 
   /**
-   * Returns by how much this node's wall clock is ahead of all that a majority of the members can agree on, ms; negative if it is behind. Null if no
-   * majority was heard lately. Of two clocks that differ nobody knows which one is wrong.
+   * Returns how many ms this node's wall clock is ahead of (positive) or behind (negative) the range on which a majority of members can
+   * agree. Returns null if no majority has reported recently. A range is used because, of two clocks that differ, either could be wrong.
    */
   clockAheadMs(): number | null {
     const agreed = this.agreedTime([this.#self, ...this.#members.keys()])
@@ -103,13 +104,16 @@ export class PeerHealth {
     return Math.round(own > high ? own - high : Math.min(0, own - low))
   }
 
-  /** True if the peer was heard within the longest election timeout. */
+  /** True if there was contact with the peer within the maximum election timeout. */
   isActive(peer: DirId): boolean {
     const lastContactAt = this.lastContactAt(peer)
     return lastContactAt !== null && this.#clock.monotonicMs() - lastContactAt < limits.electionTimeoutMsMax
   }
 
-  /** True if the peer was heard within the shortest election timeout and last said that its disk is neither full nor stuck. */
+  /**
+   * True if there was contact with the peer within the minimum election timeout, and it last reported that its disk is neither full nor
+   * stuck.
+   */
   isEligible(peer: DirId): boolean {
     const member = this.#members.get(peer)
     if (member?.eligibility !== 'fit') return false
@@ -120,12 +124,12 @@ export class PeerHealth {
     )
   }
 
-  /** Returns what the peer last said of its disk; null if it was not heard lately. */
+  /** Returns the disk state that the peer last reported, or null if there was no recent contact. */
   eligibilityOf(peer: DirId): LeaderEligibility | null {
     return this.isActive(peer) ? (this.#members.get(peer)?.eligibility ?? null) : null
   }
 
-  /** True if any peer last said that its disk is full. */
+  /** True if any peer's latest report shows a full disk. */
   get anyDiskIsFull(): boolean {
     for (const { eligibility } of this.#members.values()) if (eligibility === 'full') return true
     return false

@@ -1,4 +1,4 @@
-// Lets groups in which nothing happens cost nothing: decides which replicas heartbeats, answers and ticks step at once, and which later.
+// Eliminates the cost of idle groups, by deciding whether a heartbeat, answer or tick steps a replica immediately or is deferred.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import { ReplicaTicks, type Tickable } from './replica-ticks.ts'
@@ -23,14 +23,14 @@ export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
     get(group: GroupId): { readonly replica: Replica } | undefined
     all(): Iterable<{ readonly replica: Replica }>
   }
-  /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
+  /** Called on each tick for every ticking replica. Returning `skip` withholds the tick from the replica's Raft core. */
   checkReplica(replica: Replica): 'tick' | 'skip'
 }
 
 /**
- * The rule: at each of its steps a replica is as if it had been stepped with every heartbeat of its leader, and every answer of its
- * followers, when they came. The newest of them are therefore stepped before anything else in the replica. They are stepped at once if the
- * replica would act on them: if they bring news, if reads wait, or if no more may come.
+ * Invariant: whenever a replica is stepped, it behaves as if it had processed every heartbeat from its leader and every answer from its
+ * followers on arrival. The newest deferred messages are therefore replayed before any other input. A message is not deferred if the
+ * replica would act on it: if it carries a change, if reads are waiting, or if it may be the last.
  */
 export class Quiescence<Replica extends HeartbeatReplica> {
   readonly receiver: HeartbeatReceiver
@@ -38,7 +38,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   readonly #deps: QuiescenceDeps<Replica>
   readonly #led: LedGroups
   readonly #ticks: ReplicaTicks<Replica>
-  /** Leaders in which reads wait for a confirmation. */
+  /** Leaders with reads waiting for a quorum confirmation. */
   readonly #reading = new Set<Replica>()
 
   constructor(deps: QuiescenceDeps<Replica>) {
@@ -72,7 +72,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     })
   }
 
-  /** Number of replicas that the next tick looks at. */
+  /** Number of replicas that the next tick will check. */
   get tickingCount(): number {
     return this.#ticks.size
   }
@@ -85,19 +85,19 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   stepped(replica: Replica): void {
     this.#deps.idleness.recordActivity()
     this.#ticks.startTicking(replica)
-    // A replica that ceases to lead is noted by `changed`.
+    // Only leaders are marked, because `changed` handles a replica that loses leadership.
     if (replica.raft.role === 'leader') this.#led.markDirty(replica.group)
     if (replica.raft.readsWaiting > 0) this.#reading.add(replica)
   }
 
-  /** Called when role, term, leader, condition or existence of the group's replica changed. */
+  /** Called when the group's replica is created or removed, or its role, term, leader or condition changes. */
   changed(group: GroupId): void {
     this.#deps.idleness.recordActivity()
     this.receiver.changed(group)
     this.#led.markDirty(group)
   }
 
-  /** Called when the shard map changed, or which replicas there are. */
+  /** Called when the shard map or the set of local replicas changes. */
   mapChanged(): void {
     for (const { replica } of this.#deps.replicas.all()) {
       this.#led.markDirty(replica.group)
@@ -106,8 +106,8 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   }
 
   /**
-   * Brings the sets of led groups up to date before a heartbeat. `confirmedAge`: ms since the oldest confirmation among them. `isIdle`:
-   * nothing happens on this node, so that peers may answer with their own heartbeats.
+   * Refreshes the led groups before a heartbeat. `confirmedAge` is the age in ms of their oldest quorum confirmation. `isIdle` means that
+   * this node is idle, so peers may piggyback their answers on their own heartbeats.
    */
   prepareHeartbeat(): { readonly confirmedAge: number; readonly isIdle: boolean } {
     const { now, clocks } = this.#deps
@@ -116,7 +116,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     return { confirmedAge, isIdle: this.isIdle }
   }
 
-  /** The quorums of the groups led here: the same list as long as they are the same. */
+  /** The voter configurations of the groups that this node leads. Returns the same array until they change. */
   get voterConfigs(): readonly VoterConfig[] {
     return this.#led.voterConfigs
   }
@@ -126,17 +126,17 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     return this.#deps.idleness.isIdle(this.#deps.now())
   }
 
-  /** Called when an answer came: steps the leaders in which reads wait for it. */
+  /** Called when a heartbeat answer arrives. Steps the leaders that have reads waiting for confirmation. */
   confirmed(): void {
     for (const replica of this.#reading) {
       replica.catchUp()
-      // A replica that has ended hears no more answers.
+      // Also drop a replica that is no longer hosted, because it receives no more answers.
       if (replica.raft.readsWaiting === 0 || this.#replicaOf(replica.group) !== replica)
         this.#reading.delete(replica)
     }
   }
 
-  /** Returns a moment in monotonic ms: heartbeats that left up to then give no lease, as the process stalled or its clocks disagreed. */
+  /** Returns the monotonic time in ms of the last process stall or clock drift. Heartbeats sent up to that time grant no lease. */
   leaseVoidedAt(): number {
     this.#deps.idleness.recordActivity()
     return this.#deps.clocks.leaseVoidedAt()
@@ -149,8 +149,8 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   }
 
   /**
-   * True if the replica has applied all that was committed at some moment since this process started. Before that a stale read could show
-   * less than one before a crash did (D8, D9).
+   * True if the replica has applied everything that was committed at some point since this process started. Until then, a stale read could
+   * return older data than a read before a crash did (D8, D9).
    */
   hasCaughtUp({ incarnation }: Replica, appliedIndex: number): boolean {
     return (

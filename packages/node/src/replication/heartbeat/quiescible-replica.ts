@@ -1,4 +1,4 @@
-// The part of a replica that the heartbeats between nodes use. They do not step the replica each time.
+// The replica interface used by node-to-node heartbeats, which may defer stepping the replica.
 import type { GroupId } from '@quorate/protocol'
 import type { Input, Raft } from '@quorate/raft'
 
@@ -11,15 +11,15 @@ export interface QuiescibleReplica {
   readonly raft: Raft
   readonly condition: 'live' | 'stopped' | 'condemned' | 'removed'
   readonly installing: boolean
-  /** Steps the core with the input, after everything that it missed. */
+  /** Steps the Raft core with any deferred inputs, and then with `input`. */
   step(input: HeartbeatInput): void
-  /** Steps the core with what it missed, if anything, each at the time it came. */
+  /** Steps the Raft core with any deferred inputs, each with its original arrival time. */
   catchUp(): void
 }
 
-/** A heartbeat or an answer that did not step the replica when it came. It does so before anything else. */
+/** A heartbeat or heartbeat answer that was not processed on arrival. It is replayed before the replica's next input. */
 export interface DeferredInput {
   readonly input: HeartbeatInput
-  /** Monotonic ms at which it came. */
+  /** Monotonic arrival time in ms. */
   readonly at: number
 }

@@ -1,25 +1,28 @@
-// Reads what the wall clocks of some nodes agree on, for all groups that these nodes share.
+// Caches the wall clock time on which a set of nodes agree, for all groups that those nodes share.
 import type { QuorumTime } from './log-clock.ts'
 
 /**
- * How long the agreed time is carried forward, ms. Every request, entry and answer reads it, and only a heartbeat or a step of this node's
- * wall clock brings anything new.
+ * How long the agreed time is extrapolated before it is recomputed. Every request, entry and answer reads it, but only a heartbeat or a
+ * jump of the local wall clock can change the result.
  */
 const CACHE_MS = 10
 
 export class QuorumClock {
   readonly #compute: () => QuorumTime | null
-  /** What a majority agreed on, and when that was computed (monotonic ms). */
+  /** The time on which a majority agreed, and when it was computed (monotonic, in ms). */
   #time: QuorumTime | null = null
   #computedAt = -Infinity
-  /** The same, carried forward. One object for all reads. */
+  /** `#time` extrapolated to the present. All reads reuse this object. */
   readonly #extrapolated = { reached: 0, atMost: 0 }
 
   constructor(compute: () => QuorumTime | null) {
     this.#compute = compute
   }
 
-  /** Returns the agreed time at `now` (monotonic ms), from clocks that were looked at up to `CACHE_MS` ago. Valid until the next call. */
+  /**
+   * Returns the agreed time at `now` (monotonic, in ms), based on a result cached for up to `CACHE_MS`. The returned object is valid until
+   * the next call.
+   */
   read(now: number): QuorumTime | null {
     if (now - this.#computedAt >= CACHE_MS) {
       this.#time = this.#compute()

@@ -1,13 +1,13 @@
 // Counts the heartbeat rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
 // rounds").
 
-/** Round numbers count up while the process lives, and none is used twice. */
+/** Round numbers increase for as long as the process runs, and are never reused. */
 export class ReadRounds {
   #next = 1
   /** Number of reads not yet confirmed, by the round that they wait for. */
   readonly #waiting = new Map<number, number>()
   #inFlight: number | null = null
-  /** Asks for a heartbeat at the end of this turn, if a round is due then. */
+  /** Requests a heartbeat at the end of this turn, if a round is due by then. */
   readonly #requestHeartbeat: () => void
 
   constructor(requestHeartbeat: () => void) {
@@ -42,14 +42,14 @@ export class ReadRounds {
   }
 
   /**
-   * Called when every peer that was asked has answered the round in flight. Reads that still wait then need something else: a commit, or a
-   * peer that was not asked or is gone.
+   * Called when every contacted peer has answered the round in flight. Any reads that remain are waiting for a commit, or for a peer that
+   * was not contacted or is down.
    */
   completeRound(): void {
     this.#inFlight = null
   }
 
-  /** Begins a round. Returns its number, for the heartbeat that is about to leave. */
+  /** Starts a round, and returns its number for the heartbeat that is about to be sent. */
   begin(): number {
     const round = this.#next
     this.#next += 1

@@ -1,4 +1,4 @@
-// Gives ticks to the replicas that have something to wait for. A quiet replica gets none and costs nothing (decision 12).
+// Ticks only the replicas that are waiting for something. A quiesced replica gets no ticks and costs nothing (decision 12).
 import type { GroupId } from '@quorate/protocol'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
 
@@ -8,19 +8,22 @@ export interface Tickable extends Pick<QuiescibleReplica, 'group' | 'raft' | 'co
 }
 
 export interface ReplicaTicksDeps<Replica extends Tickable> {
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
   /** True if this node still hosts the replica. */
   readonly hosts: (replica: Replica) => boolean
-  /** True while the heartbeats between nodes watch whether the replica's leader, or its quorum, falls silent. */
+  /** True while node-level heartbeats detect the loss of the replica's leader or quorum, so that the replica needs no timer for this. */
   readonly isQuiesced: (replica: Replica) => boolean
-  /** Returns when `peer` last confirmed the group to the leader here, in monotonic ms; -Infinity if it does not. */
+  /**
+   * Returns the monotonic time in ms at which `peer` last confirmed the group's local leader, or -Infinity if it is not confirming that
+   * leader.
+   */
   readonly confirmedAt: (group: GroupId, peer: number) => number
-  /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
+  /** Called on each tick for every ticking replica. Returning `skip` withholds the tick from the replica's Raft core. */
   readonly checkReplica: (replica: Replica) => 'tick' | 'skip'
 }
 
-/** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
+/** A replica starts ticking whenever it is stepped, and stops once a tick finds that it has nothing to wait for. */
 export class ReplicaTicks<Replica extends Tickable> {
   readonly #deps: ReplicaTicksDeps<Replica>
   readonly #ticking = new Set<Replica>()
@@ -50,7 +53,7 @@ export class ReplicaTicks<Replica extends Tickable> {
     const tickAt = raft.nextTickAt((peer) => this.#deps.confirmedAt(group, peer))
     const at = Math.min(tickAt, this.#deps.isQuiesced(replica) ? Infinity : raft.silentAt)
     if (at <= now) return replica.step({ type: 'tick' })
-    // A leader with uncommitted entries stays attended, as their progress is watched (commit-watchdog.ts).
+    // A leader with uncommitted entries keeps ticking, so that commit-watchdog.ts can monitor their progress.
     const settled = raft.role !== 'leader' || raft.commitIndex === raft.lastIndex
     if (at === Infinity && settled) this.#ticking.delete(replica)
   }

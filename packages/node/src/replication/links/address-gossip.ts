@@ -1,11 +1,13 @@
-// Tells peers where this node reaches members that are not at their address in the map (docs/internals/shards.md, "Finding a peer").
+// Gossips the addresses of members that this node reaches somewhere other than their address in the map (docs/internals/shards.md, "Finding
+// a peer").
 //
-// The map cannot do that while the members of the meta group do not find each other, because only their leader changes the map.
+// The map cannot distribute new addresses while the meta group's members cannot reach each other, because only their leader can change the
+// map.
 import { type DirId, levels } from '@quorate/protocol'
 import type { Peer } from './peer.ts'
 
 export interface AddressGossipDeps {
-  /** Returns null unless the links in both directions are up, and the peer knows this level. */
+  /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
   linkedBoot(peer: DirId, level: number): number | null
 }
 
@@ -18,7 +20,7 @@ export class AddressGossip {
     this.#peers = peers
   }
 
-  /** Called when a link to or from the peer has opened. Tells the peer of the others, and the others of the peer. */
+  /** Called when a link to or from the peer opens. Sends the peer address hints about the other peers, and vice versa. */
   peerConnected(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
     if (peer === undefined) return
@@ -26,7 +28,7 @@ export class AddressGossip {
     this.broadcastAddressOf(dirId)
   }
 
-  /** Tells the other peers of this one. Also called when the map gives it another address, which may be the wrong one. */
+  /** Sends this peer's address to the other peers. Also called when the map assigns the peer a new address, which may be wrong. */
   broadcastAddressOf(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
     if (peer !== undefined) for (const other of this.#peers.values()) this.#sendHint(other, peer)

@@ -1,23 +1,24 @@
-// Appends that wait for the receiver's credit. Groups take turns, and if the queue is full, the group with most in it gives something up.
+// Queues appends that are waiting for flow control credit from the receiver. Groups are served round-robin, and a full queue drops messages
+// from the group with the most queued.
 import { type GroupId, groupMessageBytesMax, type GroupMessage } from '@quorate/protocol'
 
 interface GroupAppends {
   readonly messages: GroupMessage[]
   bytes: number
-  /** Number of the turn since which the group has waited: the lower, the longer. */
+  /** The round-robin turn at which the group started waiting. A lower number means a longer wait. */
   readonly since: number
 }
 
 /**
- * Bounded in bytes, whatever the number of groups. If it is full, it drops the newest message of the group that holds most. If each group
- * holds one message, it drops that of the group that had its turn last, so that no group loses everything for ever. Raft repeats what is
- * dropped.
+ * The queue is bounded in bytes, regardless of the number of groups. When full, it drops the newest message of the group with the most
+ * bytes queued. If every group has just one message, the most recently served group loses its message, so that no group starves. Raft
+ * resends dropped messages.
  */
 export class AppendQueue {
   readonly #bytesMax: number
-  /** In the order of their turns. */
+  /** In round-robin order. */
   readonly #groups = new Map<GroupId, GroupAppends>()
-  /** Groups of which everything was dropped, with the turn since which they have waited. */
+  /** Groups whose messages were all dropped, with the turn at which each started waiting. */
   readonly #starved = new Map<GroupId, number>()
   #turns = 0
   #bytes = 0
@@ -39,13 +40,13 @@ export class AppendQueue {
     while (this.#bytes > this.#bytesMax && this.#hasMultiple()) this.#dropOne()
   }
 
-  /** Returns the message whose turn it is. */
+  /** Returns the next message to send, without removing it. */
   peek(): GroupMessage | undefined {
     const [first] = this.#groups.values()
     return first?.messages[0]
   }
 
-  /** Removes the message that `peek` returns; its group gets its next turn after all others. */
+  /** Removes the message that `peek` returns, and moves its group to the back of the queue. */
   take(): void {
     const [turn] = this.#groups
     if (turn === undefined) return
@@ -56,7 +57,7 @@ export class AppendQueue {
     if (waiting.messages.length > 0) this.#enter(group, waiting.messages, waiting.bytes)
   }
 
-  /** Takes everything, in the order of `peek` and `take`. */
+  /** Removes and returns all messages, in round-robin order. */
   takeAll(): GroupMessage[] {
     const all: GroupMessage[] = []
     for (let before = -1, turn = 0; all.length > before; turn += 1) {
@@ -77,13 +78,13 @@ export class AppendQueue {
     this.#bytes = 0
   }
 
-  /** The last message stays, whatever its size. */
+  /** True if more than one message is queued. The last remaining message is never dropped, regardless of its size. */
   #hasMultiple(): boolean {
     const [first] = this.#groups.values()
     return this.#groups.size > 1 || (first?.messages.length ?? 0) > 1
   }
 
-  /** Adds a group as the last in turn. One of which everything was dropped keeps the time that it has waited. */
+  /** Adds a group at the back of the queue. A group whose messages were all dropped keeps its accumulated waiting time. */
   #enter(group: GroupId, messages: GroupMessage[], bytes = 0): GroupAppends {
     this.#turns += 1
     const waiting = { messages, bytes, since: this.#starved.get(group) ?? this.#turns }

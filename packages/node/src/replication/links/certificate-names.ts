@@ -1,25 +1,26 @@
-// Whether a peer's certificate speaks for the node that it says to be. Without TLS nobody proves anything, and `certificateNames` is undefined.
+// Checks that a peer's certificate covers the node that the peer claims to be. Without TLS, `certificateNames` is undefined and nothing is
+// checked.
 import { supersededName } from '@quorate/cluster'
 import type { DirId } from '@quorate/protocol'
 
-/** Speaks for every node. */
+/** A certificate with this name is valid for every node. */
 const WILDCARD = '*'
 
 export interface ClaimedIdentity {
-  /** The name that the node gives itself; null if it gave none. */
+  /** The name that the node claims, or null if it sent none. */
   readonly name: string | null
   readonly dirId: DirId
-  /** The name that the shard map has for that directory; null if it is not in the map. */
+  /** The node's name according to the shard map, or null if `dirId` is not in the map. */
   readonly mapped: string | null
 }
 
-/** Returns the first name that the certificate does not prove; null if there is none. */
+/** Returns the first name that the certificate does not cover, or null if it covers all of them. */
 export function uncertifiedName(
   certificateNames: readonly string[] | undefined,
   claim: ClaimedIdentity,
 ): string | null {
   if (certificateNames === undefined || certificateNames.includes(WILDCARD)) return null
-  // The old directory of a wiped node has a name that no node ever had.
+  // The map lists a wiped node's old directory under a generated name that no real node ever had, so that name is not checked.
   const mapped = claim.mapped === supersededName(claim) ? null : claim.mapped
   const uncertified = [claim.name, mapped].find((name) => name !== null && !certificateNames.includes(name))
   return uncertified ?? (certificateNames.length === 0 ? 'any node' : null)

@@ -1,4 +1,4 @@
-// Makes the hellos with which this process introduces itself to its peers.
+// Builds the hello frames with which this process identifies itself to its peers.
 import {
   type DirId,
   type MapNode,
@@ -11,7 +11,7 @@ import type { NodeContext } from '../../base/context.ts'
 import { readRunIds, writeRunIds } from './run-ids.ts'
 import type { LocalIdentity } from './peer-acceptor.ts'
 
-/** Number of possible lives: so many that two never get the same by chance. */
+/** Number of possible run ids, large enough to rule out accidental collisions. */
 const RUN_ID_RANGE = 2 ** 52
 
 export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random'> {
@@ -33,8 +33,8 @@ export class PeerHandshake {
   }
 
   /**
-   * Draws the number of this life and writes it into the data directory, before the first hello. If it were not there, peers could not tell
-   * the directory from an old copy of it later.
+   * Generates a run id and persists it in the data directory before the first hello. Without the stored id, peers could not later
+   * distinguish this directory from an old copy.
    */
   async begin(): Promise<void> {
     const { storage, random } = this.#deps
@@ -45,7 +45,7 @@ export class PeerHandshake {
     this.#runIds = { runId, earlierRuns }
   }
 
-  /** Returns the hello of a new link. Its three connections say the same, but for their channel. */
+  /** Returns the hello for a new link. The link's three connections send the same hello, except for `channel`. */
   hello(to: DirId | null): PeerHello {
     if (this.#runIds === null) throw new Error('cannot send a hello before the run id is assigned')
     this.#links += 1

@@ -1,42 +1,43 @@
-// Says when the next heartbeats of a node at rest leave: seldom, and in one rhythm with its peers, so that each node is woken once for all.
+// Schedules an idle node's heartbeats. They are infrequent and aligned with the peers' heartbeats, so that each node wakes up once for all
+// of them.
 import { limits } from '@quorate/protocol'
 
-/** The first tick behind this moment sends heartbeats, a tick before the longest time that peers were told. */
+/** The first tick after this delay sends heartbeats, about one tick before the deadline that was announced to peers. */
 const DUE_MS = limits.idleHeartbeatMs - 1.5 * limits.heartbeatMs
 
-/** Invariant: heartbeats wait only once every peer was told. */
+/** Invariant: heartbeats are skipped only after the longer idle interval has been announced to every peer. */
 export class IdleHeartbeatSchedule {
   readonly #now: () => number
   #lastSentAt = -Infinity
   #announced = false
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic time in ms. */
   constructor(now: () => number) {
     this.#now = now
   }
 
-  /** True while the peers expect heartbeats seldom. */
+  /** True while peers expect heartbeats at the longer idle interval. */
   get isAnnounced(): boolean {
     return this.#announced
   }
 
-  /** Called when heartbeats have left. `isAnnounced`: each of them said that the next one may take longer. */
+  /** Called after heartbeats are sent. `isAnnounced` is true if all of them announced the longer idle interval. */
   heartbeatsSent(isAnnounced: boolean): void {
     this.#lastSentAt = this.#now()
     this.#announced = isAnnounced
   }
 
-  /** Called when a peer is there that was told nothing yet. */
+  /** Returns to the normal interval. Called when a peer appears that has not received the idle announcement. */
   end(): void {
     this.#announced = false
   }
 
-  /** True if the heartbeats of this tick may wait. */
+  /** True if this tick does not need to send heartbeats. */
   get canSkipHeartbeat(): boolean {
     return this.#announced && this.#now() - this.#lastSentAt < DUE_MS
   }
 
-  /** True if the heartbeats of this node can follow now on one of a peer at rest. */
+  /** True if this node's heartbeats are due soon enough to be sent early, in response to an idle peer's heartbeat. */
   get isNearlyDue(): boolean {
     return this.#announced && this.#now() - this.#lastSentAt >= limits.idleHeartbeatMs / 2
   }

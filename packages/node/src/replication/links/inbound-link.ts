@@ -1,4 +1,4 @@
-// The accepting side of a link: the three connections of one caller, how much has arrived on them, and how much of that is dealt with.
+// The accepting side of a link. Holds one caller's three connections, and tracks the bytes received and processed on each.
 import {
   type Channel,
   channels,
@@ -12,23 +12,23 @@ import {
 import type { Connection } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
 
-/** A caller that does not ask is told how much of what it sent has arrived, but not more often than this. */
+/** Minimum interval between unsolicited reports to the caller of how many bytes have arrived. */
 export const PROGRESS_MS = 200
-/** 4 MiB: a caller is also told whenever so many bytes of its appends have been synced. */
+/** A progress report is also sent whenever another 4 MiB of the caller's appends have been synced. */
 const PROGRESS_DONE_BYTES = 4_194_304
 
-/** The sender of a frame: one boot of one directory. */
+/** The sender of a frame, identified by its data directory and boot number. */
 export interface InboundPeer {
   readonly hello: PeerHello
 }
 
 export interface InboundLinkDeps {
   readonly received: (frame: PeerFrame) => void
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
-  /** Resolves when everything that is in the log by now is synced. Rejects if the node ends before. */
+  /** Resolves once everything written to the log so far is synced. Rejects if the node stops first. */
   readonly logSynced: () => Promise<void>
-  /** Called once when a connection ended, which ends the others, too. Not called after `end`. */
+  /** Called once when any of the connections closes, which also closes the others. Not called after `end`. */
   readonly ended: () => void
   readonly event: (event: { readonly code: string; readonly [fact: string]: unknown }) => void
 }
@@ -38,7 +38,7 @@ interface InboundChannel {
   /** Bytes of all frames after the hello. */
   received: number
   done: number
-  /** When the caller was last told `received` and `done`, and what it was told of `done`. */
+  /** When the last progress report was sent, and the value of `done` that it carried. */
   reportedAt: number
   reportedDone: number
   silentTicks: number
@@ -58,7 +58,7 @@ export class InboundLink {
     this.#deps = deps
   }
 
-  /** True while all three connections are there; frames are believed only then. */
+  /** True while all three connections are open. Frames are accepted only in this state. */
   get isEstablished(): boolean {
     return this.#inbound.size === channels.length && !this.#ended
   }
@@ -73,7 +73,8 @@ export class InboundLink {
 
   frame(channel: Channel, frame: PeerFrame, length: number): void {
     const inbound = this.#inbound.get(channel)
-    // After the end of a link its connections may still deliver frames. They are late, as the caller has a newer link or boot.
+    // Connections may still deliver frames after the link has ended. These frames are stale, because the caller has reconnected or
+    // restarted.
     if (inbound === undefined || this.#ended) return
     if (!this.isEstablished)
       return this.refuse('BAD_FRAME', 'received a frame before all three connections were established')
@@ -89,13 +90,16 @@ export class InboundLink {
     this.#arrived(channel, inbound, length)
     this.#deps.received(frame)
     if (channel === 'append') this.#awaitSync(inbound)
-    // The caller's own question may be stuck behind what it sent before.
-    // A heartbeat of a node at rest has an answer of its own, and a load is followed by a heartbeat.
+    // Report progress unprompted, because the caller's probe may be stuck behind its earlier frames. No report is needed for an idle
+    // heartbeat, which gets its own answer, or for a `load` frame, which is followed by a heartbeat.
     const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.idle)
     if (!hasAnswer && this.#deps.now() - inbound.reportedAt >= PROGRESS_MS) this.#sendProgress(inbound)
   }
 
-  /** Called every `callerTickMs`. A caller probes each connection twice before it counts as silent. */
+  /**
+   * Called every `callerTickMs` to detect silent connections. The timeout is long enough for a healthy caller to probe each connection
+   * twice.
+   */
   tick(): void {
     for (const [channel, inbound] of this.#inbound) {
       inbound.silentTicks += 1
@@ -139,7 +143,10 @@ export class InboundLink {
     if (channel !== 'append') inbound.done = inbound.received
   }
 
-  /** Counts appends as done when the log has synced them. There is one wait at a time, for everything that arrived before it. */
+  /**
+   * Marks appends as done once the log has synced them. Only one wait is active at a time, and it covers everything received before it
+   * started.
+   */
   #awaitSync(append: InboundChannel): void {
     if (this.#syncing || this.#ended) return
     this.#syncing = true
@@ -151,7 +158,7 @@ export class InboundLink {
         if (append.received > upTo) this.#awaitSync(append)
         if (append.done - append.reportedDone >= PROGRESS_DONE_BYTES) this.#sendProgress(append)
       },
-      // The node ends, so that the caller need not be told.
+      // The node is stopping, so no progress report is needed.
       () => {},
     )
   }
@@ -165,5 +172,5 @@ export class InboundLink {
   }
 }
 
-/** Greatest count that is believed: far below the point where numbers stop being exact. */
+/** Largest byte count accepted in a probe, far below the point where integers lose precision. */
 const SENT_MAX = Number.MAX_SAFE_INTEGER / 2

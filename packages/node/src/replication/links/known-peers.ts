@@ -1,9 +1,10 @@
-// Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
+// Remembers the data directories of peers that have connected, to detect a peer that starts from an old copy of its directory
+// (docs/internals/storage.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { InboundPeer, InboundLink } from './inbound-link.ts'
 import { PeerRunIds, type PeerRunIdsDeps } from './peer-run-ids.ts'
 
-/** Directories outside the shard map of which something is remembered, because they called. */
+/** Maximum number of remembered peers that are not in the shard map. */
 export const NON_MEMBERS_MAX = 1_024
 
 export interface KnownPeersDeps extends PeerRunIdsDeps {
@@ -12,23 +13,23 @@ export interface KnownPeersDeps extends PeerRunIdsDeps {
 
 export interface KnownPeer {
   boot: number
-  /** How far its log was synced, as its heartbeats said. Never goes back, not even after a new boot. */
+  /** The peer's synced log position, as reported in its heartbeats. Never decreases, even across restarts of the peer. */
   syncedLog: number
-  /** The life in which that boot was met. */
+  /** The run id that the peer presented for `boot`. */
   runId: number
-  /** The newest link of this boot, null once it has ended; and its number. */
+  /** The newest link from this boot of the peer (null once closed), and that link's number. */
   link: InboundLink | null
   linkNumber: number
-  /** The caller, from the time that a link of this boot had all connections until one ends without a newer one in its place. */
+  /** The connected peer. Set when a link from this boot is fully established, and cleared when a link closes without a replacement. */
   caller: InboundPeer | null
 }
 
 /**
- * Members of the shard map are always remembered. Of other directories at most `NON_MEMBERS_MAX` are; the one that called longest ago is
- * forgotten first.
+ * Members of the shard map are always remembered. At most `NON_MEMBERS_MAX` other peers are kept, and the least recently connected is
+ * evicted first.
  */
 export class KnownPeers {
-  /** The one that called longest ago comes first. */
+  /** Ordered from least to most recently connected. */
   readonly #known = new Map<DirId, KnownPeer>()
   readonly #map: KnownPeersDeps['map']
   readonly #runIdFile: PeerRunIds
@@ -40,7 +41,7 @@ export class KnownPeers {
       this.#known.set(dirId, { boot, runId, syncedLog: 0, link: null, linkNumber: 0, caller: null })
   }
 
-  /** Writes what is known of members to disk, for the next start of this node. */
+  /** Saves each member's boot number and run id to disk, for this node's next start. */
   persist(): void {
     const members = [...this.#known].filter(([dirId]) => this.#isMember(dirId))
     const runIds = members.map(([dirId, { boot, runId }]) => [dirId, boot, runId] as const)
@@ -55,7 +56,7 @@ export class KnownPeers {
     return this.#known.values()
   }
 
-  /** Notes a hello. Returns what is known of its sender, and the directory that had to be forgotten for it. */
+  /** Records a hello. Returns the sender's record, and any record that was evicted to make space for it. */
   recordHello(hello: PeerHello): { readonly known: KnownPeer; readonly forgotten: KnownPeer | null } {
     const { dirId, boot, runId } = hello
     const known = this.#known.get(dirId) ?? {

@@ -1,4 +1,4 @@
-// Looks for peers that do not answer at their known addresses, and reports them once in the log.
+// Searches for peers that do not respond at their known addresses, and logs each missing peer once.
 import type { DirId, MapNode, PeerRefusal } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { NodeOptions } from '../../node.ts'
@@ -6,9 +6,9 @@ import type { PeerHandshake } from './handshake.ts'
 import type { Peer } from './peer.ts'
 import { PeerSearch } from './peer-search.ts'
 
-/** A peer that cannot be reached for so many ticks, 0.5 s, is looked for at other addresses. */
+/** Other addresses are tried once a peer has been unreachable for this many ticks (0.5 s). */
 const MISSING_TICKS = 10
-/** After so many ticks, 5 s, an event tells the operator. */
+/** A missing peer is logged for the operator after this many ticks (5 s). */
 const NOT_FOUND_TICKS = 100
 
 export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'event'> {
@@ -36,14 +36,17 @@ export class MissingPeers {
     this.#peers = peers
   }
 
-  /** Called at every tick of the node. It counts ticks, not time: if this process stalls, its peers are not missing. */
+  /**
+   * Called on every tick of the node. Timeouts are measured in ticks rather than time, so that a stall of this process does not make its
+   * peers appear missing.
+   */
   tick(): void {
     for (const [dirId, peer] of this.#peers)
       if (peer.link.ready) this.forget(dirId)
       else this.#tickMissing(dirId, peer)
   }
 
-  /** Ends the search for a peer that was reached or is no longer one. */
+  /** Stops searching for a node that was reached or is no longer a peer. */
   forget(dirId: DirId): void {
     this.#missing.get(dirId)?.search.close()
     this.#missing.delete(dirId)
@@ -77,7 +80,7 @@ export class MissingPeers {
     })
   }
 
-  /** Returns the next address to try: of all that are known from any source, the one tried longest ago, but none where another node is. */
+  /** Returns the least recently tried of all known addresses, excluding addresses that another node is using. */
   #nextCandidateAddress({ node, addressBook }: Peer): string | null {
     const { options, addresses } = this.#deps
     const own = [this.#deps.ownNode().peerAddress, addresses.peers.listens]
@@ -92,7 +95,7 @@ export class MissingPeers {
     return free.toSorted((one, other) => tried.indexOf(one) - tried.indexOf(other))[0] ?? null
   }
 
-  /** Reports all peers that are missing now in one event: after a change of addresses that may be every peer. */
+  /** Logs all currently missing peers in a single event, because an address change can affect every peer at once. */
   #logMissing(): void {
     const nodes: string[] = []
     const tried = new Map<string, string>()

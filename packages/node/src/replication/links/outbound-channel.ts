@@ -1,4 +1,4 @@
-// The dialling side of one of a link's three connections. It says hello, sends frames, and notices when the other side falls silent.
+// The dialling side of one of a link's three connections. Performs the handshake, sends frames, and detects a silent peer.
 import {
   type Channel,
   decodePeerFrame,
@@ -12,15 +12,15 @@ import {
 import type { Connection, Network } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
 
-/** An idle connection is probed after so long. Whatever is sent on it is a probe too. */
+/** A connection is probed after being idle for this long. Any other frame also serves as a probe. */
 export const IDLE_PROBE_MS = 2_000
-/** 4 MiB/s: a large frame may take as long as at this speed before the peer's silence counts. */
+/** Slowest assumed transfer rate (4 MiB/s). The silence timeout is extended by the time that a large frame takes at this rate. */
 const SLOWEST_PEER_BYTES_PER_MS = 4_194
 
-/** How often a connection is checked, and probed while an answer is due. */
+/** Interval between connection checks, and between probes while an acknowledgement is outstanding. */
 export const PROBE_MS: number = fixed.probeTicks * limits.heartbeatMs
 
-/** A peer at rest answers a heartbeat with its own next one, which is there by so many checks. */
+/** An idle peer piggybacks its heartbeat answer on its own next heartbeat, which arrives within this many checks. */
 const IDLE_TICKS: number = Math.ceil(limits.idleHeartbeatMs / PROBE_MS)
 
 export type Welcome = Extract<PeerFrame, { readonly type: 'welcome' }>
@@ -31,9 +31,9 @@ export interface OutboundChannelDeps {
   readonly hello: PeerHello
   readonly welcomed: () => void
   readonly refused: (code: PeerRefusal, message: string) => void
-  /** Called when the peer has received or dealt with more of what was sent. */
+  /** Called when the peer reports that it has received or processed more bytes. */
   readonly progressed: () => void
-  /** Called when the connection ended, on whichever side, or when the peer sent something that it must not. */
+  /** Called when either side closes the connection, or when the peer violates the protocol. */
   readonly broken: (reason: string) => void
 }
 
@@ -42,18 +42,18 @@ export class OutboundChannel {
   readonly #deps: OutboundChannelDeps
   readonly #connection: Connection
   #welcome: Welcome | null = null
-  /** Bytes of all frames sent after the hello, and how many of them the peer has received and dealt with. */
+  /** Bytes of all frames sent after the hello, and how many of those bytes the peer has received and processed. */
   #sent = 0
   #received = 0
-  /** The highest count that the peer told. */
+  /** The highest received byte count that the peer has reported. */
   #reportedBytes = 0
   #done = 0
   #advanced = false
   #silentTicks = 0
-  /** Monotonic ms at which the last check found that something had been sent. */
+  /** Monotonic time in ms of the last check that found outgoing traffic. */
   #lastSentAt = -Infinity
   #sentAtTick = 0
-  /** Heartbeats of a node at rest that are not answered yet, and how much was sent up to each: an answer tells that it has arrived. */
+  /** Unanswered idle heartbeats, each with the total bytes sent up to it. An answer to the heartbeat acknowledges those bytes. */
   readonly #idleHeartbeats: { readonly sequence: number; readonly sent: number }[] = []
   #ended = false
 
@@ -75,17 +75,17 @@ export class OutboundChannel {
     return this.#welcome
   }
 
-  /** The nodes for which the other side has proved to speak, as a `Connection` tells them. */
+  /** The node names that the peer's certificate covers, as reported by the `Connection`. */
   get nodeNames(): readonly string[] | undefined {
     return this.#connection.nodeNames
   }
 
-  /** Bytes that this process still holds. */
+  /** Outgoing bytes still buffered in this process. */
   get bufferedBytes(): number {
     return this.#connection.bufferedBytes
   }
 
-  /** Bytes sent that the receiver has not dealt with yet. */
+  /** Bytes sent that the receiver has not processed yet. */
   get unacknowledgedBytes(): number {
     return this.#sent - this.#done
   }
@@ -98,22 +98,22 @@ export class OutboundChannel {
     this.#connection.send(bytes)
   }
 
-  /** Called when the peer has answered the heartbeat of that sequence. */
+  /** Called when the peer has answered the heartbeat with this sequence number. */
   answered(sequence: number): void {
     while ((this.#idleHeartbeats[0]?.sequence ?? Infinity) <= sequence)
       this.#arrived(this.#idleHeartbeats.shift()?.sent ?? 0)
   }
 
   /**
-   * Checks the connection; called every `PROBE_MS`. Returns false if the peer has not answered for too long. It counts calls, not time: if
-   * this process stalls, its peer is not silent. What flows is answered without a question, so that a probe is sent only if nothing else
-   * is: at each call while an answer is due, and now and then otherwise.
+   * Checks the connection, and returns false if the peer has been silent for too long. Called every `PROBE_MS`. Silence is measured in
+   * calls rather than time, so that a local stall is not blamed on the peer. The peer acknowledges regular traffic unprompted, so probes
+   * are sent only when there is no traffic: on every call while an acknowledgement is outstanding, and occasionally otherwise.
    */
   probe(now: number): boolean {
     const waiting = this.#sent - this.#received
     this.#silentTicks = waiting === 0 || this.#advanced ? 0 : this.#silentTicks + 1
     this.#advanced = false
-    // A frame can be answered only once it has arrived whole.
+    // Allow extra time for large frames, because the peer can acknowledge a frame only after receiving all of it.
     const timeoutMs =
       limits.electionTimeoutMsMax +
       (this.#idleHeartbeats.length > 0 ? limits.idleHeartbeatMs : 0) +
@@ -152,7 +152,7 @@ export class OutboundChannel {
     }
   }
 
-  /** Notes what the peer has answered for. Late and repeated answers change nothing, and no answer counts for more than was sent. */
+  /** Records the peer's progress report. Late and duplicate reports change nothing, and the byte counts are capped at the bytes sent. */
   #progress({ received, done }: Extract<PeerFrame, { type: 'progress' }>): void {
     if (received > this.#reportedBytes) {
       this.#reportedBytes = received
@@ -176,7 +176,7 @@ export class OutboundChannel {
   }
 }
 
-/** Frames with a map, which goes to every peer: each is encoded once, and connections share the bytes. */
+/** Cache of encoded map frames. A map is sent to every peer, so it is encoded once and all connections share the bytes. */
 const mapFrames = new WeakMap<ShardMap, Uint8Array>()
 
 function encodeMap(frame: Extract<PeerFrame, { readonly type: 'map' }>): Uint8Array {

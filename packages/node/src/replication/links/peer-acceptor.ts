@@ -1,4 +1,4 @@
-// The accepting side of links: checks who calls before it believes a frame (docs/internals/shards.md, "Identity").
+// The accepting side of links, which verifies a peer's identity before it accepts any frame (docs/internals/shards.md, "Identity").
 import {
   negotiateProtocol,
   type DirId,
@@ -122,8 +122,8 @@ export class PeerAcceptor {
   }
 
   /**
-   * Returns the level that the directory told in its newest hello; null if it is not connected. `boot`: only if it did so in that boot, as
-   * one that died silently stays connected for some seconds.
+   * Returns the level from the peer's latest hello; null if it is not connected. With `boot`, the hello must be of that boot, because a
+   * crashed process can appear connected for some seconds.
    */
   levelOf(dirId: DirId, boot?: number): number | null {
     const hello = this.helloOf(dirId)
@@ -132,7 +132,7 @@ export class PeerAcceptor {
       : levelFromFeatures(hello.features)
   }
 
-  /** Called when the cluster needs another level: refuses callers that know less. */
+  /** Called when the cluster's level rises. Disconnects peers that do not support it. */
   levelChanged(): void {
     for (const { link } of this.#known.all())
       if (link !== null && this.#isTooOld(link.caller.hello)) link.refuse('PROTOCOL_VERSION', TOO_OLD)
@@ -312,16 +312,15 @@ function tryDecode(bytes: Uint8Array): PeerFrame | null {
 }
 
 /**
- * Returns true if the caller's directory is an old copy of one that was met. That is so if its boot is lower, or if it does not know the
- * life in which it was met. It is also so if, at its first start after that life, its log ended before the point that was known to be
- * synced. Later starts prove nothing, as each makes the log of a copy longer.
+ * Returns true if the peer's directory is an old copy of one seen before: its boot is lower, it lacks the run that was seen, or its log at
+ * the next start ended before the position known to be synced. Later starts prove nothing, because every start lengthens the log.
  */
 function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
   if (hello.boot === known.boot) return hello.runId !== known.runId
   if (hello.boot < known.boot) return true
   const { earlierRuns } = hello
   const seenIndex = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
-  // A directory names only its latest lives, and after very many starts the one in which it was met is no longer among them.
+  // A directory lists only its latest runs, so after many restarts the run that was seen is no longer listed.
   const isForgotten = earlierRuns.length >= limits.earlierRuns && known.boot < (earlierRuns.at(-1)?.[0] ?? 0)
   if (seenIndex === -1) return !isForgotten
   const recoveredLog = hello.earlierRuns[seenIndex - 1]?.[2] ?? hello.recoveredLog

@@ -1,7 +1,7 @@
 // The addresses at which one peer may be. None is trusted: the node that answers must have the peer's directory (docs/internals/shards.md,
 // "Finding a peer").
 
-/** Source of an address: the shard map, the peer's own hello, another member's sighting, or a dial that reached the peer. */
+/** Source of an address: the shard map, the peer's own hello, another member's address hint, or a dial that reached the peer. */
 type Source = 'map' | 'peer' | 'addressHint' | 'dial'
 
 /** Failed addresses that are remembered, with the reason. */
@@ -37,7 +37,7 @@ export class PeerAddresses {
     return address
   }
 
-  /** Notes an address, which is dialled next. Returns false, and changes nothing, if that source has named it before. */
+  /** Records an address, which is dialled next. Returns false, and changes nothing, if that source has named it before. */
   add(source: Exclude<Source, 'dial'>, address: string): boolean {
     if (this.#bySource.get(source) === address) return false
     this.#put(source, address)

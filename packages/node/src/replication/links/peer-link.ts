@@ -18,16 +18,16 @@ import type { Turn } from '../../base/turn.ts'
 import { AppendQueue } from './append-queue.ts'
 import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
 
-/** Pause between two attempts to reach a peer: doubles from min to max. */
+/** The backoff between two dials doubles from the minimum to the maximum. */
 const REDIAL_MS_MIN = 20
 const REDIAL_MS_MAX = 500
 /** Longest time from the dial to the third welcome. */
 const HANDSHAKE_TIMEOUT_MS = 1_000
-/** 16 MiB: what may wait in the control connection to one peer. Beyond, frames for it are dropped, as all of them are repeated. */
+/** Up to 16 MiB may be buffered on a peer's control connection. Further frames are dropped, because all control frames are retried. */
 const CONTROL_BUFFER_BYTES = 16_777_216
-/** 16 MiB: appends to one peer that may wait for its credit. Beyond, some are dropped, as Raft repeats them. */
+/** Up to 16 MiB of appends may wait for one peer's credit. Beyond that some are dropped, and Raft resends them. */
 export const APPEND_QUEUE_BYTES = 16_777_216
-/** 8 MiB: what may wait in the bulk connection to one peer. Beyond, frames are dropped, as what is missing is asked for or sent again. */
+/** Up to 8 MiB may be buffered on a peer's bulk connection. Further frames are dropped, and are requested or sent again later. */
 const BULK_BUFFER_BYTES = 8_388_608
 
 export interface PeerLinkDeps {
@@ -39,7 +39,7 @@ export interface PeerLinkDeps {
   readonly turn: Turn
   /** Makes a hello for each dial, since each has a link number of its own, and the map's epoch changes. */
   readonly hello: () => PeerHello
-  /** Returns why the node that answered is not the peer; null if it is. `certificateNames` are the nodes for which it has proved to speak. */
+  /** Returns why the responding node is not the expected peer, or null. `certificateNames` are the names that its certificate covers. */
   readonly verifyPeer?: (welcome: Welcome, certificateNames: readonly string[] | undefined) => string | null
   /** Called when all three connections are welcomed. */
   readonly welcomed: (welcome: Welcome) => void
@@ -93,7 +93,7 @@ export class PeerLink {
     return this.#channelSet?.ready === true
   }
 
-  /** True while a dial is under way. */
+  /** True while a dial is in flight. */
   get isDialling(): boolean {
     return this.#channelSet?.ready === false
   }
@@ -115,7 +115,7 @@ export class PeerLink {
     this.#channelSet?.connections.control.answered(sequence)
   }
 
-  /** Sends a frame with the next one that has no time. */
+  /** Queues a frame until the next urgent frame is sent. */
   sendLater(frame: PeerFrame): void {
     if (this.ready) this.#control.push(frame)
   }
@@ -151,7 +151,7 @@ export class PeerLink {
     for (const frame of this.#bulk.splice(0)) if (bulk.bufferedBytes <= BULK_BUFFER_BYTES) bulk.send(frame)
   }
 
-  /** Everything here is repeated sooner or later, so that it is not kept for a peer that does not read. */
+  /** Control frames are all retried eventually, so they are dropped instead of buffered if the peer does not read. */
   #flushControl(control: OutboundChannel): void {
     const [frames, messages] = [this.#control.splice(0), this.#messages.splice(0)]
     if (control.bufferedBytes > CONTROL_BUFFER_BYTES) return

@@ -1,5 +1,5 @@
-// The file of the lives in which the other members were met last. It lets this node recognise an old copy of a directory even if all nodes,
-// with that copy, were restarted at the same time (rule 10).
+// Stores the last run id seen of each member. With it, this node recognizes an old copy of a directory even if all nodes were restarted at
+// the same time (rule 10).
 import { BadFrameError, type DirId } from '@quorate/protocol'
 import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
@@ -35,14 +35,14 @@ export class PeerRunIds {
     }
   }
 
-  /** Writes the lives to be remembered from now on, if they have changed. */
+  /** Writes the run ids to be remembered from now on, if they have changed. */
   persist(runIds: readonly PeerRunId[]): void {
     const serialized = JSON.stringify(runIds)
     if (serialized === this.#written) return
     this.#written = serialized
     this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
       if (!isDiskFullError(error)) return this.#deps.halt(error)
-      // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
+      // On a full disk, continue and retry at the next opportunity. Until then, the older run ids detect fewer old copies.
       if (this.#written === serialized) this.#written = null
     })
   }

@@ -1,9 +1,9 @@
-// Looks for a peer at unknown addresses: asks at one after the other whether the peer's directory is there.
+// Searches for a missing peer by dialling candidate addresses one after another.
 import type { PeerHello, PeerRefusal } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
 import { OutboundChannel, type Welcome } from './outbound-channel.ts'
 
-/** Ticks between two questions: 0.2 s. */
+/** Ticks between two requests: 0.2 s. */
 const PAUSE_TICKS = 4
 /** Ticks until an address that does not answer is given up: 1 s. */
 const TIMEOUT_TICKS = 20
@@ -22,14 +22,14 @@ export interface PeerSearchDeps {
 export class PeerSearch {
   readonly #deps: PeerSearchDeps
   #attempt: { readonly address: string; readonly channel: OutboundChannel } | null = null
-  /** Ticks since the last question was sent. */
+  /** Ticks since the last request was sent. */
   #ticks = 0
 
   constructor(deps: PeerSearchDeps) {
     this.#deps = deps
   }
 
-  /** Called at every tick of the node. There is one question at a time, and a pause between two. */
+  /** Called at every tick of the node. There is one request at a time, and a pause between two. */
   tick(): void {
     this.#ticks += 1
     const attempt = this.#attempt

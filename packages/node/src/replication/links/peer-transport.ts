@@ -1,4 +1,4 @@
-// The connections and heartbeats between this node and each of its peers: links out, callers in, and the heartbeat of each pair.
+// Manages this node's outbound links, inbound links and heartbeats for each of its peers.
 import {
   type DirId,
   levelFromFeatures,
@@ -102,8 +102,8 @@ export class PeerTransport {
   }
 
   /**
-   * Sends a frame to the peer. It is lost if the peer cannot be reached, or is null because the map does not name the receiver's node. What
-   * belongs into logs is also lost if the peer has not said that it can read it: an older version would skip it, and count it as applied.
+   * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map). Log data is also dropped if the
+   * peer's level is too low, because an older version would skip it and count it as applied.
    */
   send(peer: DirId | null, frame: PeerFrame): void {
     const known = peer === null ? undefined : this.#peers.get(peer)
@@ -122,7 +122,7 @@ export class PeerTransport {
     this.#peers.get(peer)?.addressHintReceived(address)
   }
 
-  /** Returns the level that the peer told; null if it is not connected. */
+  /** Returns the level that the peer reported; null if it is not connected. */
   readonly levelOf = (peer: DirId): number | null => this.acceptor.levelOf(peer)
 
   /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
@@ -135,7 +135,7 @@ export class PeerTransport {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }
 
-  /** Sends a frame that has time to all peers: nodes at rest are not woken for it. */
+  /** Sends a non-urgent frame to all peers, without waking idle nodes. */
   broadcastLater(frame: PeerFrame): void {
     for (const { link } of this.#peers.values())
       if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
@@ -150,8 +150,8 @@ export class PeerTransport {
   }
 
   /**
-   * Sends heartbeats now, which begins the next read round. `forReads`: they leave before their time, only to as many peers as it takes, and
-   * not to one so far away that its heartbeat would be forgotten before the answer comes.
+   * Sends heartbeats now, which starts the next read round. With `forReads` they are sent early and only to a minimal quorum, skipping
+   * peers so slow that the heartbeat's record would be dropped before they answer.
    */
   sendHeartbeats(forReads = false): void {
     if (this.#stopped) return
@@ -159,7 +159,7 @@ export class PeerTransport {
     const { receiver, heartbeats } = quiet
     const { confirmedAge, isIdle: isLocalIdle } = quiet.prepareHeartbeat()
     const round = rounds.begin()
-    // Answers to a calm node came with the next heartbeat. They do not tell who is fast.
+    // While the node was idle, answers were delayed on purpose, so they do not show which peers are fast.
     if (forReads && !this.#wasIdle) this.#readQuorum.begin()
     else this.#readQuorum.beginFull()
     this.#wasIdle = isLocalIdle
@@ -179,7 +179,7 @@ export class PeerTransport {
         wallMs: clock.wallMs(),
         confirmedAge,
         allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,
-        // An answer to an earlier life of the peer would be useless to it.
+        // An answer to an earlier run of the peer would be useless to it.
         confirms:
           deferredAnswer !== null &&
           deferredAnswer.boot === answersBoot &&
@@ -269,7 +269,7 @@ export class PeerTransport {
     const { quiet, rounds, turn, peerHealth, boot } = this.#deps
     peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
     peerHealth.recordEligibility(peer, answer.eligibility)
-    // An answer to an earlier life of this node confirms nothing now.
+    // An answer to an earlier run of this node confirms nothing now.
     if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)
     if (!quiet.heartbeats.answered(peer, answer)) return
@@ -278,7 +278,10 @@ export class PeerTransport {
     if (rounds.due) turn.at('read', this.sendHeartbeatsIfDue)
   }
 
-  /** Returns when this node's heartbeat of that boot and sequence left: what answers it was said later. -Infinity if that is not known. */
+  /**
+   * Returns when this node sent the heartbeat with that boot and sequence, which is a lower bound for the time of its answer; -Infinity if
+   * unknown.
+   */
   #sentAt(peer: DirId, boot: number, sequence: number): number {
     if (boot !== this.#deps.boot) return -Infinity
     return this.#deps.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
@@ -292,14 +295,14 @@ export class PeerTransport {
       if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
         return
     rounds.completeRound()
-    // Somebody who was asked does not confirm a group, so the others may have to.
+    // A peer of the minimal quorum did not confirm some group, so fall back to all peers.
     if (this.#readQuorum.isPartial) this.sendHeartbeats()
   }
 }
 
 /**
- * Returns true if the answer can wait for the next heartbeat: the peer is in no hurry, and the answer brings no news, so that a single bit
- * can stand for it.
+ * Returns true if the answer can be piggybacked on the next heartbeat: the peer allows a delay, and nothing has changed, so a single bit is
+ * enough.
  */
 const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolean =>
   heartbeat.allowsDelayedAck &&
@@ -307,6 +310,9 @@ const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolea
   answer.exceptions.length === 0 &&
   answer.eligibility === 'fit'
 
-/** Returns the fitness as a peer with these features knows it. Older versions know no `stopping`: a node that stops does its part until it has. */
+/**
+ * Translates the eligibility for a peer with these features. Older versions do not know `stopping`, and get `fit` because the node works
+ * until it has stopped.
+ */
 export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
   fitness === 'stopping' && levelFromFeatures(features) < levels.stoppingNodes ? 'fit' : fitness

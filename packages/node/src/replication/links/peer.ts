@@ -13,13 +13,13 @@ export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | '
   readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
 
-/** Different refusals that are reported before the peer is reached. */
+/** The most distinct refusals that are logged until the peer is reached. */
 const REFUSALS_MAX = 16
 
 export class Peer {
   readonly addressBook: PeerAddresses
   readonly link: PeerLink
-  /** True once a heartbeat has come since the link is there: only then answers to this node's heartbeats may wait. */
+  /** True once the peer has sent a heartbeat on this link. Only then may it delay its answers to this node's heartbeats. */
   hasSentHeartbeat = false
   /** True if the peer, too, has nothing to do. */
   isIdle = false
@@ -68,7 +68,7 @@ export class Peer {
 
   /**
    * Called when the peer has connected to this node and named its address. Dials it at once if there is no link yet, or one to an earlier
-   * life of the peer.
+   * run of the peer.
    */
   helloReceived({ boot, peerAddress }: PeerHello): void {
     const isNewAddress = this.addressBook.add('peer', peerAddress)

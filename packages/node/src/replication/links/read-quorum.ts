@@ -1,4 +1,4 @@
-// Lets a read round ask no more peers than its quorums need, and all of them if no answer comes soon.
+// Sends a read round to a minimal quorum of peers, and hedges to all peers if the answer is late.
 import { type DirId, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
@@ -7,7 +7,7 @@ import type { HeartbeatSender } from '../heartbeat/heartbeat-sender.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Peer } from './peer.ts'
 
-/** All peers are asked when an answer takes this much more than twice as long as the last one, ms. */
+/** A round is hedged after twice the last round trip plus this margin, in ms. */
 const HEDGE_MARGIN_MS = 2
 
 export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
@@ -19,7 +19,7 @@ export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'time
   }
 }
 
-/** A peer more costs each read two wake-ups and a quarter more time where nodes share CPUs, and brings nothing unless the others are slow. */
+/** Where nodes share CPUs, each extra peer costs a read two wake-ups and a quarter more time. It helps only if the other peers are slow. */
 export class ReadQuorum {
   readonly #deps: ReadQuorumDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
@@ -27,7 +27,7 @@ export class ReadQuorum {
   #chosen: ReadonlySet<DirId> = new Set()
   #voterConfigs: readonly VoterConfig[] | null = null
   #hedgeDelayMs = 0
-  /** True if the newest round does not ask all peers. */
+  /** True if the latest round was not sent to all peers. */
   #isPartial = false
   #startedAt = 0
   #timer: Timer | null = null
@@ -42,12 +42,12 @@ export class ReadQuorum {
     return this.#isPartial
   }
 
-  /** True if the newest round asks the peer. */
+  /** True if the latest round includes the peer. */
   includes(peer: DirId): boolean {
     return !this.#isPartial || this.#chosen.has(peer)
   }
 
-  /** Begins a round that asks all peers. The next one for reads chooses anew, as the answers tell who is fast now. */
+  /** Starts a round with all peers. The next read round chooses its quorum again, from the latencies that this round measures. */
   beginFull(): void {
     this.#isPartial = false
     this.#voterConfigs = null
@@ -85,7 +85,7 @@ export class ReadQuorum {
     this.#chosen = minimalQuorum(ranked, this.#voterConfigs, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
-    // The next heartbeat asks all peers anyway.
+    // The next regular heartbeat goes to all peers anyway.
     this.#hedgeDelayMs = Math.min(HEDGE_MARGIN_MS + 2 * slowest, limits.heartbeatMs)
     this.close()
   }

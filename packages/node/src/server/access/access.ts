@@ -1,4 +1,4 @@
-// Decides who is let in: everybody, or those with a token that the plan knows.
+// Authenticates clients: it admits either everyone, or only clients with a token from the plan.
 import { createHmac } from 'node:crypto'
 import type { PlanRecord } from '@quorate/cluster'
 import { type ErrorCode, rights, tokenHash } from '@quorate/protocol'
@@ -7,15 +7,15 @@ import type { Caller } from './caller.ts'
 import { isLocalConnection } from './local-connection.ts'
 
 export interface AccessOptions {
-  /** Nobody is let in without a token. */
+  /** True if every client needs a token. */
   readonly isRequired: boolean
   /** A secret that lets its owner administer the cluster through this node; null for none. */
   readonly adminToken: string | null
-  /** Whoever needs no token may administer from other machines, too. */
+  /** True if clients without a token may administer the cluster from other machines too. */
   readonly allowAdmin: boolean
 }
 
-/** Why somebody is not let in. */
+/** The reason why a client is refused. */
 export interface Denial {
   readonly code: Extract<ErrorCode, 'NOT_ALLOWED' | 'NO_LEADER'>
   readonly message: string
@@ -23,7 +23,7 @@ export interface Denial {
 
 type ConnectionCredentials = Pick<Connection, 'remote' | 'listensAt' | 'token'>
 
-/** Somebody without a token, where none is needed. */
+/** A client without a token, on a node that requires none. */
 const anonymous: Caller = { name: null, signingKey: null, rights: new Set(['read', 'write']), prefixes: null }
 export const anonymousAdmin: Caller = { ...anonymous, rights: new Set(rights) }
 const nodeAdmin: Caller = {
@@ -39,7 +39,7 @@ export class AccessControl {
   readonly #isCurrent: () => boolean
   readonly #adminTokenHash: string | null
   #callers: ReadonlyMap<string, Caller> = new Map()
-  /** That from which `#callers` are. */
+  /** The plan from which `#callers` was built. */
   #known: PlanRecord | null = null
 
   /** `isCurrent`: false while the plan may lack a new token. */
@@ -54,7 +54,7 @@ export class AccessControl {
     return this.#options.isRequired
   }
 
-  /** Returns who asks, or why he is not let in. The answer changes with the plan: a token may be revoked at any time. */
+  /** Returns the authenticated caller, or the reason for refusing it. The result can change, because a token may be revoked at any time. */
   callerOf({ token, ...from }: ConnectionCredentials): Caller | Denial {
     const { isRequired, allowAdmin } = this.#options
     const known = token === undefined ? undefined : this.#callerByToken(token)
@@ -88,7 +88,7 @@ export class AccessControl {
       ])
       this.#callers = new Map(callers)
     }
-    // Looked up by its hash: how long that takes tells nothing of the secrets that are there.
+    // Look the token up by its hash, so that the timing reveals nothing about the stored secrets.
     const hash = tokenHash(token)
     return hash === this.#adminTokenHash ? nodeAdmin : this.#callers.get(hash)
   }

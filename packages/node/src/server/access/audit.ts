@@ -1,7 +1,7 @@
-// Lines of the log that say who did or wanted what. The rate of refusals is bounded: whoever meets one may ask again at once, for ever.
+// The audit log. Refusals are rate-limited, because a refused client may retry in a tight loop.
 import type { NodeEvent } from '../../event.ts'
 
-/** Lines that may come at once, and how many a second after that. */
+/** The burst size and the sustained rate of logged refusals. */
 const BURST = 100
 const PER_SECOND = 10
 
@@ -26,7 +26,6 @@ export class AuditLog {
     this.#refilledAt = now()
   }
 
-  /** Tells of a refusal. */
   logRefusal(event: AuditEvent): void {
     const now = this.#now()
     this.#allowance = Math.min(BURST, this.#allowance + ((now - this.#refilledAt) / 1_000) * PER_SECOND)
@@ -41,16 +40,16 @@ export class AuditLog {
     this.#event({ ...event, ...suppressed })
   }
 
-  /** Tells of an operation that changes the cluster, before it is carried out. `json` comes from a client. */
+  /** Logs an operation that changes the cluster, before it is executed. `json` is untrusted client input. */
   operation(json: string, by: string | null, from: string): void {
     const operation = parseOperation(json)
     if (operation === null || operation['do'] === 'view') return
-    // Whoever is refused all the time must not push these lines out.
+    // Bypass the rate limit, so that a flood of refusals cannot suppress these lines.
     this.#event({ code: 'operation', by, from, operation })
   }
 }
 
-/** Hashes of tokens are no secrets, and yet of no use to whoever reads a log. */
+/** Token hashes are not secret, but they are useless in a log. */
 const withoutHashes = (name: string, value: unknown): unknown => (name === 'hash' ? undefined : value)
 
 function parseOperation(json: string): Record<string, unknown> | null {

@@ -1,4 +1,4 @@
-// What one caller may do. Every door asks here before a request enters, and nobody else decides.
+// The authorization checks. Every server calls these before it accepts a request, and no other module decides on rights.
 import {
   CommandCursor,
   mainKeyOf,
@@ -9,12 +9,12 @@ import {
 } from '@quorate/protocol'
 
 export interface Caller {
-  /** For people: the name of the token; null for somebody who needs none. */
+  /** The token's display name; null for a caller that needs no token. */
   readonly name: string | null
   readonly rights: ReadonlySet<Right>
-  /** Seals the grants of his sessions; null for somebody without a token. */
+  /** Signs the caller's session grants; null for a caller without a token. */
   readonly signingKey: Uint8Array | null
-  /** Beginnings of the keys that he may read and write; null: all keys. */
+  /** The key prefixes that the caller may read and write; null for all keys. */
   readonly prefixes: readonly Uint8Array[] | null
 }
 

@@ -1,4 +1,4 @@
-// Keeps what older versions cannot read out of the logs until every node knows it.
+// Keeps new kinds of commands out of the logs until every node supports them.
 import type { PlanRecord } from '@quorate/cluster'
 import { levels, type Operation, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -9,12 +9,12 @@ export interface LevelCheckDeps extends Pick<NodeContext, 'now'> {
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-/** An older node that is in the way is looked for again after so long. */
+/** After an older node has blocked a level, the next attempt to raise it waits this long. */
 const RETRY_MS = 1_000
 
 export class LevelCheck {
   readonly #deps: LevelCheckDeps
-  /** The levels that are being asked for. */
+  /** The levels for which a raise is in flight. */
   readonly #raising = new Set<number>()
   /** By level: an older node may know one level and not the next. */
   readonly #refusedUntil = new Map<number, number>()
@@ -23,7 +23,9 @@ export class LevelCheck {
     this.#deps = deps
   }
 
-  /** Returns null if a command that needs this level may be proposed now. The first one in the life of a cluster has to wait for a moment. */
+  /**
+   * Returns null if a command that needs this level may be proposed now. A cluster's first such command waits while the level is raised.
+   */
   refusal(level: number): Rejection | null {
     const { plan, now } = this.#deps
     if (plan.record.plan.level >= level) return null
@@ -32,11 +34,11 @@ export class LevelCheck {
     return 'not_ready'
   }
 
-  /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
+  /** Has the meta group's leader raise the level, which keeps older versions out from then on. */
   async #raise(level: number): Promise<void> {
     const { router, now } = this.#deps
     this.#raising.add(level)
-    // Nodes of 02fa112, of which one may decide, know no other name for this level.
+    // The meta leader may run 0.2.0, which knows this level only as `transactions`.
     const change = level === levels.transactions ? { transactions: true as const } : { level }
     const answer = await router.operate({ do: 'change', change })
     this.#raising.delete(level)

@@ -1,13 +1,13 @@
-// Lets people without a token look at the cluster from machines where they may not change it: they may read the status of every node anyway.
+// Gives remote callers without a token a read-only view of the cluster. They can read every node's status anyway.
 import type { Operation, OperationAnswer } from '@quorate/protocol'
 
-/** Returns true for the text of an operation that only looks. What concerns tokens is for those who may change them. */
+/** Returns true if the JSON describes a read-only operation. Anything about tokens requires the right to change them. */
 export function isReadOnlyView(json: string): boolean {
   const operation = fieldsOf(json) as Partial<Extract<Operation, { do: 'view' }>>
   return operation.do === 'view' && operation.onlyLooks === true && operation.change?.tokens === undefined
 }
 
-/** Takes the tokens out of an answer, and says why whoever asked may only look. */
+/** Removes the tokens from an answer, and adds the reason why the caller has read-only access. */
 export function redactView(answer: string, onlyLooks: string): string {
   const { ok, view, ...rest } = fieldsOf(answer) as Partial<Extract<OperationAnswer, { ok: true }>>
   if (ok !== true || view == null) return answer

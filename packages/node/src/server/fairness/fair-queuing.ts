@@ -1,4 +1,4 @@
-// The shares of all clients of a node, at both of its ports (docs/internals/node.md, "Shares").
+// Fair queuing for all clients of a node, on both of its ports (docs/internals/node.md, "Fair queuing").
 import type { CommandFlow } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { HeldClient, ShareMeasures } from '../../status.ts'
@@ -16,7 +16,7 @@ export interface FairQueuingDeps extends Pick<NodeContext, 'now' | 'event'> {
 
 export class FairQueuing {
   readonly #throttled: ThrottledClients
-  /** Each port has a scheduler of its own: a Redis command that is under way needs room at the other port. */
+  /** Each port has its own scheduler, because a Redis command in flight also needs capacity on the native port. */
   readonly #native: PortQueue
   readonly #redis: PortQueue
   readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
@@ -48,7 +48,7 @@ export class FairQueuing {
   }
 
   get metrics(): ShareMeasures {
-    // The Redis port does not read behind a command that waits.
+    // The Redis port stops reading at a throttled command, so each waiting connection counts as one request.
     return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#throttled.tokens }
   }
 

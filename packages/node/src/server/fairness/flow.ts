@@ -1,9 +1,9 @@
-// The share of one connection: its place in the scheduler of its port, and the time for which it was held back.
+// One connection in the fair queue: its scheduler state, and the time for which it was throttled.
 import type { HeldClient } from '../../status.ts'
 import type { ThrottledClients } from './throttled-clients.ts'
 import { FlowState, type Scheduler } from './scheduler.ts'
 
-/** A client is named to operators when it was held back for a second within two. A burst does not get it named. */
+/** A client is reported to operators once it was throttled for one second out of two, so a short burst is not reported. */
 const REPORT_THRESHOLD_MS = 1_000
 const REPORT_WINDOW_MS = 2_000
 
@@ -12,7 +12,7 @@ export interface PortQueue {
   readonly protocol: HeldClient['protocol']
   readonly scheduler: Scheduler
   readonly throttled: ThrottledClients
-  /** The connections that are held back. */
+  /** The connections that are throttled. */
   readonly waiting: Set<Flow>
   /** Monotonic ms. */
   readonly now: () => number
@@ -23,12 +23,12 @@ export interface PortQueue {
 }
 
 export class Flow {
-  /** For how long this connection was held back, ms. */
+  /** For how long this connection was throttled, ms. */
   heldMs = 0
   readonly #port: PortQueue
   readonly #address: string
   readonly #client: FlowState
-  /** While it is held back, `heldMs` has the time up to this moment. */
+  /** While the connection is throttled, `heldMs` includes the time up to this instant. */
   #accountedUntil = 0
   /** The present span of `REPORT_WINDOW_MS`: when it began, and `heldMs` at that time. */
   #span = { since: -Infinity, heldMs: 0 }
@@ -68,7 +68,7 @@ export class Flow {
 
   /** Counts a request, and returns the period that `end` needs. */
   begin(cost: number): number {
-    // Without ticks the scheduler would never forget the connection. It ignores the end of a request of so early a period.
+    // A stopped node has no ticks, so the scheduler would never drop the connection. Return a period so early that `end` ignores it.
     if (this.#port.isStopped) return -Infinity
     return this.#port.scheduler.begin(this.#client, cost)
   }
@@ -91,7 +91,7 @@ export class Flow {
     this.recordThrottled(this.#port.now())
   }
 
-  /** Adds the time for which the connection has been held back since the last call. */
+  /** Adds the time for which the connection has been throttled since the last call. */
   recordThrottled(now: number): void {
     const { throttled, protocol, scheduler } = this.#port
     const from = this.#accountedUntil
@@ -100,7 +100,7 @@ export class Flow {
     this.heldMs += now - from
     throttled.countsOf(this.token).heldMs += now - from
     const spanMs = this.heldMs - this.#span.heldMs
-    // A bulk job that is alone takes nothing from anybody, so operators need not hear of it.
+    // A bulk job without competitors delays no other client, so it is not reported.
     if (spanMs < REPORT_THRESHOLD_MS || scheduler.isAlone) return
     throttled.report({ address: this.#address, protocol, token: this.token }, spanMs)
     this.#span = { since: now, heldMs: this.heldMs }

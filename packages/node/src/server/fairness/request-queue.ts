@@ -1,13 +1,13 @@
-// The requests of one connection that wait for its share, in their order (rule 31).
+// The FIFO queue of one connection's throttled requests (rule 31).
 import { limits } from '@quorate/protocol'
 import { type PortQueue, Flow } from './flow.ts'
 
 /**
- * A request that has waited for so long is refused as OVERLOADED. After a third of its timeout the client would send the request again, and
- * both copies would wait and be served.
+ * A request that has waited for this long is refused as OVERLOADED. After a third of its timeout the client would send the request again,
+ * and both copies would wait and be served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
-/** 64 MiB: once so much waits, a connection may only add requests within its part of these bytes. */
+/** Once 64 MiB of requests are queued on the node, a connection may only add requests within its own fraction of that amount. */
 export const BACKLOG_BYTES = 67_108_864
 
 /** A request that has to wait. Exactly one of its methods is called, once (rule 19). */
@@ -19,11 +19,11 @@ export interface Queued {
   readonly since: number
   /** Must count the request with `Flow.begin`. */
   begin(): void
-  /** The request has waited too long, no more may wait, or its connection has ended. */
+  /** Called if the request has waited too long, the queue is full, or its connection has closed. */
   refuse(): void
 }
 
-/** What waits in all connections of a node. Invariant: `queues` are those that are not empty, and the numbers are their sums. */
+/** The queued requests of all connections. Invariant: `queues` holds exactly the non-empty queues, and the numbers are their totals. */
 export interface Backlog {
   readonly queues: Set<RequestQueue>
   requests: number
@@ -35,7 +35,7 @@ interface Link {
   next: Link | null
 }
 
-/** Invariant: between calls, the queue has requests exactly while its share is held back. */
+/** Invariant: between calls, the queue is non-empty exactly while its flow is throttled. */
 export class RequestQueue {
   readonly flow: Flow
   readonly #port: Pick<PortQueue, 'throttled'>

@@ -1,8 +1,8 @@
-// Bounds the work that the connections of one port have under way (docs/internals/node.md, "Shares"). The connections keep the requests
-// that wait. The scheduler has no clock and no timer.
+// Applies backpressure by limiting the work that one port's connections have in flight (docs/internals/node.md, "Fair queuing"). Each
+// connection queues its own waiting requests. The scheduler has no clock or timer.
 import assert from 'node:assert/strict'
 
-/** The cost that may be under way: some 2,500 small writes, or 1 MiB. Larger batches are no faster, and others would wait behind them. */
+/** The total cost allowed in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster and would delay other clients. */
 export const CAPACITY = 4_096
 /** A connection that is alone delays nobody, and may need more to fill a slow network. This bound only keeps the node's turns short. */
 export const CAPACITY_ALONE: number = 8 * CAPACITY
@@ -11,16 +11,16 @@ export const QUANTUM = 64
 
 /** One connection. Only the scheduler changes it. */
 export class FlowState {
-  /** Lets the connection ask `mayBegin` again. */
+  /** Wakes the connection so that it calls `mayBegin` again. */
   readonly resume: () => void
   /** The name of its token; empty without one. */
   token = ''
-  /** The cost under way that began in the present period, and in the period before. */
+  /** The cost of its in-flight requests that started in the current period and in the previous one. */
   current = 0
   previous = 0
-  /** The last period in which it asked; null while it is not active. */
+  /** The last period in which the connection made a request; null while it is inactive. */
   lastActivePeriod: number | null = null
-  /** The cost that it may begin ahead of the connections that wait. Its last request may overdraw it. */
+  /** The cost that the connection may start ahead of waiting connections. Its last request may make this negative. */
   credit = 0
   isWaiting = false
 
@@ -33,11 +33,11 @@ export class FlowState {
 type ByToken = Map<string, Set<FlowState>>
 
 /**
- * A request counts in the period in which it begins, and in the next. By then it waits for something other than the node's time, for example
- * for a quorum, and must not hold up requests to other shards (rule 20).
+ * A request counts as in flight only in the period in which it starts and in the next. After that it is waiting for something other than
+ * CPU time, such as a quorum, and must not delay requests to other shards (rule 20).
  */
 export class Scheduler {
-  /** The connections that wait, or have asked in the present period or the one before. Only they have anything that counts. */
+  /** The connections that are waiting or made a request in the last two periods. No other connection has any cost in flight. */
   readonly #active: ByToken = new Map()
   /** Invariant: after `serve`, this is empty or the port is full. */
   readonly #waiting: ByToken = new Map()
@@ -55,12 +55,15 @@ export class Scheduler {
     return this.#activeClients <= 1
   }
 
-  /** Returns the part of the port that an active connection is entitled to. Tokens get equal parts, and so do the connections of a token. */
+  /**
+   * Returns the fraction of the port that an active connection is entitled to. Capacity is divided equally among tokens, and then among
+   * each token's connections.
+   */
   fractionOf({ token }: FlowState): number {
     return 1 / this.#active.size / (this.#active.get(token)?.size ?? 1)
   }
 
-  /** Returns false if the request has to wait. The connection is then resumed by a later `serve`, and must not ask before. */
+  /** Returns false if the request must wait. The connection must not call again until `serve` resumes it. */
   mayBegin(client: FlowState, cost: number): boolean {
     this.#activate(client)
     const isServed = !this.hasWaiting || client.credit > 0
@@ -88,7 +91,7 @@ export class Scheduler {
     assert(client.current >= 0 && client.previous >= 0, 'a request was completed twice')
   }
 
-  /** Resumes waiting connections while the port has room: the tokens in turn, and the connections of a token in turn. */
+  /** Resumes waiting connections while the port has capacity, round-robin over tokens and then over each token's connections. */
   serve(): void {
     while (this.#hasCapacity) {
       const [clients] = this.#waiting.values()
@@ -104,7 +107,7 @@ export class Scheduler {
     }
   }
 
-  /** Takes a connection out of the queue. Its requests under way go on counting. */
+  /** Removes a connection from the queue. Its in-flight requests still count against the capacity. */
   stopWaiting(client: FlowState): void {
     client.isWaiting = false
     remove(this.#waiting, client)

@@ -1,4 +1,4 @@
-// What a write has to be before its shard sees it: well-formed, allowed, and neither too late nor too early.
+// Validates a write before it reaches its shard: its encoding, the caller's rights and its deadline.
 import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
 import { type Caller, mayPropose } from '../access/caller.ts'
 import type { Service } from '../service.ts'
@@ -9,13 +9,13 @@ export type Admission =
   | { readonly type: 'refused'; readonly code: Rejection }
   /** The caller's token does not allow it. */
   | { readonly type: 'denied' }
-  /** The client learns L from the refusal. */
+  /** The deadline is out of range. The refusal carries the leader's time, so that the client can correct it. */
   | { readonly type: 'late'; readonly leaderTime: number }
 
 export interface WriteContext {
   readonly group: GroupId
   readonly caller: Caller
-  /** L; null if another replica leads, which looks at the time itself. */
+  /** The leader's log time; null if another replica leads, in which case that leader checks the deadline. */
   readonly leaderTime: number | null
   readonly service: Pick<Service, 'levelRefusal'>
 }
@@ -31,7 +31,7 @@ export function admitWrite(section: Uint8Array, context: WriteContext): Admissio
   return { type: 'admitted', header }
 }
 
-/** Returns null for bytes that are no section of a client. */
+/** Returns null if the bytes are not a valid client section. */
 function headerOf(section: Uint8Array): SectionHeader | null {
   try {
     return validateSection(section, { origin: 'client' })
@@ -42,9 +42,9 @@ function headerOf(section: Uint8Array): SectionHeader | null {
 }
 
 /**
- * Returns false if a command cannot be accepted at this time. Its `notAfter` may be at most 60 s ahead, and as much more as clocks may
- * differ. A command that is too late goes on to apply, which knows whether it is a repetition. The opening of a session is never one: a
- * client that does not know L yet sends 0, and the refusal tells it L.
+ * Returns false if `notAfter` is more than 60 s plus the clock skew ahead. An overdue command is accepted, because only apply knows whether
+ * it is a retry. An overdue `openSession` is refused: a client that does not know the log time yet sends 0, and learns the time from the
+ * refusal.
  */
 function isDeadlineValid({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
   if (notAfterMax > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs) return false

@@ -12,16 +12,16 @@ import type { ClientReport } from '../../status.ts'
 
 /** Connections of clients at one time. One more is refused as OVERLOADED. */
 const CLIENT_CONNECTIONS = 10_000
-/** A connection that has not said hello after so long is closed. */
+/** A connection that has not said hello after this long is closed. */
 export const HELLO_TIMEOUT_MS = 5_000
-/** A connection without requests for so long is closed, at most `CLIENT_SWEEP_MS` later; its session ends as well. */
+/** A connection without requests for this long is closed, at most `CLIENT_SWEEP_MS` later; its session ends as well. */
 const CLIENT_IDLE_MS = 600_000
 const CLIENT_SWEEP_MS = 60_000
-/** A client that waits for an answer hears something after this time, or up to twice as long: it puts up with half a second of silence. */
+/** A client that waits for an answer gets a keep-alive within one to two of these intervals. Clients tolerate half a second of silence. */
 const KEEPALIVE_MS = 200
-/** Unanswered requests of all connections together, and 256 MiB of their sections and keys. */
+/** The node-wide limits on unanswered requests and on the size of their sections and keys (256 MiB). */
 const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
-/** Claims of all connections together that wait for locks. */
+/** The node-wide limits on lock waiters. */
 const NODE_WAITERS = { requests: 262_144, bytes: 268_435_456 }
 
 export interface ClientAcceptorDeps extends Omit<
@@ -40,10 +40,10 @@ export class ClientAcceptor {
   readonly #waiterBudget = new RequestBudget(NODE_WAITERS)
   readonly #clients = new Set<ClientConnection>()
   readonly #frames = new MapFrames()
-  /** Tells the clients of newer maps. */
+  /** Pushes newer shard maps to the clients. */
   readonly maps: MapPushes
   #sweep: Timer | null = null
-  /** Null while nobody waits, as most nodes have nothing to do for most of the time. */
+  /** Null while no request is open, so that an idle node needs no timer. */
   #keepaliveTimer: Timer | null = null
 
   constructor(deps: ClientAcceptorDeps) {
@@ -74,7 +74,7 @@ export class ClientAcceptor {
     return [...this.#clients].flatMap((client) => client.report ?? [])
   }
 
-  /** Tells when these tokens were last used. Those of clients that have gone were noted then. */
+  /** Reports when these tokens were last used. The use by disconnected clients was recorded when they disconnected. */
   tokenReport(tokens: readonly { readonly name: string }[]): ReturnType<TokenUses['report']> {
     const { tokenUses } = this.#deps
     for (const client of this.#clients) client.recordTokenUse(tokenUses)
@@ -117,7 +117,7 @@ export class ClientAcceptor {
     }
   }
 
-  /** Gives signs of life to those who wait, for as long as a request is open. */
+  /** Sends keep-alives to waiting clients for as long as any request is open. */
   #scheduleKeepalives(): void {
     if (this.#budget.idle) return
     this.#keepaliveTimer ??= this.#deps.timers.after(KEEPALIVE_MS, () => {
@@ -128,7 +128,7 @@ export class ClientAcceptor {
     })
   }
 
-  /** Closes idle connections from time to time: nothing else tells a client that vanished from one that is silent. */
+  /** Periodically closes idle connections, because a vanished client cannot be distinguished from a silent one. */
   #arm(): void {
     this.#sweep = this.#deps.timers.after(CLIENT_SWEEP_MS, () => {
       const before = this.#deps.service.now() - CLIENT_IDLE_MS

@@ -53,7 +53,7 @@ import type { RequestCounts } from '../../observability/request-counts.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
 import { Refusals } from './refusals.ts'
 
-/** Unanswered requests of one connection, and 64 MiB of their sections and keys. Beyond, requests are refused as OVERLOADED. */
+/** One connection's limits on unanswered requests and their size (64 MiB). Further requests are refused as OVERLOADED. */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
 type WriteRequest = Extract<ClientRequest, { type: 'write' }>
@@ -90,16 +90,16 @@ export class ClientConnection {
   readonly #budget: RequestBudget
   readonly #throttle: RequestThrottle
   readonly #refusals: Refusals
-  /** Null for a client that knows no hints. */
+  /** Null if the client does not support slot hints. */
   #hints: SlotHints | null = null
   #slotForm: SlotEncoding = 'runs'
   #readsPinned = false
   readonly #sessions = new SessionOwnership()
-  /** Null for a client that has asked for no copy, as most do. */
+  /** Null until the client requests a shard copy, which most never do. */
   #copies: CopyRequests | null = null
-  /** Null for a client that has asked for no lock. */
+  /** Null until the client requests a lock. */
   #locks: LockRequests | null = null
-  /** Null for a client that has shown no near cache. */
+  /** Null until the client uses a near cache. */
   #near: NearRequests | null = null
   /** Null until it has said hello. */
   #caller: Caller | null = null
@@ -136,12 +136,12 @@ export class ClientConnection {
     }
   }
 
-  /** Notes that its token was in use until something was last heard of it. */
+  /** Records the time of the client's last frame as the last use of its token. */
   recordTokenUse(uses: TokenUses): void {
     uses.record(this.#caller?.name ?? null, this.#lastReceivedAt)
   }
 
-  /** Monotonic ms since which nothing has come; null while a request is unanswered or a watch is open. */
+  /** When the last frame arrived, in monotonic ms; null while a request is unanswered or a watch is open. */
   get idleSince(): number | null {
     return this.#budget.idle && this.#watches.isIdle ? this.#lastReceivedAt : null
   }
@@ -181,8 +181,8 @@ export class ClientConnection {
   }
 
   /**
-   * Sends a sign of life if the client waits for an answer and has heard nothing since `before`: it would take this node for dead, and close a
-   * connection that every other client of a busy node wants to have, too.
+   * Sends a keep-alive if the client waits for an answer and was sent nothing since `before`. Otherwise all clients of a busy node would
+   * consider it dead and reconnect at once.
    */
   sendKeepalive(before: number): void {
     if (!this.#budget.idle && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
@@ -193,7 +193,7 @@ export class ClientConnection {
     this.#outbox.sendBytes(this.#deps.frames.push(map, this.#slotForm))
   }
 
-  /** Called when tokens have changed: ends the connection if its own lets nobody in any more. */
+  /** Called when tokens have changed. Closes the connection if its token is no longer valid. */
   checkAccess(): void {
     if (this.#caller === null || this.#outbox.isClosed) return
     const before = this.#caller
@@ -227,7 +227,8 @@ export class ClientConnection {
     const map = this.#deps.service.map()
     const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax)
     if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
-    // This comes before the token, which a rebuilt cluster does not know. So the message must not reveal the cluster's id.
+    // Check the cluster before the token, because a rebuilt cluster does not know the token. The caller is still unauthenticated, so the
+    // message must not reveal the cluster's id.
     if (hello.clusterId !== null && clusterId !== null && hello.clusterId !== clusterId)
       return this.#refuse('WRONG_CLUSTER', 'this node belongs to another cluster')
     const caller = this.#admit()
@@ -246,7 +247,7 @@ export class ClientConnection {
     this.#outbox.sendBytes(this.#deps.frames.welcome(welcome, this.#slotForm))
   }
 
-  /** Finds out who is there. Returns null, and ends the connection, for somebody who is not let in. */
+  /** Authenticates the client. Closes the connection and returns null if that fails. */
   #admit(): Caller | null {
     const { access, audit } = this.#deps
     const found = access.callerOf(this.#connection)
@@ -263,7 +264,7 @@ export class ClientConnection {
     return found
   }
 
-  /** Notes that somebody wanted what his token does not allow. No key is named. */
+  /** Logs a request that the caller's token does not allow, without naming any key. */
   #denied({ name }: Caller, right: Right): void {
     this.#deps.audit.logRefusal({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
@@ -341,7 +342,7 @@ export class ClientConnection {
   /** Ends a request that has not begun, and never will. */
   #shed({ request, bytes }: Arrival): void {
     this.#budget.release(bytes)
-    // The requests of a client that has gone are given up too, which says nothing about the load.
+    // The requests of a disconnected client are dropped too, but must not be counted as overload.
     if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
   }
 
@@ -409,7 +410,7 @@ export class ClientConnection {
         leaderTime: admission.leaderTime,
       })
     const { header } = admission
-    // Another node will lead the shard by the time that the client asks there, and looks then.
+    // Only the leader checks who owns the session. A follower redirects the client anyway.
     if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
       return refused('SESSION_EXPIRED')
     if (leaderTime !== null) this.#deps.hot.counts?.changed(section)
@@ -449,7 +450,7 @@ export class ClientConnection {
     this.#throttle.endReplied()
   }
 
-  /** Sends the replies that wait, behind the hints and grants that the client needs for them. */
+  /** Sends the queued replies, preceded by the hints and grants that the client needs to process them. */
   #sendReplies(): void {
     const hints = this.#hints?.take() ?? []
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })

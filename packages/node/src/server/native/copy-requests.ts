@@ -1,4 +1,4 @@
-// Answers what one client asks about copies of shards: who may have one, which are his, and when they end.
+// Handles one client's requests for shard copies, including their access checks and their cleanup.
 import {
   type CopyAnswer,
   type ShardCopyRequest,
@@ -20,14 +20,14 @@ type Raise = Extract<ShardCopyRequest, { type: 'raise' }>
 
 export interface CopyRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'copyShard' | 'raiseVersions'>
-  /** Notes that somebody wanted what his token does not allow. */
+  /** Logs a request that the caller's token does not allow. */
   readonly denied: (caller: Caller, right: Right) => void
-  /** Notes that somebody reads a whole shard, or raises its versions. */
+  /** Logs that a caller copies a whole shard or raises its versions. */
   readonly audit: (caller: Caller, request: Begin | Raise) => void
   /** Sends the newest shard map, unless the client has it. */
   readonly sendMap: () => void
   readonly overloads: OverloadCounts
-  /** Why changes of the cluster are not taken from somebody without a token. */
+  /** Explains why a caller without a token may not change the cluster. */
   readonly localOnlyMessage: () => string
 }
 
@@ -113,7 +113,7 @@ export class CopyRequests {
     this.#deps.audit(caller, request)
     const raised = await this.#deps.service.raiseVersions(request.group, request.ahead)
     if (typeof raised === 'string') return this.#refuseWithLeaderHint(request.group, raised)
-    // Slots that left this shard before its versions rose are at shards that have to follow.
+    // Send the map, so that the client also raises the shards that received slots from this one before the bump.
     this.#deps.sendMap()
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
   }
@@ -154,7 +154,7 @@ const refusal = (code: PlainErrorCode, message: string): Refused => ({
   message,
 })
 
-/** Errors of Node and of LevelDB have codes, too, which no client knows. */
+/** Maps an error to a protocol code. Errors of Node and LevelDB also have a `code`, but clients do not know those. */
 function codeIn(error: unknown): Rejection {
   const given = isError(error) && 'code' in error ? String(error.code) : ''
   if (isOverloadReason(given)) return given

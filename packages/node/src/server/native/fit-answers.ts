@@ -1,5 +1,4 @@
-// The answers to one request travel in one frame. If they are too large, answers to commands lose values that they can do without, and
-// reads are refused.
+// Fits the answers to one request into one frame. If they are too large, answers to commands drop optional values, and reads are refused.
 import { type Answer, clientReplyBytesMax, limits, REPLIES_HEADER_BYTES } from '@quorate/protocol'
 
 /** Returns the length of a frame with these answers and nothing else. */
@@ -9,8 +8,8 @@ export const answersFrameBytes = (answers: readonly Answer[]): number =>
 const fits = (answers: readonly Answer[]): boolean => answersFrameBytes(answers) <= limits.frameBytes
 
 /**
- * Shortens the answers to commands, which must be sent, as the commands were carried out. If a condition was not met, the answer can do
- * without the value found there. The last ones lose it first, as repeated answers over 1 KiB do (docs/internals/sessions.md).
+ * Shortens the answers to commands, which must be sent because the commands were executed. Answers to failed conditions drop the value that
+ * was found, last answer first, just as replayed answers over 1 KiB do (docs/internals/sessions.md).
  */
 export function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
   if (fits(answers)) return answers

@@ -1,4 +1,4 @@
-// The questions of one client about locks: checks each, hands it to its shard, and sends the answers of a turn together.
+// The requests of one client about locks: checks each, hands it to its shard, and sends the answers of a turn together.
 import {
   describeOverload,
   type GroupId,
@@ -21,9 +21,9 @@ import { SlotHints } from './slot-hints.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { Refusals } from './refusals.ts'
 
-/** Claims of one connection that wait for locks. Beyond, `lock` fails as OVERLOADED. */
+/** One connection's limits on lock waiters. Beyond them, `lock` fails as OVERLOADED. */
 const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
-/** About what a renewal takes in memory beside its key, bytes. */
+/** The approximate memory of a renewal, excluding its key. */
 const RENEWAL_BYTES = 256
 
 const notAllowed = (key: Uint8Array): string => `the token is not allowed to write the key ${quotedKey(key)}`
@@ -31,7 +31,7 @@ const notAllowed = (key: Uint8Array): string => `the token is not allowed to wri
 export interface LockRequestsDeps {
   readonly service: Service
   readonly turn: Turn
-  /** The budget of the waiters of all connections. Waiters are not requests: they would crowd those out, and need no signs of life. */
+  /** The node-wide budget for lock waiters. It is separate, because waiters would crowd out requests and need no keep-alives. */
   readonly waiterBudget: RequestBudget
 }
 
@@ -59,7 +59,7 @@ export class LockRequests {
     this.#hints = new SlotHints(deps.service)
   }
 
-  /** Returns false if the caller lacked the right for a question. */
+  /** Returns false if the caller lacked the right for a request. */
   receive(requests: readonly LockRequest[], caller: Caller): boolean {
     this.#connection.markActive()
     if (requests.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
@@ -78,7 +78,7 @@ export class LockRequests {
     return isAllowed
   }
 
-  /** Sends away the waiters whose keys the caller may not write any more. A holder hears of it at its next renewal. */
+  /** Fails the waiters whose keys the caller may no longer write. A lock holder finds out at its next renewal. */
   checkAccess(caller: Caller): void {
     for (const waiter of this.#connection.waiters) {
       if (mayWrite(caller, waiter.key)) continue

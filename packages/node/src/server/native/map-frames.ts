@@ -7,7 +7,7 @@ type Welcome = Extract<ServerFrame, { readonly type: 'welcome' }>
 export class MapFrames {
   #map: ShardMap | null = null
   readonly #pushes = new Map<SlotEncoding, Uint8Array>()
-  /** By form of the slots and version of the protocol: for the clients of one node, welcomes differ in nothing else. */
+  /** Keyed by slot encoding and protocol version, which are the only differences between one node's welcome frames. */
   readonly #welcomes = new Map<string, Uint8Array>()
 
   push(map: ShardMap, form: SlotEncoding): Uint8Array {

@@ -6,12 +6,14 @@ import type { Timer, Timers } from '@quorate/runtime'
 
 /** Shortest time between two maps to one client, ms. Meanwhile an older map costs it a redirect. */
 export const MAP_PUSH_MS = 1_000
-/** Longest extra wait of a node, ms, that of the last one in the map: a client that got the map from one node tells the next. */
+/** Nodes stagger their pushes by up to this many ms, so that a client can report a map from one node before the next node sends it too. */
 const SPREAD_MS = 250
-/** Clients whose maps are due at different times are looked through no more often than this, ms: there may be thousands. */
+/** The minimum interval between scans for clients that are due a map, because there may be thousands of clients. */
 const RECHECK_MS = 25
 
-/** A map and the older ones that serve a client as well. Most clients have the same older one, so that each is compared once. */
+/**
+ * A new map, with a cache of which older maps are equivalent for clients. Most clients have the same older map, so each is compared once.
+ */
 class NewMap {
   readonly map: ShardMap
   /** No change of members is open. */
@@ -47,7 +49,7 @@ export class ClientMapState {
     return this.#epoch
   }
 
-  /** Monotonic ms of the newest map that came behind the welcome, from any node. */
+  /** When the client last received a map after its welcome, from any node, in monotonic ms. */
   get receivedAt(): number {
     return this.#receivedAt
   }
@@ -75,7 +77,7 @@ export class ClientMapState {
     if (this.#epoch === map.epoch) this.#map = map
     if (this.#epoch === 0 || this.#epoch >= map.epoch) return false
     if (this.#map === null || !given.isServedBy(this.#map)) return true
-    // Both say the same. The older one is forgotten, or each long connection would keep one in memory.
+    // The maps are equivalent. Drop the older one, or every long-lived connection would keep a map in memory.
     if (isSettled) this.#map = map
     return false
   }
@@ -97,7 +99,7 @@ export interface MapPushesDeps {
   readonly clients: Iterable<Client>
 }
 
-/** Invariant: no client is sent two maps within `MAP_PUSH_MS`, but for the last one of a node that stops, and before a restore. */
+/** Invariant: no client is sent two maps within `MAP_PUSH_MS`, except when the node stops and before a restore. */
 export class MapPushes {
   readonly #deps: MapPushesDeps
   /** Runs while clients wait for a newer map. */

@@ -1,4 +1,4 @@
-// What the near cache of one client asks of this node beside its reads: renewals, confirmations of recalls, and releases.
+// Handles the frames of one client's near cache other than reads: renewals, invalidation acknowledgements and releases.
 import { levels, type NearFrame } from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { Holder } from '../../shard/near/holder.ts'
@@ -23,7 +23,7 @@ export class NearRequests {
     this.#deps = deps
   }
 
-  /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
+  /** Tracking is disabled while any node is too old, because as the next leader that node would not wait for near caches. */
   caller(wantsTracking: boolean): NearCaller {
     return {
       client: this.client,
@@ -48,8 +48,8 @@ export class NearRequests {
   }
 
   /**
-   * A renewal is a lease read of no key. It proves that this node still led the holder's shard after the question had come, and every change
-   * that was committed by then is applied and recalled. Each shard answers for itself, so that a stuck one delays no other (rule 20).
+   * A renewal is an empty lease read. It proves that this node still led the shard after the request arrived, and that every change
+   * committed by then is applied and invalidated. Each shard answers separately, so that a stuck shard delays no other (rule 20).
    */
   #renew(holder: Holder, renewal: number): void {
     const shard = this.#deps.service.shard(holder.group)

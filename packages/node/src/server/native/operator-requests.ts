@@ -1,4 +1,4 @@
-// Answers what one client asks as an operator: operations on the cluster, and the changes of members that tests make.
+// Handles one client's admin requests: cluster operations, and the membership changes that tests make.
 import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { AuditLog } from '../access/audit.ts'
@@ -10,7 +10,7 @@ import type { Outbox } from './outbox.ts'
 
 export interface OperatorRequestsDeps {
   readonly service: Pick<Service, 'operate'>
-  /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
+  /** Executes a change of members. Resolves with its id, rejects with the reason. Null if clients may not request changes. */
   readonly admin: ((request: AdminRequest) => Promise<number>) | null
   readonly audit: Pick<AuditLog, 'logRefusal' | 'operation'>
 }
@@ -49,7 +49,7 @@ export class OperatorRequests {
     }
     const message =
       caller.name === null ? localOnlyMessage(listensAt) : 'the token does not have the admin right'
-    // Only a caller without a token may look without the right `admin`. With tokens, the operator has chosen who may look.
+    // Only a caller without a token gets a read-only view without the `admin` right. Where tokens exist, their rights decide.
     if (caller.name === null && isReadOnlyView(json)) {
       void service.operate(json).then((text) => answer(redactView(text, message)))
       return
@@ -59,6 +59,6 @@ export class OperatorRequests {
   }
 }
 
-/** A port that is open at one address alone is not open at 127.0.0.1. */
+/** If the port is bound to one specific address, the hint must name it instead of 127.0.0.1. */
 export const localOnlyMessage = (listensAt: string | undefined): string =>
   `this node accepts cluster changes only from its own machine: ${listensAt === undefined ? 'connect to 127.0.0.1 on that machine' : 'connect from that machine'}, or start the node with --allow-admin`

@@ -1,4 +1,4 @@
-// What leaves for one client: replies and notices in the order in which they were made, and no more of them than the client takes.
+// The outgoing replies and notices of one client. It keeps their order and applies backpressure if the client reads slowly.
 import {
   type Answer,
   type ClientReply,
@@ -13,9 +13,9 @@ import {
 import type { Connection } from '@quorate/runtime'
 import { answersFrameBytes } from './fit-answers.ts'
 
-/** 32 MiB: answers to reads that may wait until one client takes them. Beyond, reads are refused as OVERLOADED. */
+/** Up to 32 MiB of read results may be buffered for one client. Further reads are refused as OVERLOADED. */
 const READ_ANSWER_BYTES = 33_554_432
-/** 64 MiB: answers of all kinds that may wait until one client takes them. Beyond, its connection is closed. */
+/** Up to 64 MiB may be buffered for one client in total. Beyond that, its connection is closed. */
 const CLIENT_BUFFER_BYTES = 67_108_864
 
 export type Outgoing = ClientReply | NearNotice
@@ -58,7 +58,7 @@ export class Outbox {
     return this.#connection.bufferedBytes === 0
   }
 
-  /** Drops what waits, and all that comes later. */
+  /** Discards the queued replies and all later ones. */
   close(): void {
     this.#isClosed = true
     this.#replies.length = 0
@@ -70,8 +70,8 @@ export class Outbox {
   }
 
   /**
-   * Reserves room for the answers of a read. Returns the reason if they are too large for one frame, or for what may wait to be sent. The
-   * read is then refused, and the client asks for fewer keys at once.
+   * Reserves buffer space for a read's answers. Returns a reason if they exceed one frame or the buffer limit. The read is then refused,
+   * and the client retries with fewer keys.
    */
   reserve(answers: readonly Answer[]): OverloadReason | null {
     const bytes = answersFrameBytes(answers)
@@ -110,8 +110,7 @@ export class Outbox {
 
   sendBytes(frame: Uint8Array): void {
     if (this.#isClosed) return
-    // A client that asks and does not read the answers would fill this node's memory. When its connection is closed, its requests count as
-    // open.
+    // A client that never reads its answers would fill this node's memory, so disconnect it. The outcome of its requests is then unknown.
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
     this.#lastSentAt = this.#clock.now()
     this.#connection.send(frame)

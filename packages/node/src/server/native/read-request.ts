@@ -6,7 +6,7 @@ import type { Rejection } from '../../base/overloads.ts'
 
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
-/** Copies the bytes of a scan: those of the frame belong to the connection again at the end of this turn. Keys are decoded as copies. */
+/** Copies the bytes of a scan, because the connection reuses the frame's buffer after this turn. Keys were already copied when decoded. */
 export function cloneRead(request: ClientRead): ClientRead {
   if (request.type === 'read') return request
   const { slots, after, prefix, ...rest } = request.section
@@ -16,7 +16,7 @@ export function cloneRead(request: ClientRead): ClientRead {
   }
 }
 
-/** Hands the read to its shard. `request` has memory of its own. */
+/** Passes the read to its shard. `request` must not refer to the frame's buffer. */
 export function beginRead(
   shard: ServedShard,
   request: ClientRead,
@@ -63,7 +63,7 @@ function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
   return { ...answer, result: { type: 'unchanged', version: known } }
 }
 
-/** Removes the marks from a page. An older client would read a mark as a key that is too long, and close the connection. */
+/** Removes the pinned flags from a page. An older client would misread a flag as an oversized key length, and close the connection. */
 function withoutPinned(answer: Answer): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'page') return answer
   const entries = answer.result.entries.map(({ key, version, value, expiresAt }) => {
@@ -72,5 +72,5 @@ function withoutPinned(answer: Answer): Answer {
   return { ...answer, result: { ...answer.result, entries } }
 }
 
-/** Returns L, or the log clock if leadership was lost since the answer was made. */
+/** Returns the leader's time, or the log clock if leadership was lost since the answer was made. */
 export const timeOf = ({ leaderTime, clock }: ServedShard): number => leaderTime ?? clock

@@ -7,7 +7,7 @@ export interface RequestLimits {
   readonly bytes: number
 }
 
-/** Invariant: what is taken is given back exactly once, even if the client is gone. */
+/** Invariant: each successful `take` is released exactly once, even if the client has disconnected. */
 export class RequestBudget {
   readonly #limits: RequestLimits
   readonly #parent: RequestBudget | null

@@ -1,4 +1,4 @@
-// Lets the requests of one connection begin when its share allows it (docs/internals/node.md, "Shares").
+// Starts the requests of one connection when fair queuing allows it (docs/internals/node.md, "Fair queuing").
 import {
   type Answer,
   answerBytesMax,
@@ -14,20 +14,25 @@ import type { Flow } from '../fairness/flow.ts'
 import type { Service } from '../service.ts'
 import { cloneRead } from './read-request.ts'
 
-/** The memory of a waiting request beside its bytes. It keeps the number of waiting requests within half of the node's budget. */
+/** The memory overhead charged for each queued request. It keeps their number within half of the node's budget. */
 const WAITING_BYTES = 1_024
-/** Each key of a read is an object of its own. */
+/** The memory overhead of each key of a queued read. */
 const WAITING_KEY_BYTES = 128
-/** Misdirected requests of one turn that are refused at once. Further ones take their share, or one frame of them could block the node. */
+/**
+ * The most misdirected requests that are refused immediately in one turn. Further ones are queued, or a single frame could block the node.
+ */
 export const IMMEDIATE_REFUSALS_MAX = 1_024
-/** The cost of about 100 small reads. The client's next reads arrive in two batches, and smaller ones are not worth a read round each. */
+/**
+ * Replies are sent early only from about 100 small reads. Early replies split the client's next reads into two batches, and smaller batches
+ * are not worth a read round each.
+ */
 const EARLY_REPLY_COST_MIN = 192
 /** Requests differ in size, so the first half of the answers needs only this fraction of the cost of the second. */
 const EARLY_REPLY_RATIO = 0.8
 /** The weight of the newest answer in the expected size of the next ones. */
 const ANSWER_WEIGHT = 1 / 4
 
-/** A request that the connection has taken from its budget. */
+/** A request that has been charged to the connection's budget. */
 export interface Arrival {
   readonly request: ClientRequest
   readonly bytes: number
@@ -35,7 +40,7 @@ export interface Arrival {
   readonly arrivedAt: number
 }
 
-/** What a request that has begun takes of the share. */
+/** The cost that a started request holds in the fair queue. */
 export interface Ticket {
   readonly cost: number
   readonly period: number
@@ -55,7 +60,7 @@ export class RequestThrottle {
   readonly #handler: RequestHandler
   /** The requests that were answered in this turn. */
   readonly #replied: Ticket[] = []
-  /** The bytes that the answer for one key is expected to have. A read of large values is short, and costs much. */
+  /** The expected answer size per key. A read of large values is expensive although the request is small. */
   #answerBytes = 0
   /** The misdirected requests that were refused at once in this turn. */
   #immediateRefusals = 0
@@ -98,7 +103,7 @@ export class RequestThrottle {
     const keys = request.type === 'read' ? request.section.keys.length : 0
     const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
-    // The bytes of the frame belong to the connection again at the end of this turn.
+    // Copy the request, because the connection reuses the frame's buffer after this turn.
     const own =
       request.type === 'write' ? { ...request, section: transientCopy(request.section) } : cloneRead(request)
     const kept = { request: own, bytes, arrivedAt }
@@ -121,7 +126,10 @@ export class RequestThrottle {
     this.#maySendEarly = false
   }
 
-  /** Called at the end of a turn with replies. If requests ended at once, a client could fill a turn with any number of lease reads. */
+  /**
+   * Releases the cost of answered requests at the end of the turn. Releasing it immediately would let a client fill one turn with any
+   * number of lease reads.
+   */
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.flow.end(cost, period)
     this.#replied.length = 0

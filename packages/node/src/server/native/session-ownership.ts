@@ -1,27 +1,27 @@
-// The sessions that one connection may use. A session belongs to the token that opened it: whoever could use that of another one would read
-// its answers, and take the names of its writes, which would be acknowledged and never happen. The node that opens a session seals a grant
-// for the client, and the client shows it to the other nodes: so no log and no state says to whom a session belongs.
+// Tracks the sessions that one connection may use. A session belongs to the token that opened it. Another token could otherwise read its
+// answers and use up its sequence numbers, so that its writes would be acknowledged but never executed. The node that opens a session signs
+// a grant, which the client presents to other nodes, so ownership need not be replicated.
 import { createHmac } from 'node:crypto'
 import { GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 import type { Caller } from '../access/caller.ts'
 
 /** Grants and sessions that one connection may keep. Beyond, the oldest are forgotten, and their sessions count as expired. */
 const SESSIONS_MAX = 10_000
-/** 128 bits: nobody guesses a seal. */
+/** A signature has 128 bits, so that it cannot be guessed. */
 const SIGNATURE_DIGITS = 32
 
 type Signer = Pick<Caller, 'signingKey'>
 
 export class SessionOwnership {
-  /** Those that were opened here, or were proved with a grant. */
+  /** The sessions that were opened on this connection or proved with a grant. */
   readonly #own = new Map<string, SessionId>()
-  /** Seals that the client has shown, by session. Each is looked at when its session is first used. */
+  /** The signatures that the client has presented, by session. Each is verified when its session is first used. */
   readonly #presented = new Map<string, string>()
   readonly #grants: SessionGrant[] = []
-  /** That of the caller for whom `#own` was sealed last. */
+  /** The key with which the sessions in `#own` were last signed. */
   #signingKey: Uint8Array | null = null
 
-  /** Notes that the client has opened a session here. */
+  /** Records that the client has opened a session here. */
   opened(session: SessionId, { signingKey }: Signer): void {
     this.#own.set(nameOf(session), session)
     forgetOldest(this.#own)
@@ -29,7 +29,7 @@ export class SessionOwnership {
     if (signingKey !== null) this.#grants.push({ session, seal: signatureOf(session, signingKey) })
   }
 
-  /** Called when the node has heard of the client's token later than it let him in: grants what he has opened since. */
+  /** Called if the node learns the client's token only after admitting the client. Issues grants for the sessions opened meanwhile. */
   authenticated({ signingKey }: Signer): void {
     if (signingKey === null || this.#signingKey !== null) return
     this.#signingKey = signingKey
@@ -37,7 +37,7 @@ export class SessionOwnership {
       this.#grants.push({ session, seal: signatureOf(session, signingKey) })
   }
 
-  /** Returns what the client is to be given ahead of the answers that open its sessions, one frame after the other. */
+  /** Yields the pending grants, one frame at a time. They must be sent before the answers that open their sessions. */
   *takeGrants(): Iterable<readonly SessionGrant[]> {
     while (this.#grants.length > 0) yield this.#grants.splice(0, GRANTS_MAX)
   }
@@ -47,7 +47,7 @@ export class SessionOwnership {
     forgetOldest(this.#presented)
   }
 
-  /** Returns true if the caller may write in this session, or close it. Who has no token may use each that he can name. */
+  /** Returns true if the caller may write in this session or close it. A caller without a token may use any session whose id it knows. */
   mayUse(session: SessionId, { signingKey }: Signer): boolean {
     if (signingKey === null) return true
     const name = nameOf(session)

@@ -1,4 +1,4 @@
-// Tells one client where slots went that a shard here refuses: so it need not fetch a map (docs/internals/sessions.md, "Clients while slots
+// Sends a client the new shard of each refused slot, so that it need not fetch a map (docs/internals/sessions.md, "Clients while slots
 // move").
 import {
   type Answer,
@@ -22,14 +22,14 @@ export class SlotHints {
     this.#service = service
   }
 
-  /** Notes the slots for which the shard answered `MOVED`. */
+  /** Records the slots for which the shard answered `MOVED`. */
   answered(group: GroupId, request: ClientRequest, answers: readonly Answer[]): void {
     if (!answers.some(isMoved)) return
     const slots = slotsOf(request)
     for (const [at, answer] of answers.entries()) if (isMoved(answer)) this.#note(group, slots[at])
   }
 
-  /** Notes all slots of a request that was refused as a whole. It need not have been checked. */
+  /** Records all slots of a request that was refused as a whole. The request may be malformed. */
   refused(group: GroupId, request: ClientRequest): void {
     try {
       for (const slot of slotsOf(request)) this.#note(group, slot)
@@ -43,8 +43,8 @@ export class SlotHints {
   }
 
   /**
-   * Returns where the noted slots went, as far as this node knows, and forgets them. Those that left together with one of them are told as
-   * well: the client would be refused for each of them once.
+   * Returns and clears the hints for the refused slots. It includes the slots that moved with them, which saves the client one refusal for
+   * each.
    */
   take(): readonly SlotHint[] {
     if (this.#refused.size === 0) return []
@@ -81,7 +81,7 @@ export class SlotHints {
 
 const isMoved = (answer: Answer): boolean => answer.type === 'refused' && answer.code === 'MOVED'
 
-/** Returns the slots in the order of the answers. Of a scan it is the first one, where the page would begin. */
+/** Returns the request's slots in the order of its answers. For a scan, that is the slot in which the page starts. */
 function slotsOf(request: ClientRequest): readonly number[] {
   if (request.type === 'read') return request.section.keys.map(slotOf)
   if (request.type === 'scan') {

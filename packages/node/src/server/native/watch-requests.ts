@@ -1,4 +1,4 @@
-// The streams of one client: who may have them, how much is sent on each, and when they end (docs/internals/watch.md).
+// Handles one client's watch streams: access checks, flow control and termination (docs/internals/watch.md).
 import {
   type GroupId,
   isOverloadReason,
@@ -19,9 +19,9 @@ import type { ServedShard, Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
-/** 4 MiB: bytes that a stream gets for one request at most, whatever the client asks for. */
+/** One request gives a stream at most 4 MiB of credit. */
 const STREAM_CREDIT_BYTES = 4_194_304
-/** 8 MiB: with more unread on a connection its streams end, and the client goes on from the window later. */
+/** With more than 8 MiB unread on a connection, its streams end. The client resumes them later from the history window. */
 const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
@@ -117,7 +117,7 @@ export class WatchRequests {
     for (const stream of this.#streams.values()) this.#forget(stream)
   }
 
-  /** Tells how far each shard has come. Without that, the position of a quiet prefix would fall out of a busy shard's window. */
+  /** Reports how far each shard has come. Without that, the position of a quiet prefix would fall out of a busy shard's window. */
   tick(): void {
     const shards = new Map<GroupId, WatchProgress & { group: GroupId }>()
     for (const { group, shard } of this.#streams.values()) {
@@ -141,7 +141,7 @@ export class WatchRequests {
     this.#ended(stream.id, stream.group, why)
   }
 
-  /** The frame has no reason: a client asks again after `OVERLOADED` without telling anybody, and knows what `full` means. */
+  /** The frame carries no overload reason, because a client silently retries after `OVERLOADED`, and `full` needs no explanation. */
   #ended(stream: number, group: GroupId, end: WatchEnd): void {
     if (end === 'full') this.#deps.overloads.add('watch_limit')
     if (isOverloadReason(end)) this.#deps.overloads.add(end)

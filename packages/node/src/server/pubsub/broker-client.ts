@@ -116,7 +116,7 @@ export class BrokerClient implements PubSubClient {
   unsubscribeAll(): void {
     if (!this.#broker.subscribers.delete(this)) return
     const topics = topicKinds.map((kind) => this.#own[kind].values())
-    // There may be too many for one turn.
+    // Unsubscribe in a job, because there may be too many topics for one turn.
     this.#broker.jobs.add(this.#leave(topics, this.#receiver), 0)
     this.#own = noTopics()
     this.#receiver = this.#newReceiver()

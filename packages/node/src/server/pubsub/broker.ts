@@ -24,7 +24,7 @@ const WAITING_BYTES_MAX = 67_108_864
 const NOTIFICATION_BYTES_MAX = WAITING_BYTES_MAX / 2
 /** In a node's first second, commands wait for its links. Clients reconnect at once after a restart, and would otherwise lose messages. */
 const START_TICKS = 1_000 / limits.heartbeatMs
-/** Subscribers that get a message between two looks at the clock. */
+/** The number of subscribers that get a message between two checks of the time slice. */
 const RECEIVERS_PER_STEP = 64
 
 export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
@@ -143,7 +143,7 @@ export class Broker implements BusTargets {
       ...sent
     } = await this.run(this.#fanOut(message), bytesOf(message))
     const peers = await confirmed
-    // A peer that was not current has sent its topics before its confirmation.
+    // A peer that was not synchronized sends its topics before its acknowledgement, so match the message again.
     const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
@@ -159,7 +159,7 @@ export class Broker implements BusTargets {
     const topics = yield* this.topics.matching(message)
     let localReceivers = 0
     for (const { receivers, glob, name } of topics) {
-      // A copy: a client that has got the message and subscribes anew between two steps would come up again.
+      // Iterate over a copy. Otherwise a client that resubscribes between two steps would get the message twice.
       const present = [...receivers]
       for (const receiver of present) {
         if (!receivers.has(receiver)) continue
@@ -177,17 +177,17 @@ export class Broker implements BusTargets {
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
-  /** Resolves when every peer within reach has carried out this node's posts so far. */
+  /** Resolves when every peer within reach has executed this node's bus messages so far. */
   async settled(): Promise<void> {
     await this.run(noopJob())
     await this.bus.confirmedBy(this.bus.reachable)
   }
 
-  /** Resolves when the peers that have just come within reach have told their topics and their setting. */
+  /** Resolves when newly reachable peers have sent their topics and their notification setting. */
   async peersSynced(): Promise<void> {
     await this.run(noopJob())
     const peers = await this.bus.confirmedBy(this.bus.reachable.filter(({ isSynced }) => !isSynced))
-    // Their posts have arrived before their confirmations, and wait among the jobs.
+    // The peers' messages arrived before their acknowledgements, but may still be in the job queue.
     if (peers.length > 0) await this.run(noopJob())
   }
 
@@ -234,7 +234,7 @@ export class Broker implements BusTargets {
     this.#forward(message, (yield* this.deliver(message)).topics)
   }
 
-  /** Posts the message to the peers that may have subscribers, and returns these peers. */
+  /** Sends the message to the peers that may have subscribers, and returns these peers. */
   #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
     const wanting = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
     // An older peer may have connected since the message was admitted. It would end the link.

@@ -9,13 +9,13 @@ export class BusPeer {
   readonly boot: number
   /** The stream to the peer; null while the peer is out of reach. */
   out: BusStream | null = null
-  /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was carried out. */
+  /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was executed. */
   readonly in = { stream: 0, accepted: 0, done: 0 }
-  /** The peer waits for a `posted`. */
+  /** True if the peer is waiting for a `busAck`. */
   needsAck = false
   /** The keyspace events that the peer's own setting switches on. */
   events = 0
-  /** The stream of this node that the peer's last `current` named. */
+  /** The outgoing stream for which the peer last confirmed, with a `current` message, that it has sent all its topics. */
   syncedStream = 0
   readonly #topics: Topics
   readonly #counts = new Map<Topic, number>()
@@ -26,7 +26,7 @@ export class BusPeer {
     this.#topics = topics
   }
 
-  /** False while the peer may have topics that it has not told, after a start or a broken link. Such a peer gets every message. */
+  /** False while the peer may have topics that it has not reported, after a start or a broken link. Such a peer gets every message. */
   get isSynced(): boolean {
     return this.syncedStream === this.out?.number
   }
@@ -54,7 +54,7 @@ export class BusPeer {
     }
   }
 
-  /** A job, because a peer may have 200,000 topics. */
+  /** Removes the peer's topics. This is an interruptible job, because a peer may have 200,000 of them. */
   *forgetTopics(): Job {
     this.syncedStream = 0
     for (const topic of this.#counts.keys()) {

@@ -1,19 +1,19 @@
-// The sending side of a stream of posts to one peer. It numbers the frames, keeps a window of them in flight, and repeats those that the
-// peer has not confirmed: a link drops frames when it breaks, and while a snapshot fills the connection.
+// The sending side of a stream of bus messages to one peer. It numbers the frames, keeps a window of them in flight, and repeats those that
+// the peer has not confirmed: a link drops frames when it breaks, and while a snapshot fills the connection.
 import { limits, type BusMessage, type BusFrame } from '@quorate/protocol'
 
 /** 1 MiB in flight, so that messages leave room for snapshots on their connection, and a peer never has more than this to work off. */
 const WINDOW_BYTES = 1_048_576
-/** A frame takes further posts until it has 128 KiB. */
+/** A frame takes further bus messages until it has 128 KiB. */
 const FRAME_BYTES = 131_072
-/** What a post costs besides its names and its payload, in memory and in work. */
+/** What a bus message costs besides its names and its payload, in memory and in work. */
 const MESSAGE_OVERHEAD_BYTES = 128
 /** Frames are repeated after 250 ms without a confirmation. */
 const RETRANSMIT_TICKS = 250 / limits.heartbeatMs
 /** The stream is given up after 5 s without any answer. */
 const SILENT_TICKS = limits.operationTimeoutMsDefault / limits.heartbeatMs
 
-/** Called once: with true when the peer has carried the posts out, with false if the stream ends before. */
+/** Called once: with true when the peer has processed the messages, or with false if the stream ends first. */
 export type AckCallback = (isConfirmed: boolean) => void
 
 interface Batch {
@@ -35,7 +35,7 @@ export class BusStream {
   /** The frames that are not confirmed. Invariant: their sequences have no gap, and end with `#lastSequence`. */
   readonly #batches: Batch[] = []
   #lastSequence = 0
-  /** The highest sequence that was ever sent. Such a frame takes no further posts, as the peer may have it already. */
+  /** The highest sequence that was ever sent. Such a frame takes no further bus messages, as the peer may have it already. */
   #sealed = 0
   /** The highest sequence that was sent since the last repetition. */
   #sent = 0
@@ -47,7 +47,7 @@ export class BusStream {
     this.number = number
   }
 
-  /** Bytes of the posts that are not confirmed. */
+  /** Bytes of the bus messages that are not confirmed. */
   get bytes(): number {
     return this.#bytes
   }
@@ -69,7 +69,7 @@ export class BusStream {
     this.#bytes += bytes
   }
 
-  /** Asks for a receipt for all posts so far. */
+  /** Calls `onAck` when the peer has acknowledged all messages queued so far. */
   whenConfirmed(onAck: AckCallback): void {
     const last = this.#batches.at(-1)
     if (last === undefined) onAck(true)
@@ -107,7 +107,7 @@ export class BusStream {
     }
   }
 
-  /** Returns true if frames have to be sent again. It counts ticks, not time: if this process stalls, its peer is not silent. */
+  /** Returns true if frames must be retransmitted. It counts ticks instead of time, so that a local stall is not blamed on the peer. */
   tick(): boolean {
     if (this.#batches.length === 0) return false
     this.#silentTicks += 1
@@ -117,7 +117,7 @@ export class BusStream {
     return true
   }
 
-  /** Gives up the posts that are not confirmed. Returns how many of them are messages. */
+  /** Discards everything that is unacknowledged. Returns the number of published messages that were lost. */
   end(): number {
     const batches = this.#batches.splice(0)
     this.#bytes = 0

@@ -9,7 +9,7 @@ const ANY_KEYSPACE = Buffer.from('__keyspace@')
 /** In database 0, the rest of the channel's name is the stored key. */
 const KEYSPACE = Buffer.from('__keyspace@0__:')
 
-/** Only keys have companions, so the name of a channel must itself begin with one of the caller's prefixes. */
+/** Channels have no companion keys, so a channel's name must itself begin with one of the caller's prefixes. */
 const mayUse = ({ rights, prefixes }: Caller, right: 'read' | 'write', channel: Uint8Array): boolean =>
   rights.has(right) && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
 

@@ -1,4 +1,5 @@
-// Keeps a stream of posts to and from each peer within reach (docs/internals/pubsub.md). It does nothing until somebody uses pub/sub.
+// Keeps a stream of bus messages to and from each peer within reach (docs/internals/pubsub.md). It does nothing until somebody uses
+// pub/sub.
 import {
   type ChannelMessage,
   type DirId,
@@ -25,7 +26,7 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
   }
 }
 
-/** The other parts of pub/sub that the streams feed. */
+/** The pub/sub components that receive incoming bus messages. */
 export interface BusTargets {
   readonly topics: Topics
   readonly jobs: PubSubJobQueue
@@ -76,7 +77,7 @@ export class ClusterBus {
     return (map.map?.nodes ?? []).map(({ dirId }) => dirId).filter((dirId) => dirId !== self)
   }
 
-  /** Begins to keep streams. */
+  /** Opens the streams to the peers on first use. */
   open(): void {
     if (this.#phase !== 'unused') return
     this.#phase = 'open'
@@ -97,7 +98,7 @@ export class ClusterBus {
     for (const peer of this.peers) this.enqueue(peer, message)
   }
 
-  /** Waits until each peer has confirmed all posts so far or is out of reach. Resolves with the peers that have confirmed. */
+  /** Waits until each peer has confirmed all bus messages so far or is out of reach. Resolves with the peers that have confirmed. */
   confirmedBy(peers: readonly BusPeer[]): Promise<BusPeer[]> {
     return new Promise((resolve) => {
       const confirmed: BusPeer[] = []
@@ -159,7 +160,7 @@ export class ClusterBus {
       this.enqueue(peer, { type: 'current', stream })
     }
     for (const message of messages) {
-      // The peer has restarted or left. Its remaining posts are outdated.
+      // The peer has restarted or left. Its remaining bus messages are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
       if (message.type === 'message') yield* this.#targets.deliver(message.message)
       else if (message.type === 'topic') peer.updateTopic(message)
@@ -215,7 +216,7 @@ export class ClusterBus {
       // The frames are only for this process of the peer: a new process numbers its streams anew, and an older release would end the link.
       if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
-      // The confirmation follows the posts, so that the peer has this node's topics when its first frame is confirmed.
+      // The confirmation follows the bus messages, so that the peer has this node's topics when its first frame is confirmed.
       if (needsAck) pairs.send(dirId, { type: 'busAck', stream: peer.in.stream, sequence: peer.in.done })
       peer.needsAck = false
     }

@@ -16,26 +16,26 @@ import { type LockReply, OFFER_TIMEOUT_MS, type Waiter } from './waiter.ts'
 import { LockWaitQueue } from './wait-queue.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** Pause after the shard has refused a read or a proposal of the leader's own, ms. */
+/** The retry delay after the shard has refused one of the arbiter's own reads or proposals, in ms. */
 const RETRY_MS = 100
 
-/** The table that a keeper belongs to. */
+/** The table that an arbiter belongs to. */
 export interface ArbiterTable {
   readonly timers: Timers
   readonly counts: LockCounts
   /** Monotonic ms. */
   now(): number
-  /** Makes a linearizable read that passes the gate. */
+  /** Makes a linearizable read that passes the barrier. */
   read(read: ReadRequest): void
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
-  /** Returns the limit that a new lock would exceed, in words; null if there is room. */
+  /** Describes the limit that a new lock would exceed; returns null if the lock fits. */
   exceededLimit(
     key: Uint8Array,
     claim: LockAcquisitionInfo,
   ): { readonly reason: OverloadReason; readonly message: string } | null
   /** Calls `advance` at the end of this turn. */
   advanceSoon(arbiter: LockArbiter): void
-  /** The keeper has nothing left to do, as the key is no lock. */
+  /** Removes an arbiter whose key no longer holds a lock. */
   forget(arbiter: LockArbiter): void
 }
 
@@ -43,14 +43,14 @@ interface CurrentHolder {
   readonly token: number
   readonly claim: LockAcquisitionInfo
   /**
-   * Monotonic ms. Invariant (rule 30): at least `ttl` after this keeper met the entry, and after each renewal. Only an offer may end sooner,
-   * because no program has been told that it holds the lock.
+   * Monotonic ms. Invariant (rule 30): at least `ttl` after this arbiter first saw the entry, and after each renewal. Only an offer may
+   * expire sooner, because no program believes yet that it holds the lock.
    */
   expiresAt: number
   isRenewed: boolean
-  /** The waiter that this keeper has given the lock, until the waiter asks for it. */
+  /** The waiter to which the lock is offered, until that waiter accepts it. */
   offeredTo: Waiter | null
-  /** Set once the keeper has decided to take the lock away. Nothing is renewed from then on. */
+  /** Set once the arbiter has decided to take the lock away. Nothing is renewed from then on. */
   end: 'released' | 'expired' | null
 }
 
@@ -61,26 +61,26 @@ interface Reader {
 
 export class LockArbiter {
   readonly key: Uint8Array
-  /** The epoch of the key's slot. The keeper ends when the slot leaves. */
+  /** The epoch of the key's slot. The arbiter ends when the slot leaves. */
   readonly epoch: number
   readonly #table: ArbiterTable
   readonly #queue = new LockWaitQueue()
-  /** The lock as of the applied index. Null if the key is no lock, undefined until a read has told. */
+  /** The lock as of the applied index. Null if the key holds no lock; undefined until the key has been read. */
   #held: CurrentHolder | null | undefined
   /** Counts the changes of `#held`. A read that began before a change must not undo it. */
   #changes = 0
-  /** Those who need the next read, and the number of reads under way. */
+  /** The callers that wait for the next read, and the number of reads in flight. */
   readonly #readers: Reader[] = []
   #reads = 0
-  /** The proposal under way, with the waiter that it gives the lock. There is at most one. */
+  /** The single proposal in flight, with the waiter to which it grants the lock. */
   #proposal: { readonly next: Waiter | null } | null = null
   /** A grant that is applied, and not offered to its waiter yet. */
   #granted: { readonly token: number; readonly waiter: Waiter } | null = null
-  /** Waiters whose newest question has had its read, and no answer yet. */
+  /** Waiters whose latest request has completed its read but has not been answered. */
   readonly #unanswered = new Set<Waiter>()
-  /** By claim: releases that are answered when the claim does not hold the lock. */
+  /** Pending releases by acquisition id. Each is answered once its acquisition no longer holds the lock. */
   readonly #releases = new Map<string, LockReply>()
-  /** Until then the waiters of an earlier leader come back, and no waiter gets the lock. Monotonic ms, as is the next. */
+  /** No waiter gets the lock before this time, so that the previous leader's waiters can rejoin. Monotonic ms, like the next field. */
   readonly #graceUntil: number
   #pausedUntil = 0
   #alarm: { readonly at: number; readonly timer: Timer } | null = null
@@ -102,14 +102,14 @@ export class LockArbiter {
     return this.#queue.size
   }
 
-  // Questions of clients.
+  // Requests of clients.
 
   acquire(
     { id, ttl, holder, place: position, waits }: Extract<LockRequestBody, { type: 'acquire' }>,
     reply: LockReply,
   ): void {
     const known = this.#queue.get(id)
-    // The question was overtaken, on a connection that the client has given up.
+    // Ignore an outdated request, which arrived late on a connection that the client has abandoned.
     if (known !== undefined && known.reply.number > reply.number) return
     const waiter: Waiter = known ?? {
       key: this.key,
@@ -128,7 +128,7 @@ export class LockArbiter {
     else this.#fail(waiter, 'lock_limit', 'too many lock requests are waiting on this connection or node')
   }
 
-  /** Renews the lock if it has this token. Call it only after a read that began after the question had arrived. */
+  /** Renews the lock if it has this token. Call it only after a read that began after the request had arrived. */
   renew(token: number): boolean {
     const held = this.#held
     if (held?.token !== token || held.end !== null) return false
@@ -138,7 +138,9 @@ export class LockArbiter {
     return true
   }
 
-  /** Answers a renewal after a read of the key: the keeper may not know the lock yet, and the news of a loss has to pass the gate. */
+  /**
+   * Answers a renewal after reading the key. The arbiter may not know the lock yet, and a reported loss must pass the invalidation barrier.
+   */
   renewAfterRead(token: number, reply: LockReply): void {
     this.#read(reply.refuse, () => {
       if (this.#held === undefined) reply.refuse('not_ready')
@@ -155,7 +157,7 @@ export class LockArbiter {
     this.#table.advanceSoon(this)
   }
 
-  /** Reads the key, and tells the waiter if it holds the lock. `advance` gives every other answer. */
+  /** Reads the key, and answers the waiter if it holds the lock. `advance` sends every other answer. */
   #confirm(waiter: Waiter): void {
     const { reply, claim } = waiter
     const refused = (code: Rejection): void => {
@@ -167,7 +169,8 @@ export class LockArbiter {
         const current = this.#queue.get(claim.id)
         if (current !== undefined) this.#remove(current)
         reply.answer({ type: 'held', token: version })
-        // A client that was told `queued` at a newer question listens to that question only, and a renewed lock is not offered.
+        // A client that got `queued` for a newer request waits only on that request. A renewed lock is never offered, so wake the client
+        // here.
         if (current !== undefined && current.reply !== reply) current.reply.answer({ type: 'turn' })
       } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
     })
@@ -187,7 +190,7 @@ export class LockArbiter {
     waiter.reply.fail(code, message)
   }
 
-  // The entry.
+  // Tracking the lock's entry.
 
   /** Called by apply for each change of the lock's entry. */
   changed(lock: LockChange['lock']): void {
@@ -203,7 +206,7 @@ export class LockArbiter {
     this.#table.advanceSoon(this)
   }
 
-  /** Calls `seen` with the key's version, 0 if it has no entry. The questions of one turn share a read, however many they are. */
+  /** Calls `seen` with the key's version, 0 if it has no entry. The requests of one turn share a read, however many they are. */
   #read(refused: Reader['refused'], seen: Reader['seen']): void {
     this.#readers.push({ refused, seen })
     this.#table.advanceSoon(this)
@@ -243,7 +246,7 @@ export class LockArbiter {
 
   // Decisions.
 
-  /** Does what is due. It runs at the end of a turn, so never in the middle of an apply or of another call. */
+  /** Runs pending reads, expiries and grants. It is called at the end of a turn, so never in the middle of an apply or of another call. */
   advance(): void {
     if (this.#readers.length > 0) this.#beginRead()
     // The read may have shown that the replica leads no more.
@@ -290,7 +293,7 @@ export class LockArbiter {
     }
     this.#table.counts.missedTurns += 1
     this.#remove(held.offeredTo)
-    // Other programs may stand still as well. They are all called now, so that they miss their turns together and not one after another.
+    // Other clients may be stalled too. Notify them all now, so that their offers time out concurrently and not one after another.
     for (const waiter of this.#queue.all())
       if (!waiter.reply.connection.isNotified) waiter.reply.connection.notifyTurn(waiter, now)
   }
@@ -305,7 +308,7 @@ export class LockArbiter {
       if (waiter === undefined) return null
       const { connection } = waiter.reply
       if (connection.isUnresponsive(now)) {
-        // When its program runs again, the waiter asks for the place that it had.
+        // When its process resumes, the waiter rejoins the queue at its old position.
         this.#remove(waiter)
         connection.notifyTurn(waiter, now)
         continue
@@ -351,7 +354,7 @@ export class LockArbiter {
     next.reply.refuse(code)
   }
 
-  /** Gives the waiter that has just got the lock a short time to ask for it. */
+  /** Gives the waiter that was just granted the lock a short time to accept it. */
   #offer(token: number, waiter: Waiter, now: number): void {
     const held = this.#held
     this.#granted = null
@@ -377,7 +380,7 @@ export class LockArbiter {
     this.#pausedUntil = this.#table.now() + RETRY_MS
   }
 
-  /** An alarm that comes too early stays: a renewal then costs no timer. */
+  /** Keeps an existing timer that fires earlier, so that a renewal does not need a new timer. */
   #wakeAt(at: number): void {
     if (this.#alarm !== null && this.#alarm.at <= at) return
     this.#alarm?.timer.cancel()
@@ -388,7 +391,7 @@ export class LockArbiter {
     this.#alarm = { at, timer }
   }
 
-  /** Sends all waiters away: the term has ended, or the slot has left. */
+  /** Refuses all waiters, because the term has ended or the slot has moved. */
   end(code: Rejection): void {
     this.#endCode = code
     this.#alarm?.timer.cancel()

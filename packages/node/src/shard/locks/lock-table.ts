@@ -24,18 +24,18 @@ import type { Rejection } from '../../base/overloads.ts'
 const SHARD_LOCKS_MAX = 100_000
 /** After an election or the arrival of slots, waiters have this long to come back before a lock is handed over, ms. */
 const GRACE_MS = 1_000
-/** A new leader begins to count for so many locks at a time, unless somebody asks for a lock sooner. */
+/** A new leader starts the expiry timers of this many locks at a time. A lock that a client requests is adopted at once. */
 const ADOPT_BATCH_SIZE = 256
 const ADOPT_MS = 20
 
 const lease: RelaxedRead = { consistency: 'lease' }
 
-/** The shard as its locks use it. */
+/** The operations of a shard that the lock table needs. */
 export interface LockedShard {
   readonly replica: Replica<ShardState>
   write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
   relaxedRead(read: ReadRequest, how: RelaxedRead): void
-  /** Returns false if a lock with so many bytes of key and value fits neither into the locks' reserve nor beside the other pinned entries. */
+  /** Returns false if a lock of this size fits neither the capacity reserved for locks nor the remaining quota for pinned entries. */
   hasCapacityForLock(bytes: number): boolean
 }
 
@@ -57,10 +57,10 @@ export class LockTable implements ArbiterTable {
   readonly timers: Timers
   readonly counts: LockCounts
   readonly #deps: LockTableDeps
-  /** By the name of the key. Invariant: the slot of each is served, in the keeper's epoch. */
+  /** The arbiters by key name. Invariant: each key's slot is served here, in the arbiter's epoch. */
   readonly #arbiters = new Map<string, LockArbiter>()
   readonly #due = new Set<LockArbiter>()
-  /** Names of locks that may have no keeper yet. */
+  /** Names of locks that may have no arbiter yet. */
   #orphans: string[] = []
   #adopting: Timer | null = null
   /** Monotonic ms. */
@@ -87,7 +87,7 @@ export class LockTable implements ArbiterTable {
     return stats
   }
 
-  // Questions of clients.
+  // Requests of clients.
 
   handle(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
     const arbiter = this.#arbiterOf(request.key, request.type === 'acquire' && request.place > 0)
@@ -97,8 +97,8 @@ export class LockTable implements ArbiterTable {
   }
 
   /**
-   * Renews locks after one read of no key. The read proves that this node still led after the questions had been sent, so every later leader
-   * begins to count later than the holders do (rule 30).
+   * Renews locks after one empty read. The read proves that this node still led after the requests were sent, so every later leader starts
+   * its expiry timer later than the holders do (rule 30).
    */
   renew(renewals: readonly Renewal[], ended: () => void): void {
     const refused = (code: Rejection): void => {
@@ -120,14 +120,17 @@ export class LockTable implements ArbiterTable {
     this.read({ keys: [], answers, refused })
   }
 
-  /** Returns a place behind all earlier ones. Places come from the leader's time, so those of different leaders and shards are in order, too. */
+  /**
+   * Returns a queue position after all earlier ones. Positions derive from the leader's time, so they are also ordered across leaders and
+   * shards.
+   */
   #nextPosition(): number {
     const micros = Math.floor(this.#deps.shard.replica.leaderTime()) * 1_000
     this.#lastPosition = Math.min(Math.max(this.#lastPosition + 1, micros), Number.MAX_SAFE_INTEGER)
     return this.#lastPosition
   }
 
-  /** Returns null if the key's slot is not served here. `hasWaited`: the asker had a place at an earlier leader. */
+  /** Returns null if the key's slot is not served here. `hasWaited` is true if the client was queued at an earlier leader. */
   #arbiterOf(key: Uint8Array, hasWaited: boolean): LockArbiter | null {
     const name = keyName(key)
     const known = this.#arbiters.get(name)
@@ -145,14 +148,14 @@ export class LockTable implements ArbiterTable {
     return state === 'owned' || state === 'leaving' ? epoch : null
   }
 
-  // News from apply.
+  // Notifications from the apply loop.
 
   changed({ key, lock }: LockChange): void {
     const arbiter = lock === null ? this.#arbiters.get(keyName(key)) : this.#arbiterOf(key, false)
     arbiter?.changed(lock)
   }
 
-  /** Called when slots have left or arrived. A lock that comes back gets a new keeper, which counts from the beginning. */
+  /** Called when slots have left or arrived. A lock that returns gets a new arbiter, which restarts its expiry timer. */
   slotsChanged(): void {
     for (const arbiter of this.#arbiters.values()) {
       if (this.#epochOf(arbiter.key) === arbiter.epoch) continue
@@ -164,7 +167,7 @@ export class LockTable implements ArbiterTable {
     this.adopt(this.#deps.names)
   }
 
-  /** Gives these locks keepers, so that they expire even if nobody asks for them. */
+  /** Creates arbiters for these locks, so that they expire even if no client requests them. */
   adopt(names: Iterable<string>): void {
     for (const name of names) if (!this.#arbiters.has(name)) this.#orphans.push(name)
     if (this.#orphans.length === 0) return
@@ -182,7 +185,7 @@ export class LockTable implements ArbiterTable {
     this.#arbiters.clear()
   }
 
-  // For the keepers (`ArbiterTable`).
+  // The implementation of `ArbiterTable`.
 
   now(): number {
     return this.#deps.host.now()

@@ -1,11 +1,11 @@
-// What a replica of a shard does for locks in all its roles: it notes which keys are locks, and has a table of them while it leads.
+// Tracks which keys of a shard's replica are locks, and keeps a lock table while the replica leads.
 import { decodeLockValue, type StagedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../../status.ts'
 import { LockTable, type LockTableDeps } from './lock-table.ts'
 
-/** The search for locks reads so many rows, and then pauses. */
+/** The search for locks reads this many rows, and then pauses. */
 const SEARCH_ROWS = 256
 const SEARCH_PAUSE_MS = 100
 
@@ -14,7 +14,7 @@ interface Rows {
   readonly after: Uint8Array
 }
 
-/** Reads the shard's rows page by page. Resolves with null if the replica has ended, or has another state now. */
+/** Reads the shard's rows page by page. Resolves with null if the replica has stopped or a snapshot has replaced its state. */
 export interface RowSource {
   entries(range: Rows & { readonly limit: number }): Promise<{
     readonly entries: readonly StagedEntry[]
@@ -26,13 +26,16 @@ export class ShardLocks {
   readonly #deps: LockTableDeps
   readonly #rows: RowSource
   #table: LockTable | null = null
-  /** The state whose changes `names` has followed, and its count of steps of slots. */
+  /** The state that `names` reflects, and how many slot move steps it had applied. */
   #state: ShardState | null = null
   #slotSteps = 0
   /** The state came from a checkpoint or a snapshot, so it may hold locks that this process has not seen being applied. */
   #needsSearch = false
   #searchPause: Timer | null = null
-  /** The term that this replica leads with all earlier entries applied, and since when it serves its present slots, monotonic ms. */
+  /**
+   * The term in which this replica leads and has applied all earlier entries, and the monotonic time since which it has served its current
+   * slots.
+   */
   #leadership: { readonly term: number; since: number } | null = null
   #isStopped = false
 
@@ -79,7 +82,8 @@ export class ShardLocks {
     }
     this.roleChanged()
     for (const change of state.lockChanges) {
-      // The table comes first: a lock that is not among the names yet is new, and has no waiters of an earlier leader.
+      // Update the table before `names`. The table treats a lock that is missing from `names` as new, with no waiters from an earlier
+      // leader.
       this.#table?.changed(change)
       if (change.lock === null) names.delete(keyName(change.key))
       else names.add(keyName(change.key))
@@ -94,7 +98,7 @@ export class ShardLocks {
     this.startExpiry()
   }
 
-  /** Begins to count the time of all locks, if this replica leads. Also called when the plan has changed. */
+  /** Starts the expiry timers of all locks, if this replica leads. Also called when the plan has changed. */
   startExpiry(): void {
     const { host, shard, names } = this.#deps
     if (this.#leadership === null || (!this.#needsSearch && (this.#table !== null || names.size === 0)))
@@ -120,7 +124,7 @@ export class ShardLocks {
     table?.end('NOT_LEADER')
   }
 
-  /** Finds the locks in these rows. Without it, a lock whose holder has died and for which nobody asks would stay for ever. */
+  /** Finds the locks in these rows. Otherwise a dead holder's lock would never expire unless another client requested it. */
   async #search({ slots, after }: Rows): Promise<void> {
     const { host, names } = this.#deps
     const page = slots.length === 0 ? null : await this.#rows.entries({ slots, after, limit: SEARCH_ROWS })

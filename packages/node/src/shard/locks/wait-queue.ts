@@ -1,9 +1,9 @@
-// The waiters of one lock, in the order of their places. Joining, leaving and finding the first waiter take constant time on average.
+// The waiters of one lock, ordered by position. Joining, leaving and finding the first waiter take constant time on average.
 import type { Waiter } from './waiter.ts'
 
 export class LockWaitQueue {
   readonly #byClaim = new Map<string, Waiter>()
-  /** Also holds waiters that are gone. All before `#head` are. */
+  /** Also contains waiters that have left, including all those before `#head`. */
   #queue: Waiter[] = []
   #head = 0
   /** After a change of leader the waiters come back in any order. They are sorted once, when the first is needed. */

@@ -1,29 +1,29 @@
-// A claim that waits for a lock, and the connection over which it was made.
+// A pending lock acquisition, and the connection on which it was requested.
 import type { LockAcquisitionInfo, LockOutcome } from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** A waiter whose turn has come must ask for the lock within this time, ms. Otherwise the next waiter gets the lock. */
+/** A waiter must accept an offered lock within this many ms. Otherwise the next waiter gets the lock. */
 export const OFFER_TIMEOUT_MS = 1_000
 
-/** Answers one question. */
+/** Answers one request. */
 export interface LockReply {
-  /** The number of the question. */
+  /** The number of the request. */
   readonly number: number
   readonly connection: LockConnection
   readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' | 'failed' }>) => void
-  /** The client asks again. */
+  /** Rejects the request in a way that makes the client retry. */
   readonly refuse: (code: Rejection) => void
-  /** The client gives up. */
+  /** Rejects the request permanently. */
   readonly fail: (code: Rejection, message: string) => void
 }
 
-/** Bounds what waits. */
+/** Limits the memory that waiters use. */
 export interface WaiterBudget {
   take(bytes: number): boolean
   release(bytes: number): void
 }
 
-/** About what a waiter takes in memory beside its key, bytes. */
+/** The approximate memory of a waiter, excluding its key. */
 const WAITER_BYTES = 768
 
 export interface Waiter {
@@ -31,7 +31,7 @@ export interface Waiter {
   readonly claim: LockAcquisitionInfo
   readonly position: number
   readonly waits: boolean
-  /** Belongs to the newest question of the claim. */
+  /** Answers the waiter's latest request. */
   reply: LockReply
   isGone: boolean
   /** Takes the waiter out of its queue, without an answer. */
@@ -42,7 +42,7 @@ export interface Waiter {
 export class LockConnection {
   readonly #budget: WaiterBudget
   readonly #waiters = new Set<Waiter>()
-  /** When the client was first told to ask again since it was last heard, monotonic ms; null if it was not. */
+  /** When the oldest unanswered `turn` notification was sent to the client, in monotonic ms; null if there is none. */
   #notifiedAt: number | null = null
 
   constructor(budget: WaiterBudget) {
@@ -72,13 +72,13 @@ export class LockConnection {
     this.#notifiedAt = null
   }
 
-  /** Tells one of this client's waiters to ask again. */
+  /** Notifies one of this client's waiters that it should repeat its request. */
   notifyTurn(waiter: Waiter, now: number): void {
     this.#notifiedAt ??= now
     waiter.reply.answer({ type: 'turn' })
   }
 
-  /** Returns true if the client has let a call pass: its program stands still, or is cut off. */
+  /** Returns true if the client has not reacted to a notification in time, because it is stalled or partitioned. */
   isUnresponsive(now: number): boolean {
     return this.#notifiedAt !== null && now >= this.#notifiedAt + OFFER_TIMEOUT_MS
   }

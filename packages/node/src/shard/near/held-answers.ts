@@ -1,18 +1,18 @@
-// Answers that wait for recalls.
+// Answers that wait for invalidations.
 import type { DurationHistogram } from '@quorate/storage'
 import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 
 /** Exactly one of the two functions is called, once. */
 export interface HeldAnswer {
-  /** All recalls have ended. */
+  /** All invalidations have ended. */
   release(): void
-  /** The leader has lost its lead. It cannot know any more when the recalls end, so the answer must never leave. */
+  /** Called when leadership is lost. The node can no longer know when the invalidations end, so the answer must never be sent. */
   abandon(): void
 }
 
 /**
- * Returns the recalls that an answer to this client has to wait for. Recalls of the client itself are not among them: they travel on the
- * same connection ahead of the answer, so the client has forgotten the key when it reads the answer.
+ * Returns the invalidations that an answer to this client has to wait for. Invalidations of the client itself are not among them: they
+ * travel on the same connection ahead of the answer, so the client has forgotten the key when it reads the answer.
  */
 export const ofOtherClients = (
   invalidations: readonly Invalidation[],
@@ -33,7 +33,7 @@ export class HeldAnswers {
     this.#waits = waits
   }
 
-  /** Lets the answer leave when these recalls have ended, which may be at once. Recalls that begin later do not hold it. */
+  /** Releases the answer when these invalidations have ended, which may be at once. Later invalidations do not delay it. */
   hold(invalidations: readonly Invalidation[], answer: HeldAnswer): void {
     const open = new Set(invalidations.filter(({ isOpen }) => isOpen))
     if (open.size === 0) return answer.release()
@@ -57,7 +57,7 @@ export class HeldAnswers {
     for (const answer of held) answer.abandon()
   }
 
-  /** Tells the client of a recall, when it ends, how long the first answer has waited for it. */
+  /** When the invalidation ends, records against its client how long the first answer waited for it. */
   #attributeDelay(invalidation: Invalidation, since: number): void {
     if (invalidation.isAwaited) return
     invalidation.isAwaited = true

@@ -4,7 +4,7 @@ import { Invalidation, type InvalidationTarget, type InvalidationTimer } from '.
 
 /** The connection of a holder. `NearClient` implements this. */
 export interface HolderClient extends InvalidationTarget {
-  /** Queues the recall among the replies. A null key stands for all keys. */
+  /** Queues the invalidation among the replies. A null key stands for all keys. */
   invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void
   ended(holder: Holder): void
 }
@@ -13,12 +13,12 @@ export class Holder {
   readonly id: number
   readonly group: GroupId
   readonly client: HolderClient
-  /** A renewal is under way. */
+  /** A renewal is in flight. */
   isRenewing = false
   readonly #timer: InvalidationTimer
   /** Until then the client may answer from memory without hearing from this node again, monotonic ms. Only grows. */
   #trustedUntil = -Infinity
-  /** The recall of everything; null while the holder lives. Invariant: after it nothing is granted or renewed. */
+  /** The final invalidation of all keys; null while the holder is active. Invariant: nothing is granted or renewed after it. */
   #lastInvalidation: Invalidation | null = null
 
   constructor(id: number, group: GroupId, client: HolderClient, timer: InvalidationTimer) {
@@ -36,26 +36,29 @@ export class Holder {
     return this.#lastInvalidation !== null
   }
 
-  /** The holder has ended, and its client is known to answer from none of its keys. */
+  /** True once the holder has ended and its client is known to serve none of its keys from memory. */
   get isGone(): boolean {
     return this.#lastInvalidation?.isOpen === false
   }
 
-  /** Notes that the client is about to get a grant or a renewal. The client counts from its question, which left before `now`. */
+  /**
+   * Records that the client is about to get a grant or a renewal. The client measures its validity from sending the request, which was
+   * before `now`.
+   */
   renew(now: number): void {
     if (this.hasEnded) throw new Error(`holder ${this.id} of group ${this.group} was renewed after it ended`)
     this.#trustedUntil = now + limits.nearWaitMs
   }
 
   /**
-   * Tells the client to forget a key. The recall of a holder whose time has run out ends at once. It is sent all the same, as the holder
-   * may be renewed later, and the client reads the recall before that renewal.
+   * Sends the client an invalidation of a key. For an expired holder it ends at once. It is still sent, because the holder may be renewed
+   * later, and the client must process it before that renewal.
    */
   invalidate(key: Uint8Array): Invalidation {
     return this.#lastInvalidation ?? this.#send(key)
   }
 
-  /** Tells the client to forget everything. The recall that is returned ends no earlier than the holder's other recalls. */
+  /** Invalidates all of the client's keys. The returned invalidation ends no earlier than the holder's other invalidations. */
   end(): Invalidation {
     if (this.#lastInvalidation !== null) return this.#lastInvalidation
     this.#lastInvalidation = this.#send(null)

@@ -1,5 +1,5 @@
-// The gate of a shard's leader, for one term. It keeps rule 28: an answer leaves only when no near cache has anything that contradicts it
-// (docs/internals/near-cache.md).
+// The invalidation barrier of a shard's leader, for one term. It enforces rule 28: an answer is sent only when no near cache holds anything
+// that contradicts it (docs/internals/near-cache.md).
 import {
   type Answer,
   answerBytesMax,
@@ -23,15 +23,19 @@ import { Invalidation, InvalidationTimer } from './invalidation.ts'
 import type { RecentChanges } from './recent-changes.ts'
 import { ALL_SLOTS, TrackingTable } from './tracking-table.ts'
 
-/** 128 MiB for the tables of all shards, of which one node may lead all. A shard gets its even share, and at least 1 MiB. */
+/**
+ * The tracking tables of all shards get 128 MiB in total, because one node may lead them all. Each gets an equal quota of at least 1 MiB.
+ */
 const TABLES_BYTES = 134_217_728
 const TABLE_BYTES_MIN = 1_048_576
-/** 32 MiB: answers to reads that may wait at one gate. Beyond, reads that would wait are refused as OVERLOADED. */
+/** Up to 32 MiB of read results may wait at one barrier. Further reads that would have to wait are refused as OVERLOADED. */
 const HELD_READ_BYTES = 33_554_432
-/** A holder ends when it has not been renewed for so long. The mark is cleared when, besides, nobody has asked to remember for so long. */
+/**
+ * A holder ends after this long without a renewal. The tracking flag is cleared when no read has requested tracking for this long either.
+ */
 const IDLE_MS = 10_000
 const CLEANUP_MS = 1_000
-/** How long a hand-over waits for recalls. The other half of the 400 ms that a stopping node has is for the election. */
+/** How long a leadership transfer waits for invalidations. A stopping node has 400 ms, and needs the other half for the election. */
 const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
 export interface BarrierDeps {
@@ -41,10 +45,10 @@ export interface BarrierDeps {
   readonly recent: RecentChanges
 }
 
-/** The client that asks, if it has a near cache. */
+/** The requesting client, if it has a near cache. */
 export interface NearCaller {
   readonly client: NearClient
-  /** The read asks to remember its answers, and all nodes know near caches. */
+  /** True if the read requests tracking and all nodes support near caches. */
   readonly wantsTracking: boolean
 }
 
@@ -56,14 +60,14 @@ export class InvalidationBarrier {
   readonly #keys = new TrackingTable()
   readonly #timer: InvalidationTimer
   readonly #held: HeldAnswers
-  /** The holders of this term that are not gone yet, and those that have gone since the last tidying. */
+  /** The holders of this term. Ended holders stay until the next cleanup. */
   readonly #holders = new Set<Holder>()
-  /** Stands for the holders of earlier leaders; empty if the shard had no mark, and once their time is over. */
+  /** Represents the holders of earlier leaders. Empty if the tracking flag was clear, and once their grants have expired. */
   #inherited: readonly Invalidation[] = []
-  /** Hand-overs and moves of slots that are under way. Nothing is granted meanwhile. */
+  /** The number of leadership transfers and slot moves in progress. Nothing is granted while there are any. */
   #grantSuspensions = 0
   #heldReadBytes = 0
-  /** When a read last asked to remember, monotonic ms. */
+  /** When a read last requested tracking, in monotonic ms. */
   #lastRequestedAt: number
   #cleanupTimer: Timer | null = null
   #hasEnded = false
@@ -89,7 +93,7 @@ export class InvalidationBarrier {
     return !this.#keys.isEmpty && this.#keys.isTracked(key)
   }
 
-  /** Ends the term. Clients stop trusting their keys by themselves, as nobody renews them; the recalls only let them know sooner. */
+  /** Ends the term. The clients' grants would expire anyway without renewals; the invalidations only notify them sooner. */
   end(): void {
     this.#hasEnded = true
     this.#cleanupTimer?.cancel()
@@ -101,7 +105,7 @@ export class InvalidationBarrier {
     }
   }
 
-  /** Learns the mark as soon as an entry of this term is applied: that is before the first answer of the term is made. */
+  /** Reads the tracking flag as soon as an entry of this term is applied, which is before the term's first answer. */
   #loadTrackingFlag(): void {
     const { state } = this.#deps.replica
     if (this.#trackingFlag.phase !== 'unknown' || state.appliedTerm !== this.term) return
@@ -117,14 +121,16 @@ export class InvalidationBarrier {
 
   // Writes.
 
-  /** Returns the requester with which the section is proposed. Its answers wait for the recalls of all keys that its commands name. */
+  /**
+   * Returns the requester with which the section is proposed. Its answers wait for the invalidations of all keys that its commands name.
+   */
   write(
     bytes: Uint8Array,
     header: SectionHeader,
     requester: Requester,
     client: NearClient | null,
   ): Requester {
-    // The section will be in the log ahead of the entry that sets the mark, and so it is applied before the first grant.
+    // The section will be in the log ahead of the entry that sets the tracking flag, and so it is applied before the first grant.
     if (this.#trackingFlag.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
       return requester
     const commands = keysByCommand(bytes)
@@ -143,14 +149,14 @@ export class InvalidationBarrier {
     }
   }
 
-  /** Holds news of the log entry that was just applied, until no near cache has an old value of the keys that its commands have changed. */
+  /** Holds the notification for the log entry just applied, until no near cache has an old value of the keys that it changed. */
   pass(commands: readonly (readonly Uint8Array[])[], notification: HeldAnswer): void {
     this.#held.hold([...this.#invalidateKeysOf(commands), ...this.#inherited], notification)
   }
 
   /**
-   * Recalls the keys of commands that were just applied, and returns the recalls that their answers wait for. Whether a command has changed its
-   * key does not matter: a lost condition, or the stored answer to a retry, shows the change of another command.
+   * Invalidates the keys of the commands just applied, and returns the invalidations that their answers wait for. This includes unchanged
+   * keys, because a failed condition or the stored answer to a retry can reveal another command's change.
    */
   #invalidateKeysOf(commands: readonly (readonly Uint8Array[])[]): Invalidation[] {
     if (this.#keys.isEmpty) return []
@@ -160,7 +166,10 @@ export class InvalidationBarrier {
     })
   }
 
-  /** Returns the recalls that an operation on these keys waits for. Keys of one slot are seen at one moment, so their slot is tied. */
+  /**
+   * Returns the invalidations that an operation on these keys waits for. Keys of one slot are observed atomically, so their slot is blocked
+   * too.
+   */
   #awaitedFor(keys: readonly Uint8Array[]): Invalidation[] {
     const { clock } = this.#deps.replica.state
     const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock))
@@ -177,7 +186,7 @@ export class InvalidationBarrier {
 
   // Reads.
 
-  /** Returns the read that the shard carries out in the place of this one. */
+  /** Wraps a read so that its answers pass the barrier. */
   read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
     const { keys, scan, refused } = read
     if (caller === null)
@@ -190,26 +199,26 @@ export class InvalidationBarrier {
     return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
-  /** Called at the moment that the answers show: no log entry is applied between the evaluation and this call. */
+  /** Called synchronously after the read is evaluated, so no log entry is applied in between. */
   #evaluated(read: ReadRequest, answers: readonly Answer[], caller: NearCaller | null): void {
-    // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
+    // The term ended while the read waited for rows. It may show changes of a later leader, whose holders this node does not know.
     if (this.#hasEnded)
       return this.#deps.replica.state.isTracked ? read.refused('NOT_LEADER') : read.answers(answers)
     if (this.#trackingFlag.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isRecent) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
-    // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
+    // A scan page must block its slots, but the block would not follow a moving slot to its next shard.
     if (read.scan !== undefined && awaited.length > 0 && this.#grantSuspensions > 0)
       return read.refused('not_ready')
     const invalidations = ofOtherClients([...awaited, ...inherited], caller?.client ?? null)
     if (invalidations.length > 0) return this.#holdRead(read, answers, invalidations)
     if (caller?.wantsTracking !== true) return read.answers(answers)
     read.answers(answers, undefined, this.#grant(read.keys, answers, caller.client))
-    // Only now, so that the recall of a key that was just granted travels after its grant.
+    // Trim last, so that the invalidation of a key that was just granted is sent after its grant.
     this.#keys.trim(this.#tableBytesMax)
   }
 
-  /** Whether a holder of an earlier leader may contradict this answer. The reason for a miss has left no version, so each miss counts. */
+  /** Whether a holder of an earlier leader may contradict this answer. A miss has no version, so every miss counts as recent. */
   readonly #isRecent = (answer: Answer): boolean => {
     if (answer.type === 'refused') return false
     const { host, recent } = this.#deps
@@ -240,8 +249,8 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Lets the client remember the answers that it may. A grant needs no proof of its own: the read was linearizable, so this node led after the
-   * client had sent it, and has applied all that was committed then. The client counts its time from that sending.
+   * Grants the client the right to cache eligible answers. No extra confirmation is needed: the read was linearizable, so this node led
+   * after the client sent it and has applied everything committed by then. The client measures the grant from sending the read.
    */
   #grant(keys: readonly Uint8Array[], answers: readonly Answer[], client: NearClient): NearGrant | undefined {
     const { host, replica, clients } = this.#deps
@@ -276,11 +285,11 @@ export class InvalidationBarrier {
     this.#held.hold(invalidations, { release, abandon: () => {} })
   }
 
-  // Slots and the lead go elsewhere.
+  // Slot moves and leadership transfers.
 
   /**
-   * Calls `propose` when no near cache has a key of these slots any more: the shard that gets them could not recall one. Nothing is granted
-   * until the proposal has ended. The slots are served while the recalls are open.
+   * Calls `propose` once no near cache holds a key of these slots, because their next shard could not invalidate it. Nothing is granted
+   * until the proposal ends. The slots are still served meanwhile.
    */
   drainSlots(slots: readonly number[], requester: Requester, propose: (requester: Requester) => void): void {
     if (this.#trackingFlag.phase === 'unknown') return requester.refused('NOT_LEADER')
@@ -299,8 +308,8 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Recalls everything and clears the mark, so that the next leader need not wait; then calls `transfer`. If a holder is silent, the mark
-   * stays, and `transfer` is called all the same. It is not called if the term ends first.
+   * Invalidates everything and clears the tracking flag, so that the next leader need not wait; then calls `transfer`. If a holder does not
+   * respond, the flag stays set and `transfer` is still called. It is not called if the term ends first.
    */
   prepareTransfer(transfer: () => void): void {
     if (this.#trackingFlag.phase !== 'set' || this.#inherited.length > 0) return transfer()
@@ -324,7 +333,7 @@ export class InvalidationBarrier {
     this.#held.hold(invalidations, { release: () => finish(true), abandon: () => finish(false) })
   }
 
-  // The mark.
+  // The tracking flag.
 
   #setTrackingFlag(): void {
     const { host, replica } = this.#deps
@@ -341,7 +350,7 @@ export class InvalidationBarrier {
     })
   }
 
-  /** Ends idle holders, frees what gone ones have left in the table, and clears the mark when nobody needs it. */
+  /** Ends idle holders, removes ended holders from the table, and clears the tracking flag when it is no longer needed. */
   #cleanUp(): void {
     const { host, replica } = this.#deps
     const idleSince = host.now() - IDLE_MS

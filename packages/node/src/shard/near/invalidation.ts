@@ -1,21 +1,24 @@
-// Recalls: the leader's demands that a near cache forgets a key, and the timer that ends those which nobody confirms.
+// Invalidations, which make a near cache drop a key, and the timer that ends those that are never confirmed.
 import type { Timer, Timers } from '@quorate/runtime'
 
-/** The client that a recall was sent to. */
+/** The client that an invalidation was sent to. */
 export interface InvalidationTarget {
-  /** Called with the time for which answers have waited for a recall of this client, ms. */
+  /** Called with the time for which answers have waited for an invalidation of this client, ms. */
   delayed(ms: number): void
 }
 
-/** While a recall is open, a client may still answer reads with an old value. It ends once: when the client confirms it, or at `dueAt`. */
+/**
+ * While an invalidation is open, a client may still answer reads with an old value. It ends once: when the client confirms it, or at
+ * `dueAt`.
+ */
 export class Invalidation {
   /** Null for the holders of earlier leaders, which this leader does not know and can only wait for. */
   readonly client: InvalidationTarget | null
-  /** From then on the client no longer trusts what it had when the recall was sent, monotonic ms. */
+  /** From then on the client no longer trusts what it had when the invalidation was sent, monotonic ms. */
   readonly dueAt: number
-  /** An answer waits for this recall, or has waited. */
+  /** An answer waits for this invalidation, or has waited. */
   isAwaited = false
-  /** Null once the recall has ended. */
+  /** Null once the invalidation has ended. */
   #listeners: (() => void)[] | null = []
 
   constructor(client: InvalidationTarget | null, dueAt: number) {
@@ -27,7 +30,7 @@ export class Invalidation {
     return this.#listeners !== null
   }
 
-  /** Calls `listener` when the recall ends, or at once if it has ended. */
+  /** Calls `listener` when the invalidation ends, or at once if it has ended. */
   whenEnded(listener: () => void): void {
     if (this.#listeners === null) listener()
     else this.#listeners.push(listener)
@@ -46,12 +49,12 @@ export interface InvalidationTimerDeps {
   now(): number
 }
 
-/** One timer for the open recalls of a shard. */
+/** One timer for the open invalidations of a shard. */
 export class InvalidationTimer {
   readonly #deps: InvalidationTimerDeps
   readonly #open = new Set<Invalidation>()
   #timer: Timer | null = null
-  /** When the timer fires; infinite while there is none. Invariant: no open recall is due earlier. */
+  /** When the timer fires; infinite while there is none. Invariant: no open invalidation is due earlier. */
   #firesAt = Infinity
   #isStopped = false
 
@@ -59,7 +62,7 @@ export class InvalidationTimer {
     this.#deps = deps
   }
 
-  /** Ends the recall when it is due, which may be at once. */
+  /** Ends the invalidation when it is due, which may be at once. */
   watch(invalidation: Invalidation): void {
     if (invalidation.dueAt <= this.#deps.now()) return invalidation.end()
     this.#open.add(invalidation)
@@ -67,7 +70,7 @@ export class InvalidationTimer {
     this.#arm(invalidation.dueAt)
   }
 
-  /** Ends no more recalls: the leader that waited for them leads no more. */
+  /** Stops the timer without ending the open invalidations, because the replica no longer leads. */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()

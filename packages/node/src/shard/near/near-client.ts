@@ -1,10 +1,10 @@
-// The near cache at the other end of one connection: its holders, and the recalls that it has not confirmed yet.
+// The near cache at the other end of one connection: its holders, and the invalidations that it has not confirmed yet.
 import type { GroupId, NearNotice } from '@quorate/protocol'
 import { Holder, type HolderClient } from './holder.ts'
 import type { NearClients } from './near-clients.ts'
 import type { Invalidation, InvalidationTimer } from './invalidation.ts'
 
-/** 1 MiB: with more than this unsent a connection gets no grants, as a recall would wait behind it. */
+/** A connection with more than 1 MiB unsent gets no grants, because an invalidation would queue after that data. */
 const UNSENT_BYTES_MAX = 1_048_576
 
 /** A client's connection, as near caches use it. */
@@ -12,7 +12,7 @@ export interface NearConnection {
   /** Where the client connects from, and the name of its token. */
   readonly address: string
   readonly token: string | null
-  /** The connection itself, which tells how many bytes wait to be sent. */
+  /** The socket, which reports how many bytes wait to be sent. */
   readonly wire: { readonly bufferedBytes: number }
   /** Queues the notice after all replies that were made so far. Does nothing once the connection is closed. */
   notify(notice: NearNotice): void
@@ -25,7 +25,7 @@ export class NearClient implements HolderClient {
   readonly #all: NearClients
   /** The holders that have not ended. */
   readonly #holders = new Map<GroupId, Holder>()
-  /** Recalls that were open when they were sent, and are not confirmed yet; by their numbers, ascending. */
+  /** Invalidations that were open when they were sent, and are not confirmed yet; by their numbers, ascending. */
   readonly #unconfirmed = new Map<number, { readonly invalidation: Invalidation; readonly holder: Holder }>()
   #lastInvalidation = 0
   #isClosed = false
@@ -40,8 +40,8 @@ export class NearClient implements HolderClient {
   }
 
   /**
-   * False for a client that has let a recall run out, until it confirms the recall. Otherwise a client that goes on reading and never confirms
-   * would delay every write to its keys, and not only the first.
+   * False while the client has an overdue, unconfirmed invalidation. Otherwise a client that keeps reading but never confirms would delay
+   * every write to its keys, not only the first.
    */
   get isTrusted(): boolean {
     const [oldest] = this.#unconfirmed.values()
@@ -52,7 +52,7 @@ export class NearClient implements HolderClient {
     return this.isTrusted && this.connection.wire.bufferedBytes <= UNSENT_BYTES_MAX
   }
 
-  /** Returns the client's holder at this shard. Makes one, with the recall timer of the shard's leader, if there is none. */
+  /** Returns the client's holder at this shard. Makes one, with the invalidation timer of the shard's leader, if there is none. */
   holderAt(group: GroupId, timer: InvalidationTimer): Holder {
     const known = this.#holders.get(group)
     if (known !== undefined) return known
@@ -62,14 +62,14 @@ export class NearClient implements HolderClient {
     return holder
   }
 
-  /** Renews a holder after a read has confirmed that this node leads its shard. `renewal` is the number of the client's question. */
+  /** Renews a holder after a read has confirmed that this node leads its shard. `renewal` is the number of the client's request. */
   renew(holder: Holder, renewal: number, leaderTime: number): void {
     if (holder.hasEnded || !this.isTrusted) return
     holder.renew(this.#all.now())
     this.connection.notify({ type: 'renewed', renewal, holder: holder.id, leaderTime })
   }
 
-  /** Ends the recalls up to this number. Returns false if the client names a recall that was never sent. */
+  /** Ends the invalidations up to this number. Returns false if the client names an invalidation that was never sent. */
   confirm(upTo: number): boolean {
     if (upTo > this.#lastInvalidation) return false
     for (const [number, { invalidation }] of this.#unconfirmed) {
@@ -80,7 +80,7 @@ export class NearClient implements HolderClient {
     return true
   }
 
-  /** Ends a holder, and all its recalls without waiting: the client has said that it has given the holder up. */
+  /** Ends a holder and all its invalidations at once, because the client has released it. */
   release(holder: Holder): void {
     holder.end()
     for (const [number, sent] of this.#unconfirmed) {
@@ -90,7 +90,7 @@ export class NearClient implements HolderClient {
     }
   }
 
-  /** Recalls everything, for example because the rights of the client's token have changed. */
+  /** Invalidates everything, for example because the rights of the client's token have changed. */
   endHolders(): void {
     this.resetCount += 1
     for (const holder of this.#holders.values()) holder.end()
@@ -102,7 +102,7 @@ export class NearClient implements HolderClient {
     this.endHolders()
   }
 
-  // Calls of the holders (`HolderClient`).
+  // The implementation of `HolderClient`.
 
   invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void {
     this.#lastInvalidation += 1

@@ -1,11 +1,11 @@
-// The near caches of all clients of this node: their holders by number, and the figures that operators see of them.
+// The near caches of all clients of this node: their holders by id, and their statistics.
 import { durationBoundsMs, DurationHistogram } from '@quorate/storage'
 import { RecentClients, TokenCounts } from '../../base/client-records.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { NearDelay, NearMeasures, NearStatus } from '../../status.ts'
 import type { Holder } from './holder.ts'
 
-/** A client is named if answers have waited so long for it. A network within one region and a healthy program need far less. */
+/** A client is reported if answers have waited this long for it. A healthy client in the same region needs far less. */
 const DELAY_MS_MIN = 100
 
 const ID_BYTES = 6
@@ -18,7 +18,7 @@ interface ReleasingClient {
 
 export class NearClients {
   readonly counts = { reads: 0, grants: 0, recalls: 0 }
-  /** How long answers have waited at the gates of all shards. */
+  /** How long answers have waited at the barriers of all shards. */
   readonly waits: DurationHistogram = new DurationHistogram()
   /** Monotonic ms. */
   readonly now: () => number
@@ -34,7 +34,7 @@ export class NearClients {
     this.#delays = new RecentClients(deps.now)
   }
 
-  /** Numbers of holders are drawn and not counted: a client may name one that it got from an earlier process of this node. */
+  /** Holder ids are random, not sequential, because a client may send an id that it got from an earlier process of this node. */
   randomId(): number {
     const id = 1 + Buffer.from(this.#deps.random.bytes(ID_BYTES)).readUIntLE(0, ID_BYTES)
     return this.#holders.has(id) ? this.randomId() : id
@@ -44,7 +44,7 @@ export class NearClients {
     this.#holders.set(holder.id, { holder, client })
   }
 
-  /** Keeps an ended holder until it is gone, so that its client can still release it over a new connection. */
+  /** Keeps an ended holder until its last invalidation ends, so that its client can still release it over a new connection. */
   ended(holder: Holder): void {
     holder.end().whenEnded(() => this.forget(holder))
   }
@@ -53,7 +53,7 @@ export class NearClients {
     this.#holders.delete(holder.id)
   }
 
-  /** Ends the holders that a client has given up. A client cannot speak for the holders of another token. */
+  /** Ends the holders that a client has released. A client cannot release the holders of another token. */
   release(ids: readonly number[], token: string | null): void {
     for (const id of ids) {
       const known = this.#holders.get(id)
@@ -61,7 +61,7 @@ export class NearClients {
     }
   }
 
-  /** Notes that answers have waited `ms` for a recall of this client. */
+  /** Records that answers have waited `ms` for an invalidation of this client. */
   delayed({ address, token }: Pick<NearDelay, 'address' | 'token'>, ms: number): void {
     const awaited = this.#awaited.of(token)
     awaited.sumMs += ms

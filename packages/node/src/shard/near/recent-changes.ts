@@ -1,8 +1,8 @@
-// Tells which versions of a shard this node had applied a while ago. A new leader shows such entries without waiting for the near caches
-// of its predecessors (docs/internals/near-cache.md, "A new leader").
+// Records when this node applied a shard's versions. A new leader serves sufficiently old entries without waiting for the near caches of
+// its predecessors (docs/internals/near-cache.md, "A new leader").
 import { limits } from '@quorate/protocol'
 
-/** Notes within so many ms become one, so that a busy shard has a dozen of them. */
+/** Samples within this many ms are merged, so that a busy shard keeps only about a dozen. */
 const STEP_MS = 50
 
 interface VersionSample {
@@ -27,7 +27,7 @@ export class RecentChanges {
     while ((this.#samples[1]?.at ?? now) <= now - limits.nearWaitMs) this.#samples.shift()
   }
 
-  /** Returns the highest version that was applied so long ago that no near cache can still have what it replaced; 0 if none is known. */
+  /** Returns the highest version that is so old that no near cache can still hold the value it replaced; 0 if none is known. */
   settledVersion(now: number): number {
     return this.#samples.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
   }

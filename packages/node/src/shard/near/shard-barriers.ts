@@ -1,4 +1,4 @@
-// What a replica of a shard does for near caches in all its roles: it notes what it has applied lately, and has a gate while it leads.
+// Records the versions that a replica has recently applied, and keeps an invalidation barrier while the replica leads.
 import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../../replication/group/replica.ts'
 import { InvalidationBarrier, type BarrierDeps } from './invalidation-barrier.ts'
@@ -13,7 +13,7 @@ export class ShardBarriers {
     this.#deps = { host, replica, clients, recent: new RecentChanges() }
   }
 
-  /** The gate of the term in which the replica leads; null if it does not lead. */
+  /** The barrier of the term in which the replica leads; null if it does not lead. */
   get current(): InvalidationBarrier | null {
     this.roleChanged()
     return this.#barrier

@@ -1,10 +1,11 @@
-// The mark of a shard as its leader sets and clears it in one term (docs/internals/near-cache.md, "A new leader").
+// The replicated flag that says whether near caches may hold keys of a shard, as one leader sets and clears it
+// (docs/internals/near-cache.md, "A new leader").
 import { encodeSection } from '@quorate/protocol'
 import type { Replica } from '../../replication/group/replica.ts'
 
 /**
- * `unknown` until the leader has applied an entry of its own term. Invariant: keys are granted only in the phase `set`, so that the log of every
- * later leader has the mark, and no entry that clears it.
+ * `unknown` until the leader has applied an entry of its own term. Invariant: keys are granted only in the phase `set`, so that the log of
+ * every later leader has the tracking flag, and no entry that clears it.
  */
 export type TrackingPhase = 'unknown' | 'clear' | 'setting' | 'set' | 'clearing'
 
@@ -20,12 +21,12 @@ export class TrackingFlag {
     return this.#phase
   }
 
-  /** Takes the mark as earlier leaders have left it. */
+  /** Adopts the value that earlier leaders left in the log. */
   initialize(isSet: boolean): void {
     this.#phase = isSet ? 'set' : 'clear'
   }
 
-  /** Queues the entry that sets or clears the mark. The caller proposes it. */
+  /** Queues the entry that sets or clears the tracking flag. The caller proposes it. */
   change(to: 'set' | 'clear'): void {
     const from = this.#phase
     if (from !== (to === 'set' ? 'clear' : 'set'))
@@ -35,7 +36,7 @@ export class TrackingFlag {
     const requester = {
       answers: () => void (this.#phase = to),
       refused: () => void (this.#phase = from),
-      // The leader has lost its lead, and grants nothing any more.
+      // Leadership was lost, so nothing more is granted.
       open: () => {},
     }
     const bytes = encodeSection({ kind: 'mark', group, isTracked: to === 'set' })

@@ -1,17 +1,17 @@
-// The table of a shard's leader: which holders remember which keys, and which recalls an answer about a key has to wait for.
+// A shard leader's record of which holders cache which keys, and which invalidations an answer about a key must wait for.
 import { type ScanSection, slotOf } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'
 import type { Invalidation } from './invalidation.ts'
 
-/** Memory that a remembered key takes beside its bytes, and that each of its holders adds. */
+/** The memory overhead of a tracked key, and of each of its holders. */
 const KEY_OVERHEAD_BYTES = 400
 const HOLDER_BYTES = 40
 
 /** Stands for every slot in `blockSlot`. */
 export const ALL_SLOTS = -1
 
-/** A key that is remembered, recalled or about to be written. Invariant: a key that is none of these is not in the table. */
+/** A key that is cached, being invalidated or about to be written. Invariant: no other key is in the table. */
 export interface TrackedKey {
   /** One character for each byte of the key. */
   readonly name: string
@@ -31,11 +31,11 @@ const bytesOf = ({ name, holders }: TrackedKey): number =>
 export class TrackingTable {
   /** By name, the oldest first. */
   readonly #keys = new Map<string, TrackedKey>()
-  /** The keys that have open recalls. */
+  /** The keys that have open invalidations. */
   readonly #invalidating = new Set<TrackedKey>()
-  /** By slot: open recalls that every answer about a key of the slot waits for. */
+  /** By slot: open invalidations that every answer about a key of the slot waits for. */
   readonly #slotBlockers = new Map<number, Set<Invalidation>>()
-  /** No remembered entry expires before this log time. It may be too low. */
+  /** No tracked entry expires before this log time. It may be too low. */
   #earliestDeadline = Infinity
   /** The sum of `bytesOf`. */
   #bytes = 0
@@ -48,7 +48,7 @@ export class TrackingTable {
     return (this.#keys.get(keyName(key))?.holders.size ?? 0) > 0
   }
 
-  /** Notes that the holder remembers the key. Returns false, and notes nothing, if a write of the key is under way. */
+  /** Records that the holder remembers the key. Returns false, and notes nothing, if a write of the key is in flight. */
   grant(key: Uint8Array, holder: Holder, expiresAt: number): boolean {
     const name = keyName(key)
     let known = this.#keys.get(name)
@@ -66,8 +66,8 @@ export class TrackingTable {
   }
 
   /**
-   * Recalls the keys of a write before it is in the log, and grants them to nobody until `writeEnded`. The recalls then travel while the disks
-   * sync. This only saves time: the write recalls its keys again when it is applied.
+   * Invalidates the keys of a write before it is logged, and stops granting them until `writeEnded`, so that invalidation overlaps the disk
+   * sync. This is only an optimization: the keys are invalidated again when the write is applied.
    */
   writeBegins(keys: readonly Uint8Array[]): TrackedKey[] {
     const written = this.isEmpty ? [] : keys.flatMap((key) => this.#keys.get(keyName(key)) ?? [])
@@ -85,15 +85,15 @@ export class TrackingTable {
     }
   }
 
-  /** Recalls a key that may have changed. */
+  /** Invalidates a key that may have changed. */
   invalidate(key: Uint8Array): void {
     const known = this.#keys.get(keyName(key))
     if (known !== undefined) this.#invalidate(known)
   }
 
   /**
-   * Returns the recalls that an answer about this key has to wait for. An entry expires without a command, when the log clock passes its
-   * deadline, so an expired one is recalled here: before the first answer can show that it is gone.
+   * Returns the invalidations that an answer about this key must wait for. An entry expires without any command, so an expired key is
+   * invalidated here, before the first answer can report it missing.
    */
   awaitedFor(key: Uint8Array, clock: number): Invalidation[] {
     const known = this.#keys.get(keyName(key))
@@ -107,19 +107,19 @@ export class TrackingTable {
     ]
   }
 
-  /** Does the same for all keys that a page of this scan can show. */
+  /** Like `awaitedFor`, for all keys that a page of this scan can contain. */
   awaitedForScan({ slots, prefix }: ScanSection, clock: number): Invalidation[] {
     this.#invalidateExpired(clock)
     const start = keyName(prefix)
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
   }
 
-  /** Returns every open recall. */
+  /** Returns every open invalidation. */
   awaitedForAll(): Invalidation[] {
     return this.#awaitedIn(() => true, '')
   }
 
-  /** Recalls all keys of these slots. Returns every open recall in them. */
+  /** Invalidates all keys of these slots. Returns every open invalidation in them. */
   invalidateSlots(slots: readonly number[]): Invalidation[] {
     const leaving = new Set(slots)
     for (const known of this.#keys.values()) if (leaving.has(known.slot)) this.#invalidate(known)
@@ -127,8 +127,8 @@ export class TrackingTable {
   }
 
   /**
-   * Makes answers about every key of the slot wait for these recalls, as if the slot were one key. An operation on several keys needs that:
-   * after a `transact` of a and b, nobody may see the new b while a near cache still has the old a.
+   * Makes answers about every key of the slot wait for these invalidations, as if the slot were one key. An operation on several keys needs
+   * that: after a `transact` of a and b, nobody may see the new b while a near cache still has the old a.
    */
   blockSlot(slot: number, invalidations: readonly Invalidation[]): void {
     for (const invalidation of invalidations) {
@@ -142,7 +142,7 @@ export class TrackingTable {
     }
   }
 
-  /** Recalls the oldest keys until the table takes at most so many bytes. */
+  /** Invalidates the oldest keys until the table takes at most this many bytes. */
   trim(bytesMax: number): void {
     for (const known of this.#keys.values()) {
       if (this.#bytes <= bytesMax) return
@@ -150,7 +150,7 @@ export class TrackingTable {
     }
   }
 
-  /** Removes the holders that are gone. They need no recall, so this only frees memory. */
+  /** Removes the holders that are gone. They need no invalidation, so this only frees memory. */
   dropGone(): void {
     for (const known of this.#keys.values()) {
       this.#bytes -= bytesOf(known)

@@ -3,7 +3,7 @@ import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@
 import type { Batch } from './watcher.ts'
 import type { HistoryRecord } from './history-window.ts'
 
-/** A batch ends with the change, or the `transact`, that reaches so many bytes. */
+/** A batch ends with the change, or the `transact`, that reaches this many bytes. */
 const BATCH_BYTES = 65_536
 
 export const isSameTransact = (one: HistoryRecord | undefined, other: HistoryRecord | undefined): boolean =>

@@ -1,4 +1,4 @@
-// What a shard's leader tells its watchers, in one term and from one window (docs/internals/watch.md, "At the leader").
+// Delivers changes from a shard leader's history window to its watchers, for one term (docs/internals/watch.md, "At the leader").
 import {
   encodeWatchBatch,
   encodeWatchRecord,
@@ -17,7 +17,7 @@ import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
 import type { HistoryRecord, HistoryWindow } from './history-window.ts'
 
-/** One turn replays about so many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
+/** One turn replays about this many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
 const REPLAY_STEPS = 20_000
 /** A replay counts one more step each time it has sent this many bytes. */
 const STEP_BYTES = 256
@@ -29,7 +29,7 @@ export interface FeedDeps {
   readonly watches: Pick<Watches, 'moveOf' | 'throttle'>
 }
 
-/** A watcher that is about to begin, with what the shard's state said when the head was taken. */
+/** A watcher that is about to start, with its start position as resolved when the window's head was read. */
 interface PendingWatcher {
   readonly watcher: Watcher
   readonly from: WatchPosition | WatchEnd
@@ -39,10 +39,10 @@ interface PendingWatcher {
 export class Feed {
   readonly deps: FeedDeps
   readonly #watcherGroups = new WatcherGroups()
-  /** All watchers that have not ended: those in `#watcherGroups`, in `#joining` and at the gate. */
+  /** All watchers that have not ended: those in `#watcherGroups`, in `#joining` and at the barrier. */
   readonly #watchers = new Set<Watcher>()
   readonly #joining = new Set<Watcher>()
-  /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#watcherGroups`. */
+  /** Invariant: everything up to here has passed the barrier, and has been sent to every watcher in `#watcherGroups`. */
   #delivered: WatchProgress
   #isAtBarrier = false
 
@@ -73,7 +73,7 @@ export class Feed {
   }
 
   end(why: WatchEnd): void {
-    // The next leader may have got its state a moment ago, later than the last progress that a quiet stream has heard of.
+    // Send the latest progress first. The next leader's window may start after the last position that an idle stream received.
     if (why !== 'gap') {
       const batch = {
         bytes: encodeWatchBatch(this.#delivered, this.deps.replica.state.clock, []),
@@ -85,13 +85,13 @@ export class Feed {
     for (const watcher of this.#watchers) watcher.end(why)
   }
 
-  /** Tells what is new at the end of the turn, or after the node's pause. */
+  /** Schedules the delivery of new changes for the end of the turn, or after the throttle's pause. */
   wake(): void {
     const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#delivered))
     if (isDue) this.deps.watches.throttle.soon(this.#advance)
   }
 
-  /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
+  /** Only one stretch of the window is at the barrier at a time, so that no change overtakes another (rule 28). */
   readonly #advance = (): void => {
     if (this.#isAtBarrier || this.isEmpty) return
     const { head } = this.deps.window
@@ -124,7 +124,8 @@ export class Feed {
       case 'now':
         return slot === null || replica.state.slotOwner(slot).state === 'owned' ? head : 'MOVED'
       case 'after':
-        // No leader has told what this one has not applied. Such a position is of a history that a recovery has lost.
+        // No leader can have delivered a change that this leader has not applied, so a later position belongs to history lost in a
+        // recovery.
         return isAfter(origin, head) ? 'gap' : origin
       case 'birth':
         return window.birth ?? 'gap'
@@ -163,7 +164,7 @@ export class Feed {
     }
   }
 
-  /** Tells the watcher what it has missed, and adds it to its topic if that was all. Returns the steps that it took. */
+  /** Sends the watcher the changes that it missed, and adds it to its group once it has caught up. Returns the number of steps used. */
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
     const watcherGroup = new WatcherGroup(watcher.filter)
     const records: HistoryRecord[] = []

@@ -1,5 +1,5 @@
-// A change of an entry in a window. Most changes are never sent, and all of them live long enough to burden the garbage collector. So a
-// change is one small object, and its key and bytes stay in a chunk until somebody asks for them.
+// A change in a history window. Most changes are never sent, yet all survive long enough to burden the garbage collector. So a change is
+// one small object, and its key and value stay in a chunk until they are needed.
 import { changeBytes, ChangeChunk, type TaggedChange } from '@quorate/protocol'
 
 /** Small records share chunks of this size, and larger ones have a chunk of their own. */
@@ -11,7 +11,7 @@ const CHUNK_OVERHEAD_BYTES = 500
 
 /** What a window knows of a change besides its record. */
 export interface ChangeInfo {
-  /** The newest move of which the shard had made a step by then. */
+  /** The latest slot move in which the shard had taken a step when the change was applied. */
   readonly move: number
   /** When it was applied here, monotonic ms. */
   readonly at: number

@@ -1,4 +1,4 @@
-// The recent changes of one replica of a shard, from which a stream goes on (docs/internals/watch.md, "The window").
+// The recent changes of a shard's replica, from which a stream can resume (docs/internals/watch.md, "The window").
 import {
   type RemovalReason,
   isAfter,
@@ -21,7 +21,7 @@ export interface HistoryMove extends WatchProgress {
   /** When it was applied here, monotonic ms. */
   readonly at: number
   readonly record: Omit<WatchedMove, 'other'>
-  /** The slots of the record, for the topics of single keys, of which there may be very many. */
+  /** The record's slots as a set, for fast lookup by the many watchers of single keys. */
   readonly slots: ReadonlySet<number>
   readonly isUndone: boolean
 }
@@ -93,7 +93,7 @@ export class HistoryWindow {
       this.#appendChange(change, transactionVersion, state.clock, now)
     }
     if (slotChange !== null) this.#appendMove(slotChange, now)
-    // A watch that began while the shard was empty must not be told what happened here before.
+    // A watch that began while the shard was empty must not receive the shard's earlier changes.
     if (slotChange !== null && slotChange.closed.length > 0 && state.stats.slots === 0)
       this.#isComplete = false
   }
@@ -101,7 +101,7 @@ export class HistoryWindow {
   #appendChange(change: EntryChange, transactionVersion: number, clock: number, at: number): void {
     const { key, version, value, deadline, deadlineBefore } = change
     const isSet = value !== null && change.after === 'value'
-    // Users have never seen a placeholder, so its end is no news.
+    // Placeholders are invisible to users, so their removal is not reported.
     if (!isSet && change.before !== 'value') return
     const { index, move } = this.#head
     const tagged: TaggedChange = isSet
@@ -132,7 +132,7 @@ export class HistoryWindow {
     this.#bytes += bytesOf(kept)
   }
 
-  /** Yields the records after `from`, up to and with `to`. */
+  /** Yields the records after `from`, up to and including `to`. */
   *between(from: WatchPosition, to: WatchPosition): Generator<HistoryRecord> {
     let [low, high] = [this.#first, this.#records.length]
     while (low < high) {

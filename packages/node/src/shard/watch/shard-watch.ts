@@ -1,4 +1,4 @@
-// What a replica of a shard does for watches in all its roles: it keeps a window while that is wanted, and has a feed while it leads.
+// Keeps a replica's history window while watchers need it, and a feed while the replica leads.
 import { encodeSection, isAfter, type WatchProgress } from '@quorate/protocol'
 import type { ShardState, SlotChange } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
@@ -16,16 +16,16 @@ export interface ShardWatchDeps {
   readonly watches: Watches
 }
 
-/** After these steps entries may be missing, or be back, without a change that says so. */
+/** These steps can remove or restore entries without recording a change. */
 const breaking: ReadonlySet<SlotChange['step']> = new Set(['found', 'fence', 'own'])
 
 export class ShardWatch {
   readonly #deps: ShardWatchDeps
   #window: HistoryWindow | null = null
-  /** The part of the node's sum that is this window's. */
+  /** The bytes that this window contributes to the node's total. */
   #countedBytes = 0
   #feed: Feed | null = null
-  /** When slots were last on their way here, monotonic ms. Their watchers may follow, and this shard may have no others. */
+  /** When slots were last arriving, in monotonic ms. Their watchers may follow them, even if this shard has no other watchers. */
   #arrivingAt = -Infinity
   /** When the replica last had a watcher or did not lead, monotonic ms. */
   #wantedAt: number
@@ -40,12 +40,12 @@ export class ShardWatch {
     return this.#window !== null || this.#deps.replica.state.isWatched
   }
 
-  /** The position up to which all streams that have begun here were told; null if there are none. */
+  /** The position delivered to all active streams; null if there are none. */
   get delivered(): WatchProgress | null {
     return this.#feed?.delivered ?? null
   }
 
-  /** Called after each log entry, and after the gate has seen it. */
+  /** Called after each log entry, and after the barrier has seen it. */
   applied(): void {
     const { host, replica, watches } = this.#deps
     const { state } = replica
@@ -71,7 +71,7 @@ export class ShardWatch {
     if (barrier === null || state.appliedTerm !== barrier.term) return watcher.end('NOT_LEADER')
     this.#wantedAt = host.now()
     if (!state.isWatched) this.#propose(true)
-    // No stream begins before all replicas will keep its changes. The client asks again.
+    // A stream starts only once all replicas keep a window. Until then the client retries.
     if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('not_ready')
     this.#feed ??= new Feed({ replica, barrier, window, watches })
     this.#feed.join(watcher)
@@ -106,7 +106,7 @@ export class ShardWatch {
     if (window === null) return
     const { delivered } = this
     const bytesMax = watches.quotaFor(this.#countedBytes)
-    // Records that wait for their turn or at the gate stay, unless they alone are too many.
+    // Undelivered records are kept, unless they alone exceed the size limit.
     window.trim((oldest) =>
       delivered !== null && isAfter(oldest, delivered)
         ? window.bytes > WINDOWS_BYTES
@@ -140,7 +140,7 @@ export class ShardWatch {
     replica.proposals.enqueue({
       bytes: encodeSection({ kind: 'watched', group: replica.group, isWatched }),
       requester: { answers: done, refused: done, open: done },
-      // Apply reports nothing of the entry that sets the bit, so that entry must change nothing else.
+      // Apply reports no changes for the entry that turns watching on, so that entry must contain nothing else.
       needsOwnEntry: true,
     })
     host.turn.at('propose', replica.proposeQueued)

@@ -1,12 +1,12 @@
-// Limits the share of a node's time that its watchers get. A frame to each of a thousand connections takes many milliseconds, however
-// few changes it has. After such a wave the feeds pause, and the changes of the meantime leave together.
+// Limits the fraction of a node's time spent on watchers. Sending a frame to each of a thousand connections takes many milliseconds,
+// however few changes it has. After such a fan-out the feeds pause, and the changes made meanwhile are batched.
 import type { CpuLoad, Timer, Timers } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 
-/** A node counts as busy if it worked for this share of the last sample. A sample is the time between waves, and is at least so long. */
+/** A node is busy if it worked for this fraction of the last sample. A sample covers the time between fan-outs and has a minimum length. */
 const BUSY_FRACTION = 1 / 3
 const SAMPLE_MS = 50
-/** A pause is so many times as long as the wave before it. */
+/** A pause lasts this many times as long as the preceding fan-out. */
 const PAUSE_FACTOR_BUSY = 32
 const PAUSE_FACTOR_IDLE = 1
 const PAUSE_MS_MAX = 1_000
@@ -24,7 +24,7 @@ export class WatchThrottle {
   /** Invariant: the timer runs exactly while this set is not empty. */
   readonly #waiting = new Set<() => void>()
   #timer: Timer | null = null
-  /** When the last wave ended, and the time of the waves that no pause had made up for by then; monotonic ms, and ms. */
+  /** When the last fan-out ended, and the fan-out time that pauses had not yet compensated, in ms. */
   #debt = { since: -Infinity, fanOutMs: 0 }
   /** When the present sample began, how long the thread had been busy by then, and the time of the waves since, all in ms. */
   #sample = { at: -Infinity, busyMs: 0, fanOutMs: 0 }

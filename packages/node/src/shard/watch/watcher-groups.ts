@@ -1,4 +1,4 @@
-// The watchers of one shard, grouped by what they want. A change finds its topics without a look at the others.
+// The watchers of one shard, grouped by what they want. A change finds its topics without a examine the others.
 import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'

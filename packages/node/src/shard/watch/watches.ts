@@ -4,7 +4,7 @@ import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../../status.ts'
 import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
 
-/** Five minutes: a window keeps a change for so long, and outlives the last watcher by as much, so that a program can restart. */
+/** Five minutes: a window keeps a change for this long, and outlives the last watcher by as much, so that a program can restart. */
 export const WINDOW_MS = 300_000
 /** 64 MiB for all windows of a node. */
 export const WINDOWS_BYTES = 67_108_864
@@ -46,12 +46,12 @@ export class Watches {
     return this.#deps.plan.record.plan.level >= levels.watches
   }
 
-  /** Returns the bytes that a window may have which has `ownBytes` now: all that the others leave, and at least its even share. */
+  /** Returns the size limit of a window that now has `ownBytes`: whatever the other windows leave, but at least an equal quota. */
   quotaFor(ownBytes: number): number {
     return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)
   }
 
-  /** Notes the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
+  /** Records the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
   recordMoves(moves: readonly SlotMove[]): void {
     for (const { id, from, to } of moves) this.#moves.set(id, { from, to })
     for (const id of this.#moves.keys()) {

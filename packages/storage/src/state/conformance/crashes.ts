@@ -1,4 +1,4 @@
-// Atomicity: whenever the process dies, a restart finds the state of one checkpoint, whole (E7, rule 13).
+// Atomicity tests: whenever the process dies, a restart finds the complete state of exactly one checkpoint (E7, rule 13).
 import { expect, it } from 'vitest'
 import type { StateStore } from '../state-store.ts'
 import { contents, type CreateStateStoreWorld, head, inWorld, row } from './world.ts'
@@ -22,7 +22,7 @@ export function crashTests(create: CreateStateStoreWorld): void {
         started += 1
         const dying = writeAll(store, generation, started)
         dying.catch(() => {})
-        // The process dies after a different number of turns in each round: early, late and in between.
+        // Wait longer in each round, so that the crash hits a different stage of the checkpoint.
         for (let turn = 0; turn < round; turn += 1) await contents(store, 1, generation).then(() => {})
         await world.crash()
         store = await world.open()

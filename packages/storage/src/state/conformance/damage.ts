@@ -1,4 +1,4 @@
-// A row that was changed behind the store's back is never served (rule 16, G2).
+// Tests that the store never serves a row that was corrupted on disk (rule 16, G2).
 import { expect, it } from 'vitest'
 import { SYSTEM_KIND } from '../row-key.ts'
 import { appendChecksum } from '../row-checksum.ts'
@@ -63,10 +63,10 @@ export function headDamageTests(create: CreateStateStoreWorld): void {
         const store = await world.open()
         expect((await store.heads()).map((each) => each.group)).toEqual([2])
         expect(store.damagedGroups).toEqual([1])
-        // No head tells which generation is in use, so none may be dropped.
+        // Without a readable head row, the generation in use is unknown, so no generation may be dropped.
         expect(await store.strayGenerations()).toEqual([])
         await expect(store.dropGeneration(1, generation)).rejects.toThrow('cannot be read')
-        // What is left would keep the group's next replica from ever making a checkpoint.
+        // The store must still report the group, because its leftover rows would prevent the group's next replica from ever checkpointing.
         expect(store.remembers(1)).toBe(true)
         await store.checkpoint([{ head: head(2, generation, 3), changes: [] }], 9)
         await store.close()
@@ -169,7 +169,7 @@ export function refusalTests(create: CreateStateStoreWorld): void {
     }))
 }
 
-/** Makes groups 1 and 2 with row `a`, after `checkpoints` checkpoints, and closes the store. */
+/** Creates groups 1 and 2, each with a row `a`, writes `checkpoints` checkpoints, and closes the store. Returns the generation. */
 async function twoGroups(world: StateStoreWorld, checkpoints: number): Promise<number> {
   const store = await world.open()
   const generation = await store.nextGeneration()

@@ -1,4 +1,4 @@
-// Generations: a snapshot is installed beside the state in use, and becomes visible at once (C7, C14).
+// Generation tests: a snapshot is installed alongside the state in use, and becomes visible atomically (C7, C14).
 import { expect, it } from 'vitest'
 import { contents, type CreateStateStoreWorld, head, inWorld, row, valueOf } from './world.ts'
 

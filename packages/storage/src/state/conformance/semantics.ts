@@ -158,7 +158,7 @@ export function snapshotTests(create: CreateStateStoreWorld): void {
     }))
 }
 
-/** A backup jumps over the slots that it does not want. */
+/** Tests `seek`, which a backup uses to skip the slots that it does not need. */
 function seekTest(create: CreateStateStoreWorld): void {
   it('a snapshot goes on at a later place, near or far, and ends where nothing follows it', () =>
     inWorld(create, 6, async (world) => {

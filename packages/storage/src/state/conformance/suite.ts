@@ -1,4 +1,4 @@
-// The conformance suite of the state store: LevelDB and its twin in memory must behave alike.
+// The state store's conformance suite. The LevelDB and in-memory implementations must behave the same.
 import { describe } from 'vitest'
 import { crashTests, interleavingTests } from './crashes.ts'
 import { damageTests, gapTests, headDamageTests, refusalTests } from './damage.ts'
@@ -27,7 +27,7 @@ const TEST_GROUPS = [
   refusalTests,
 ]
 
-/** Registers the suite with vitest. Each test gets a world of its own from `create`, and disposes of it. */
+/** Registers the suite with vitest. Each test gets a fresh environment from `create` and disposes of it afterwards. */
 export function stateStoreConformance(name: string, create: CreateStateStoreWorld): void {
   describe(`state store: ${name}`, () => {
     for (const part of TEST_GROUPS) part(create)

@@ -1,4 +1,4 @@
-// Walks through the rows of several slots, compared with a plain filter of all rows.
+// Tests `walk` across several slots by comparing it with a simple filter over all rows.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { StateRow } from '../state-store.ts'
@@ -61,7 +61,7 @@ export function walkTests(create: CreateStateStoreWorld): void {
   })
 }
 
-/** Between some slots the walk reads on, between others it jumps. */
+/** Uses small and large gaps between matching rows, so that the walk reads through some gaps and seeks over others. */
 export function longWalkTests(create: CreateStateStoreWorld): void {
   it('a walk passes what lies between its rows, be it much or little', () =>
     inWorld(create, 8, async (world) => {

@@ -1,23 +1,23 @@
-// What a conformance test needs from an implementation: a disk that outlives the store, and ways to damage it.
+// The test environment that each implementation provides to the conformance suite: a disk that outlives the store, and ways to corrupt it.
 import type { RawRow } from '../row-engine.ts'
 import { KEY_PREFIX_BYTES, parseKeyPrefix, SYSTEM_GROUP } from '../row-key.ts'
 import type { DirectoryLock, ReplicaHead, StateChange, StateRow, StateStore } from '../state-store.ts'
 
-/** One directory, and what may happen to it. */
+/** One store directory, with methods for opening it and injecting faults. */
 export interface StateStoreWorld {
   open(dirId?: string): Promise<StateStore>
-  /** Locks the data directory around the store. */
+  /** Locks the data directory that contains the store. */
   lock(): Promise<DirectoryLock>
-  /** Kills the process that holds the open store: nothing is closed, and a batch under way is written or not. */
+  /** Simulates a crash of the process that has the store open. Nothing is closed, and a batch in flight may or may not be written. */
   crash(): Promise<void>
-  /** Returns keys and sealed values as they are stored; only while no store is open. */
+  /** Returns the raw keys and values, including checksums. The store must be closed. */
   rows(): Promise<readonly RawRow[]>
-  /** Writes a stored row past all checks, null removes it; only while no store is open. */
+  /** Overwrites a raw row, bypassing all checks. Null deletes the row. The store must be closed. */
   tamper(key: Uint8Array, sealed: Uint8Array | null): Promise<void>
   dispose(): Promise<void>
 }
 
-/** Makes a world; `seed` decides everything that depends on chance. */
+/** Creates a test environment. `seed` determines all of its random behaviour. */
 export type CreateStateStoreWorld = (seed: number) => Promise<StateStoreWorld>
 
 export async function inWorld(
@@ -93,7 +93,7 @@ export async function storedRow(world: StateStoreWorld, group: number, key: stri
   )
 }
 
-/** Returns the store's own row of a kind whose slot is `slot`. */
+/** Returns the store's internal row with the given kind and slot. */
 export async function storedSystemRow(world: StateStoreWorld, kind: number, slot: number): Promise<RawRow> {
   return findRow(world, (raw) => {
     const place = parseKeyPrefix(raw)

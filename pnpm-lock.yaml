@@ -374,9 +374,24 @@ importers:
       '@quorate/harness':
         specifier: workspace:*
         version: link:../harness
+      '@quorate/node':
+        specifier: workspace:*
+        version: link:../node
+      '@quorate/page':
+        specifier: workspace:*
+        version: link:../page
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      commander:
+        specifier: 'catalog:'
+        version: 14.0.3
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.0
       msgpackr:
         specifier: 'catalog:'
         version: 2.1.3

@@ -22,7 +22,7 @@ const allowed: Record<string, readonly string[]> = {
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
   cli: ['certificates', 'client', 'node', 'page', 'protocol', 'redis', 'runtime', 'storage', 'transport'],
   // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
-  bench: ['client', 'harness'],
+  bench: ['client', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
   redis: ['client', 'protocol'],
@@ -51,6 +51,7 @@ const typesOnly: Record<string, readonly string[]> = {
   cluster: ['raft', 'state-machine'],
   storage: ['raft'],
   cli: ['page'],
+  bench: ['node', 'page'],
 }
 
 const ours = /^@quorate\/([^/]+)(\/.+)?$/

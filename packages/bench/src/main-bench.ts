@@ -15,10 +15,15 @@ import { cachedBuildOf } from './quorate/build.ts'
 import { targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
 import { checkGoal, targets } from './report/targets.ts'
+import { runCommand } from './runs/command.ts'
 import { scale } from './scale/scale.ts'
 import { sizing } from './sizing/sizing.ts'
 
 const PROFILE_LINES = 25
+const USAGE = `Usage: npm run bench -- [options]
+
+compare Quorate with other systems or builds; see docs/contributing/performance.md for the options
+`
 
 async function main(options: BenchOptions): Promise<number> {
   const host = { cpus: availableParallelism(), node: process.version, platform: `${platform()} ${arch()}` }
@@ -73,4 +78,12 @@ function readFlags(): BenchOptions {
   }
 }
 
-await runMain(() => main(withBaselineBuilt(readFlags())))
+await runMain(async () => {
+  const args = process.argv.slice(2)
+  if (args[0] === 'run') {
+    await runCommand().parseAsync(args.slice(1), { from: 'user' })
+    return Number(process.exitCode ?? 0)
+  }
+  if (args.includes('--help') || args.includes('-h')) runCommand().addHelpText('before', USAGE).help()
+  return main(withBaselineBuilt(readFlags()))
+})

@@ -1,9 +1,8 @@
 // `quorate-harness` injects faults into a store while clients use it, and checks their history (docs/contributing/harness.md).
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
+import { addCommand, addNamedRuns } from './command/add-command.ts'
 import { controls } from './command/controls.ts'
-import { addFlags, type FlagTable, type Values } from './command/flags.ts'
 import { matrix } from './command/matrix.ts'
-import type { NamedRun } from './command/named-run.ts'
 import { report } from './command/report.ts'
 import { customTrial } from './command/trial-run.ts'
 import { workloads } from './workload/workloads.ts'
@@ -25,12 +24,7 @@ const run = addCommand(program, customTrial).hook('preSubcommand', (parent, name
       `flags must follow the name of the run; see quorate-harness run ${named.name()} --help`,
     )
 })
-for (const named of runs) {
-  const command = addCommand(run, named)
-  // The npm scripts use `--system` as an alias of `--install`.
-  if ('install' in named.flags)
-    command.addOption(new Option('--system').implies({ install: true }).hideHelp())
-}
+addNamedRuns(run, runs)
 run.showHelpAfterError('see `quorate-harness run --help` for flags and named runs')
 
 program
@@ -55,12 +49,3 @@ await runMain(async () => {
   await program.parseAsync()
   return Number(process.exitCode ?? 0)
 })
-
-function addCommand(parent: Command, named: NamedRun): Command {
-  const command = parent.command(named.name).description(named.about)
-  if (named.operand !== undefined) command.argument(...named.operand)
-  addFlags(command, named.flags)
-  return command.action(async () => {
-    process.exitCode = await named.run(command.opts<Values<FlagTable>>(), command.args)
-  })
-}

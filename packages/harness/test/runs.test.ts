@@ -10,7 +10,7 @@ import { runs } from '../src/runs/runs.ts'
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
 it('the guide has a row for each named run, and each npm script starts a run that exists', () => {
-  const names = runs.map(({ name }) => name)
+  const names = runs.filter((run) => run.forwardsArguments !== true).map(({ name }) => name)
   const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
     ([, name]) => name,
   )

@@ -1,34 +1,28 @@
 // The list of named runs, which are started by `quorate-harness run NAME`.
 import type { NamedRun } from '../command/named-run.ts'
 import { backup } from './backup.ts'
+import { benchAliases } from './bench-aliases.ts'
 import { browser } from './browser.ts'
 import { simulatedDrain } from './drain.ts'
 import { elastic } from './elastic.ts'
 import { eviction } from './eviction.ts'
 import { files } from './files.ts'
-import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { fuzzRun } from './fuzz.ts'
 import { install } from './install.ts'
-import { lockBenchmark } from './locks.ts'
 import { sharedMachines } from './machines/machines.ts'
 import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
-import { near } from './near/near.ts'
 import { networkFaults } from './network.ts'
 import { openRace } from './open-race.ts'
-import { inProcessClients } from './own-clients.ts'
-import { pageCost } from './page-cost.ts'
 import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
-import { fairnessBenchmark } from './shares/fairness.ts'
 import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
-import { watchBenchmark } from './watch/watch.ts'
 
 /** Trials whose steps are defined by a script. */
 const scripted = [elastic, shardChanges, upgrade, eviction, backup]
@@ -42,22 +36,15 @@ const checks = [
   moreCores,
   browser,
   pageScreenshots,
-  pageCost,
   install,
-  firstGet,
-  inProcessClients,
   redisAnswers,
   redisSuite,
   redisPackages,
   simulatedDrain,
-  watchBenchmark,
-  near,
   nearControls,
   slowClock,
-  lockBenchmark,
-  fairnessBenchmark,
   files,
   fuzzRun,
 ]
 
-export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]
+export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks, ...benchAliases]

@@ -1,6 +1,6 @@
 // Measures how long writes stall when a client that has their key in its near cache is paused or killed.
 import { leaseClient, probe } from './clients.ts'
-import { atMost, type Stat, reportOnly } from './stat.ts'
+import { atMost, type Stat, reportOnly } from '../stat.ts'
 import { ClientProcess } from './client-process.ts'
 import type { NearBenchClusters } from './clusters.ts'
 

@@ -1,6 +1,6 @@
 // The ten ordinary clients of the `shares` run, which read and write at a steady rate.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { percentile } from '../../trial/percentile.ts'
+import { percentile } from '@quorate/harness'
 import { timed } from '../near/clients.ts'
 import type { KeyValueClient } from './connections.ts'
 

@@ -5,15 +5,22 @@ import type { ClusterOverview } from '@quorate/page'
 import { setMaxListeners } from 'node:events'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkRun } from '../command/check-run.ts'
-import { amount, count, text } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { browserPackages } from '../process/browser.ts'
-import { cpuMsOf } from '../process/cpu-time.ts'
-import { type DevCluster, nodeUrlAt, startDev } from '../process/dev-cluster.ts'
-import { desktop, DevTools } from '../process/devtools.ts'
-import { printLine } from '../process/report.ts'
-import { percentile } from '../trial/percentile.ts'
+import {
+  amount,
+  browserPackages,
+  checkRun,
+  count,
+  cpuMsOf,
+  desktop,
+  type DevCluster,
+  DevTools,
+  type NamedRun,
+  nodeUrlAt,
+  percentile,
+  printLine,
+  startDev,
+  text,
+} from '@quorate/harness'
 
 const VIEWERS = 20
 /** A pause as long as typing the URL would take. It lets the browser finish opening its window, which should not be charged to the page. */

@@ -1,5 +1,5 @@
 // A measured value together with its target.
-import { formatTable } from '../../process/table.ts'
+import { formatTable } from '@quorate/harness'
 
 export interface Stat {
   readonly what: string

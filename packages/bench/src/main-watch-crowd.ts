@@ -1,5 +1,5 @@
 // The child process that hosts most of the watchers in the `watch` run.
-import { serveCommands } from './process/rpc-child-process.ts'
+import { serveCommands } from '@quorate/harness'
 import { WatcherPool, type WatcherCommand } from './runs/watch/watcher-pool.ts'
 
 const audience = new WatcherPool()

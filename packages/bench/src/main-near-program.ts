@@ -1,6 +1,6 @@
 // A client process of the `near` run, which executes the commands sent by runs/near/client-process.ts. Any failure ends the process.
 import type { Cache } from '@quorate/client'
-import { serveCommands } from './process/rpc-child-process.ts'
+import { serveCommands } from '@quorate/harness'
 import { leaseClient, NearBenchClient } from './runs/near/clients.ts'
 import type { ClientCommand } from './runs/near/client-process.ts'
 

@@ -8,14 +8,19 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkRun } from '../../command/check-run.ts'
-import { amount, count, optional, text } from '../../command/flags.ts'
-import type { NamedRun } from '../../command/named-run.ts'
-import { RpcChildProcess } from '../../process/rpc-child-process.ts'
-import { HarnessUsageError } from '../../process/errors.ts'
-import { printLine } from '../../process/report.ts'
-import { percentile } from '../../trial/percentile.ts'
-import { atLeast, atMost, type Stat, formatStats, missedTargets, reportOnly } from '../near/stat.ts'
+import {
+  amount,
+  checkRun,
+  count,
+  HarnessUsageError,
+  type NamedRun,
+  optional,
+  percentile,
+  printLine,
+  RpcChildProcess,
+  text,
+} from '@quorate/harness'
+import { atLeast, atMost, type Stat, formatStats, missedTargets, reportOnly } from '../stat.ts'
 import { type KeyValueClient, openConnections } from './connections.ts'
 import type { GreedyResult, GreedyCommand } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'

@@ -1,11 +1,16 @@
 // Benchmarks near caches on real processes, and prints each result next to its target (docs/guide/near-cache.md).
-import { redisPackage } from '../../answers/redis-server.ts'
-import { checkRun } from '../../command/check-run.ts'
-import { amount, count, text } from '../../command/flags.ts'
-import type { NamedRun } from '../../command/named-run.ts'
-import { HarnessUsageError } from '../../process/errors.ts'
-import { printLine, progress } from '../../process/report.ts'
-import { type Stat, formatStats, missedTargets } from './stat.ts'
+import {
+  amount,
+  checkRun,
+  count,
+  HarnessUsageError,
+  type NamedRun,
+  printLine,
+  progress,
+  redisPackage,
+  text,
+} from '@quorate/harness'
+import { type Stat, formatStats, missedTargets } from '../stat.ts'
 import { measureGaps } from './gaps.ts'
 import { measureReads } from './reads.ts'
 import { type RunOptions, NearBenchClusters } from './clusters.ts'

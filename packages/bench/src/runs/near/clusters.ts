@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { QuorateCluster } from '@quorate/harness'
 import { NearBenchClient, TIMEOUT_MS } from './clients.ts'
 
 /** The clusters have one shard, so that one fault hits every key. */

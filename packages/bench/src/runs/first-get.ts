@@ -6,13 +6,18 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { checkRun } from '../command/check-run.ts'
-import { toggle } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { checkout, installInto, packPackage } from '../install/package.ts'
-import { freePorts } from '../process/free-ports.ts'
-import { printLine, progress } from '../process/report.ts'
-import { percentile } from '../trial/percentile.ts'
+import {
+  checkout,
+  checkRun,
+  freePorts,
+  installInto,
+  type NamedRun,
+  packPackage,
+  percentile,
+  printLine,
+  progress,
+  toggle,
+} from '@quorate/harness'
 
 /** The README's times are flagged if they are off by more than this factor. It is generous, because machines and their load vary. */
 const FACTOR = 5

@@ -1,10 +1,9 @@
 // Measures sequential reads of cached keys in one process, and compares them with an async wrapper around lru-cache and with ioredis.
 import { Redis } from 'ioredis'
 import { LRUCache } from 'lru-cache'
-import { startRedisServer } from '../../answers/redis-server.ts'
-import { percentile } from '../../trial/percentile.ts'
+import { percentile, startRedisServer } from '@quorate/harness'
 import { leaseClient } from './clients.ts'
-import { atLeast, type Stat, reportOnly, advisory } from './stat.ts'
+import { atLeast, type Stat, reportOnly, advisory } from '../stat.ts'
 import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
 const KEYS = Array.from({ length: 1000 }, (_, index) => `key:${index}`)

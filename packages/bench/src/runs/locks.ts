@@ -3,13 +3,17 @@
 import { type Cache, connect } from '@quorate/client'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkRun } from '../command/check-run.ts'
-import { amount, count, text } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { HarnessUsageError } from '../process/errors.ts'
-import { printLine } from '../process/report.ts'
-import { QuorateCluster } from '../store/quorate-cluster.ts'
-import { atLeast, atMost, type Stat, formatStats, missedTargets } from './near/stat.ts'
+import {
+  amount,
+  checkRun,
+  count,
+  HarnessUsageError,
+  type NamedRun,
+  printLine,
+  QuorateCluster,
+  text,
+} from '@quorate/harness'
+import { atLeast, atMost, type Stat, formatStats, missedTargets } from './stat.ts'
 
 const START_MS = 60_000
 

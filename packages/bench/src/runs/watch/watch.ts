@@ -7,14 +7,19 @@
  * order, measure the delivery delay.
  */
 import path from 'node:path'
-import { checkRun } from '../../command/check-run.ts'
-import { amount, count, text, toggle } from '../../command/flags.ts'
-import type { NamedRun } from '../../command/named-run.ts'
-import { RpcChildProcess } from '../../process/rpc-child-process.ts'
-import { HarnessUsageError } from '../../process/errors.ts'
-import { printLine } from '../../process/report.ts'
-import { pairedRatio } from '../../trial/paired-ratio.ts'
-import { percentile } from '../../trial/percentile.ts'
+import {
+  amount,
+  checkRun,
+  count,
+  HarnessUsageError,
+  type NamedRun,
+  percentile,
+  printLine,
+  RpcChildProcess,
+  text,
+  toggle,
+} from '@quorate/harness'
+import { pairedRatio } from './paired-ratio.ts'
 import {
   atLeast,
   type Stat,
@@ -23,7 +28,7 @@ import {
   reportOnly,
   advisory,
   formatQuantity,
-} from '../near/stat.ts'
+} from '../stat.ts'
 import { WatcherPool, type WatcherCommand } from './watcher-pool.ts'
 import { WatchBenchCluster } from './cluster.ts'
 

@@ -1,6 +1,6 @@
 // A pool of clients in one process. Each watches the prefix over its own connections, and records the delivery delay of each change.
 import { type Cache, connect } from '@quorate/client'
-import { waitFor } from '../../lab/wait-for.ts'
+import { waitFor } from '@quorate/harness'
 import { TIMEOUT_MS } from '../near/clients.ts'
 
 export const PREFIX = 'watched:'

@@ -1,5 +1,5 @@
 // Controls a child process that hosts clients and can be paused and killed. The child runs main-near-program.ts.
-import { RpcChildProcess } from '../../process/rpc-child-process.ts'
+import { RpcChildProcess } from '@quorate/harness'
 
 /** A command that every client in the child process executes. */
 export type ClientCommand =

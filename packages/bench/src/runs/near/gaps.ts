@@ -1,10 +1,9 @@
 // Measures the longest read and write latency after `kill -9` of a leader and after a leadership transfer, with and without near caches.
 import type { Cache } from '@quorate/client'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { QuorateCluster } from '../../store/quorate-cluster.ts'
-import { percentile } from '../../trial/percentile.ts'
+import { percentile, type QuorateCluster } from '@quorate/harness'
 import { leaseClient, probe, NearBenchClient, TIMEOUT_MS } from './clients.ts'
-import { type Stat, formatQuantity } from './stat.ts'
+import { type Stat, formatQuantity } from '../stat.ts'
 import { SHARD, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
 /** Longer than the 600 ms for which a change is treated as recent, and for which a new leader may delay answers. */

@@ -1,7 +1,7 @@
 // Clients for the measurements of near caches, and a probe that repeats an operation.
 import { type Cache, connect } from '@quorate/client'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { waitFor } from '../../lab/wait-for.ts'
+import { waitFor } from '@quorate/harness'
 
 export const NEAR_CACHE_BYTES = 67_108_864
 export const TIMEOUT_MS = 30_000

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { pairedRatio } from '../src/trial/paired-ratio.ts'
+import { pairedRatio } from '../src/runs/watch/paired-ratio.ts'
 
 it('a drift of the machine that hits both sides of a pair changes neither the ratio nor its interval', () => {
   const { mean, min, max } = pairedRatio([100, 400, 3_000].map((rate) => [0.9 * rate, rate]))

@@ -7,13 +7,17 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
 import { Redis } from 'ioredis'
-import { checkRun } from '../command/check-run.ts'
-import { count, optional, text } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { checkout } from '../install/package.ts'
-import { freePorts } from '../process/free-ports.ts'
-import { printLine } from '../process/report.ts'
-import { percentile } from '../trial/percentile.ts'
+import {
+  checkout,
+  checkRun,
+  count,
+  freePorts,
+  type NamedRun,
+  optional,
+  percentile,
+  printLine,
+  text,
+} from '@quorate/harness'
 
 const ROUND_MS = 500
 /** The number of warm-up reads. Reads are several times slower until V8 has optimised their code. */

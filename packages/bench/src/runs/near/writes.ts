@@ -1,9 +1,8 @@
 // Measures the cost of near caches for writers, with writes to keys that clients have cached, and a counter that all clients read and
 // write.
-import type { QuorateCluster } from '../../store/quorate-cluster.ts'
-import { percentile } from '../../trial/percentile.ts'
+import { percentile, type QuorateCluster } from '@quorate/harness'
 import { leaseClient, timed } from './clients.ts'
-import { atLeast, atMost, type Stat, reportOnly, advisory } from './stat.ts'
+import { atLeast, atMost, type Stat, reportOnly, advisory } from '../stat.ts'
 import { ClientProcess } from './client-process.ts'
 import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 

@@ -1,0 +1,19 @@
+// The table of named runs: `npm run bench -- run NAME`.
+import type { NamedRun } from '@quorate/harness'
+import { fairnessBenchmark } from './fairness/fairness.ts'
+import { firstGet } from './first-get.ts'
+import { lockBenchmark } from './locks.ts'
+import { near } from './near/near.ts'
+import { inProcessClients } from './own-clients.ts'
+import { pageCost } from './page-cost.ts'
+import { watchBenchmark } from './watch/watch.ts'
+
+export const namedRuns: readonly NamedRun[] = [
+  firstGet,
+  lockBenchmark,
+  near,
+  inProcessClients,
+  pageCost,
+  fairnessBenchmark,
+  watchBenchmark,
+]

@@ -1,0 +1,32 @@
+// Runs of the package `bench` that `quorate-harness run NAME` and the nightly tier also start. That package imports the harness, so the
+// harness starts it as a program.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import type { NamedRun } from '../command/named-run.ts'
+import { checkout } from '../install/package.ts'
+import { HarnessUsageError } from '../process/errors.ts'
+
+const NAMES = ['first-get', 'locks', 'near', 'own-clients', 'page-cost', 'shares', 'watch']
+
+export const benchAliases: readonly NamedRun[] = NAMES.map((name) => ({
+  name,
+  about: `alias of \`npm run bench -- run ${name}\``,
+  flags: {},
+  forwardsArguments: true,
+  run: (_values, args) => runBench(name, args),
+}))
+
+async function runBench(name: string, args: readonly string[]): Promise<number> {
+  const program = path.join(checkout, 'packages/bench/dist/main-bench.js')
+  if (!existsSync(program))
+    throw new HarnessUsageError(`${program} is missing; run \`npm run build\` in a checkout of Quorate`)
+  const child = spawn(process.execPath, [...process.execArgv, program, 'run', name, ...args], {
+    stdio: 'inherit',
+  })
+  // SIGTERM lets the run stop its servers, which SIGKILL would leave behind.
+  process.once('exit', () => child.kill('SIGTERM'))
+  await once(child, 'exit')
+  return child.exitCode ?? 1
+}

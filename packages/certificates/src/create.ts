@@ -1,5 +1,4 @@
 // Creates CAs and certificates for clusters. Keys are ECDSA P-256, which is cheap and supported by every TLS 1.2 and 1.3 implementation.
-// oxlint-disable-next-line no-unassigned-import -- the library needs it while it loads
 import { webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 // oxlint-disable-next-line no-unassigned-import -- the library needs it while it loads

@@ -1,4 +1,4 @@
-// The helpers that the benchmarks use to start their servers.
+// The parts of the harness that the benchmarks use.
 export { redisPackage, startRedisServer } from './answers/redis-server.ts'
 export { addNamedRuns } from './command/add-command.ts'
 export { checkRun } from './command/check-run.ts'

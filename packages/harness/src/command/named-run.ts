@@ -1,4 +1,4 @@
-// A run with its own name and flags, started by `quorate-harness run NAME`. All named runs are listed in runs/runs.ts.
+// A run with its own name and flags. The harness and the benchmarks each list theirs in runs/runs.ts.
 import type { FlagTable, Values } from './flags.ts'
 
 export interface NamedRun<Table extends FlagTable = FlagTable> {

@@ -1,6 +1,6 @@
-// `npm run bench` measures Quorate beside other systems, with `--against` beside another build, or with `--scale` at other sizes; `--sizing`
-// measures what a node needs. It prints tables and the targets, and with `--json FILE` writes a line of JSON per measurement. It
-// asserts nothing without `--check`.
+// `npm run bench` compares Quorate with other systems, with another build (`--against`) or across sizes (`--scale`). `--sizing` measures
+// the resources that a node needs. The command prints result tables and the performance targets, and `--json FILE` writes one JSON line per
+// measurement. The targets are only enforced with `--check`.
 import { mkdirSync } from 'node:fs'
 import { arch, availableParallelism, platform } from 'node:os'
 import path from 'node:path'
@@ -15,10 +15,15 @@ import { cachedBuildOf } from './quorate/build.ts'
 import { targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
 import { checkGoal, targets } from './report/targets.ts'
+import { runCommand } from './runs/command.ts'
 import { scale } from './scale/scale.ts'
 import { sizing } from './sizing/sizing.ts'
 
 const PROFILE_LINES = 25
+const USAGE = `Usage: npm run bench -- [options]
+
+compare Quorate with other systems or builds; see docs/contributing/performance.md for the options
+`
 
 async function main(options: BenchOptions): Promise<number> {
   const host = { cpus: availableParallelism(), node: process.version, platform: `${platform()} ${arch()}` }
@@ -63,7 +68,7 @@ function withBaselineBuilt(options: BenchOptions): BenchOptions {
   return { ...options, against: { ...against, build: cachedBuildOf(against.commit) } }
 }
 
-/** Ends the process if a flag is wrong, with the reason and without a stack. */
+/** If a flag is invalid, prints the reason without a stack trace and exits. */
 function readFlags(): BenchOptions {
   try {
     return parseBenchOptions(process.argv.slice(2))
@@ -73,4 +78,12 @@ function readFlags(): BenchOptions {
   }
 }
 
-await runMain(() => main(withBaselineBuilt(readFlags())))
+await runMain(async () => {
+  const args = process.argv.slice(2)
+  if (args[0] === 'run') {
+    await runCommand().parseAsync(args.slice(1), { from: 'user' })
+    return Number(process.exitCode ?? 0)
+  }
+  if (args.includes('--help') || args.includes('-h')) runCommand().addHelpText('before', USAGE).help()
+  return main(withBaselineBuilt(readFlags()))
+})

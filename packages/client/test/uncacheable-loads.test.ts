@@ -23,7 +23,7 @@ test.each([
   ['VALUE_INVALID', 'Holiday \u{1F3D6}'.slice(0, 9)],
   ['VALUE_INVALID', row],
 ] as const)(
-  'the value itself is returned and not kept, and one event tells of it: %s',
+  'the value itself is returned and not kept, and one event reports it: %s',
   async (code, value) => {
     const { cluster, cache, other, run } = await open()
     const errors = errorsOf(cache)

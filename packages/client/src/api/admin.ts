@@ -1,4 +1,4 @@
-// What administrators ask of a cluster: how it is, what would move, and changes of it.
+// The admin API, for inspecting a cluster, previewing moves and making changes.
 import type { ClusterView, Copies, PlanChange, Right } from '@quorate/protocol'
 import type { Duration } from './duration.ts'
 import type { OperationOptions } from './options.ts'
@@ -12,7 +12,7 @@ export interface ApplyOptions<Time extends Duration = number> extends AdminOptio
   readonly basis?: string | undefined
 }
 
-/** What a token allows. */
+/** A token's rights. */
 export interface Grant {
   /** `read` allows reading entries, `write` changing them, and `admin` changing the cluster and its tokens. No right includes another. */
   readonly rights: readonly Right[]
@@ -72,8 +72,8 @@ export interface Admin {
   /** Drops the moves that you ordered, and undoes the running ones where still possible. Automatic moves continue; `pause` stops those. */
   cancel(options?: AdminOptions<Duration>): Promise<ClusterView>
   /**
-   * Asks a shard's leader to hand over to `node`, which must have a copy. The default is the node with the longest log. The handover
-   * finishes shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
+   * Transfers a shard's leadership to `node`, which must have a copy. The default is the node with the longest log. The transfer finishes
+   * shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
    */
   transferLeader(shard: number, node?: string, options?: AdminOptions<Duration>): Promise<void>
   /**

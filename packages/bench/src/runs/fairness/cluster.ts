@@ -1,0 +1,78 @@
+// A cluster of one build for the `shares` run. It requires tokens. Node n2 leads the last shard, and n1 leads all the others.
+import { connect } from '@quorate/client'
+import { encodeKey, slotOf } from '@quorate/protocol'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cpuMsOf, dataDirectoryOf, QuorateCluster, waitFor } from '@quorate/harness'
+import { TIMEOUT_MS } from '../near/clients.ts'
+import type { Target } from './connections.ts'
+import type { Load } from './loads.ts'
+
+const SHARDS = 8
+const KEYS = 1_000
+/** Nodes are idle if together they use at most a tenth of a core for a second. */
+const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
+
+export interface FairnessCluster {
+  /** Returns the endpoints, token and keys that the greedy client or the ordinary clients use under this load. */
+  targetOf(who: 'greedy' | 'ordinary', load: Load): Target
+  /** The CPU time of the three nodes so far. */
+  cpuMs(): number
+  /** Waits until the nodes have finished the background work from an earlier load, such as checkpoints and compactions. */
+  untilIdle(): Promise<void>
+  end(): Promise<void>
+}
+
+/** To run another build, pass the path of its `bin/quorate.js` as `launcher`. */
+export async function startFairnessCluster(directory: string, launcher?: string): Promise<FairnessCluster> {
+  mkdirSync(directory)
+  const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }
+  const cluster = await QuorateCluster.open({
+    nodes: 3,
+    shards: SHARDS,
+    directory,
+    launcher,
+    extraPorts: ['redis'],
+    observer: admin,
+    flags: (machine) => ({ 'balance-leaders-ms': 0, tokens: true, redis: machine.address('redis').listen }),
+  })
+  for (const data of cluster.machines.map(dataDirectoryOf)) {
+    mkdirSync(data, { recursive: true })
+    writeFileSync(path.join(data, 'admin-token'), admin.token)
+  }
+  await cluster.start(2 * TIMEOUT_MS)
+  const cache = await connect(cluster.endpoints, admin)
+  const shop = await cache.admin.createToken('shop', { rights: ['read', 'write'] })
+  const batch = await cache.admin.createToken('batch', { rights: ['read', 'write'] })
+  for (const { id, shards } of await cluster.statuses())
+    for (const { group, role } of shards)
+      if (group > 0 && role !== 'leader' && id === (group === SHARDS ? 'n2' : 'n1'))
+        await cache.admin.transferLeader(group, id)
+  const { slots } = cache.shardMap()
+  await cache.close()
+  const pids = (await cluster.statuses()).map(({ pid }) => pid)
+  return {
+    targetOf: (who, { isRedis, hasOwnToken, hasSeparateLeader }) => ({
+      endpoints: cluster.endpoints,
+      redis: isRedis ? cluster.machine('n1').address('redis').listen : null,
+      token: who === 'greedy' && hasOwnToken ? batch : shop,
+      keys: Array.from({ length: KEYS }, (_, index) => `${who}:${index}`).filter(
+        (key) => !hasSeparateLeader || (slots[slotOf(encodeKey(key))] === SHARDS) === (who === 'ordinary'),
+      ),
+    }),
+    cpuMs: () => cpuMsOf(pids),
+    untilIdle: () => untilIdle(pids),
+    end: () => cluster.kill(),
+  }
+}
+
+async function untilIdle(pids: readonly number[]): Promise<void> {
+  const isIdle = await waitFor(async () => {
+    const beforeMs = cpuMsOf(pids)
+    await sleep(IDLE.spanMs)
+    return cpuMsOf(pids) - beforeMs <= IDLE.cpuMs ? true : null
+  }, IDLE.timeoutMs)
+  if (isIdle === null) throw new Error(`the nodes are still busy ${IDLE.timeoutMs} ms after the last request`)
+}

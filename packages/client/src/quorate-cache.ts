@@ -121,7 +121,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   #read(key: Key, options: GetEntryOptions<Duration>, kind: 'value' | 'entry'): Promise<unknown> {
     const body = options === none ? this.#defaultRead : this.#readBody(options)
-    if ((options.tags ?? options.allowStale ?? this.#options.tags) !== undefined)
+    if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
     const map = kind === 'value' ? this.#reads.value : this.#reads.entry
     return (

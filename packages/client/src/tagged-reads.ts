@@ -138,7 +138,7 @@ export class TaggedReads {
     answer: AppliedAnswer,
     age: Age,
     cached?: CachedValue,
-    options: OperationOptions<Duration> = {},
+    options?: OperationOptions<Duration>,
   ): KeyState | null {
     const { result, position } = answer
     if (result.type !== 'entry') return null
@@ -146,7 +146,7 @@ export class TaggedReads {
     if (tagged === null && tags.length === 0) return this.#decoder.seen(answer, age, cached)
     if (tagged !== null && this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t)))
       return this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
-    traceMiss(options)
+    traceMiss(options ?? {})
     return null
   }
 
@@ -160,7 +160,8 @@ export class TaggedReads {
   ) => {
     const { result } = answer
     if (result.type !== 'lost' || result.value === null) return this.#decoder.conditional(answer)
-    if (this.#isVerbatim && !('tags' in options)) return this.#decoder.conditional(answer)
+    if (this.#isVerbatim && (options as ReadOptions<Duration>).tags === undefined)
+      return this.#decoder.conditional(answer)
     const tags = this.tagsOf(options as ReadOptions<Duration>)
     const tagged = taggedIn(result.value)
     const hidden = { applied: false, version: result.version, value: undefined } as const

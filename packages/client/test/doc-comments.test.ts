@@ -17,6 +17,7 @@ test.each([
   ['api/admin.ts', 'Admin', 13],
   ['api/keyspace.ts', 'Keyspace<Value> extends Counting, Locking, Tagging', 13],
   ['api/counting.ts', 'Counting', 1],
+  ['api/tags.ts', 'Tagging', 3],
   ['api/lock.ts', 'Locking', 4],
 ])('every member in %s of %s has a comment', (file, name, membersMin) => {
   expect(uncommented(file, name, membersMin)).toEqual([])

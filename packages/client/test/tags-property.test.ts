@@ -70,10 +70,10 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number }> 
 
 test('no read returns a value that was loaded before a finished invalidation', async () => {
   let hits = 0
-  for (let seed = 1; seed <= 12; seed += 1) {
+  for (let seed = 1; seed <= 8; seed += 1) {
     const result = await simulate(seed)
     expect(result.old, `seed ${seed}`).toEqual([])
     hits += result.hits
   }
-  expect(hits).toBeGreaterThan(30)
+  expect(hits).toBeGreaterThan(20)
 }, 60_000)

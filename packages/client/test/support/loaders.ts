@@ -10,6 +10,14 @@ export async function openTwo() {
   return { ...scripted, run, other: await another(cluster) }
 }
 
+/** Runs a whole test while the cluster's time advances. */
+export async function inVirtualTime(
+  body: (clients: Awaited<ReturnType<typeof openTwo>>) => Promise<void>,
+): Promise<void> {
+  const clients = await openTwo()
+  await clients.run(body(clients))
+}
+
 function another(cluster: FakeCluster): Promise<Cache> {
   return cluster.time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
 }

@@ -22,7 +22,9 @@ const values = fc
 
 test('any mix of these types comes back equal and in order', () => {
   fc.assert(
-    fc.property(values, (value) => void expect(printed(roundTrip(value))).toBe(printed(value))),
+    fc.property(values, (value) => {
+      expect(printed(roundTrip(value))).toBe(printed(value))
+    }),
     { numRuns: 300 },
   )
 })

@@ -1,14 +1,15 @@
 // What a loader brings reaches its callers, also if no cluster can keep it.
 import process from 'node:process'
-import { beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, expect, type MockInstance, test, vi } from 'vitest'
 import { type Cache, connect } from '../src/index.ts'
 import { openTwo as open, slow } from './support/loaders.ts'
 
 const row = { homepage: new URL('https://example.org') }
 const large = 'x'.repeat(1_100_000)
 
+let warn: MockInstance
 beforeEach(() => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   return () => warn.mockRestore()
 })
 
@@ -93,7 +94,7 @@ test('a client warns once of a value that is not cached, and only if nobody list
   stopListening()
   await run(cache.getOrSet('second', () => row))
   await run(cache.keyspace('other:').getOrSet('third', () => large))
-  expect(vi.mocked(process).emitWarning).toHaveBeenCalledExactlyOnceWith(
+  expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringContaining('"second" was not cached: cannot store an instance of URL at value.homepage'),
     expect.objectContaining({ code: 'QUORATE_NOT_CACHED' }),
   )

@@ -1,20 +1,22 @@
-// Keyv stores an expiry time with each value, from the writer's clock. When the reader's clock passes it, Keyv deletes the key, even if it
-// has a newer value by then. Only the cluster's clock may decide expiry, so this file hides the entries that Keyv would delete and adjusts
-// the expiry times that it sees.
+// Keyv stores an expiry time with each value, taken from the writer's clock. When that time has passed on a reader's clock, Keyv deletes
+// the key from the store, even if it has been overwritten since. Only the cluster's clock may expire a key for all clients, so this file
+// hides the values that Keyv would delete and adjusts the expiry times that Keyv sees.
 import type { Entry } from '@quorate/client'
 
 /**
- * Keyv counts a ttl from its call, and the cluster from the arrival of the write. If the two ends differ by more than an operation takes,
- * the clocks differ, and then the cluster's clock decides.
+ * Keyv measures a ttl from the call, and the cluster from the arrival of the write. If the two expiry times differ by more than this bound
+ * on an operation's duration, the clocks are skewed and the cluster's clock wins.
  */
 const IN_FLIGHT_MS_MAX = 5_000
-/** Keyv compares an entry's end with its clock at most this long after it got the entry, ms: it may have to decode a large one first. */
+/**
+ * The longest expected delay, in ms, between Keyv receiving an entry and checking its expiry. Keyv may have to decode a large value first.
+ */
 const EXPIRY_CHECK_MARGIN_MS = 100
-/** Matches the end of Keyv's serialized text, which holds the expiry time. */
+/** Matches the expiry time at the end of a string produced by Keyv's serializers. */
 const EXPIRES_SUFFIX = /,"expires":(?<end>\d+(?:\.\d+)?)\}$/
 const EXPIRES_SUFFIX_LENGTH_MAX = 64
 
-/** Returns what Keyv may see of an entry; undefined for a miss. */
+/** Returns the entry's value with its expiry time adjusted to the local clock, or undefined if Keyv should see a miss. */
 export function withLocalExpiry({ value, ttl, expiresAt = 0 }: Omit<Entry, 'version'>): unknown {
   if (ttl === undefined) return value
   const now = Date.now()
@@ -26,13 +28,15 @@ export function withLocalExpiry({ value, ttl, expiresAt = 0 }: Omit<Entry, 'vers
   const match = value.startsWith('{"value":')
     ? EXPIRES_SUFFIX.exec(value.slice(-EXPIRES_SUFFIX_LENGTH_MAX))
     : null
-  // Another serializer wrote this value, so its expiry cannot be read. Assume that it equals the cluster's.
+  // A custom serializer wrote this value, so its expiry time cannot be parsed. Assume that it equals the cluster's `expiresAt`.
   if (match === null) return expiresAt > now + EXPIRY_CHECK_MARGIN_MS ? value : undefined
   const end = localExpiry(Number(match.groups?.['end']), ttl, now)
   return end === undefined ? undefined : `${value.slice(0, -match[0].length)},"expires":${end}}`
 }
 
-/** Returns when a value ends by this process's clock, so that Keyv does not delete it; undefined if it is over. */
+/**
+ * Returns an expiry time on the local clock that is late enough for Keyv not to delete the value, or undefined if the value has expired.
+ */
 function localExpiry(end: number, left: number, now: number): number | undefined {
   if (end > now + EXPIRY_CHECK_MARGIN_MS) return end
   if (now + left - end > IN_FLIGHT_MS_MAX) return now + Math.max(left, EXPIRY_CHECK_MARGIN_MS)

@@ -1,9 +1,9 @@
-// Keeps a call with very many keys from using up the 100,000 operations that a client allows in flight.
+// Splits calls with very many keys into batches, so that they do not exhaust the client's limit of 100,000 operations in flight.
 
-/** Enough to keep all shards busy. A key takes up to two operations at a time. */
+/** Enough to keep all shards busy. Each key needs up to two concurrent operations. */
 export const BATCH_KEYS = 2_000
 
-/** Calls `run` for one slice of the items after the other, and resolves with all results. The first failure ends it. */
+/** Calls `run` on each batch of items in sequence and resolves with all results. Stops at the first failure. */
 export async function inBatches<Item, Result>(
   items: readonly Item[],
   run: (slice: Item[]) => Promise<Result[]>,
@@ -14,7 +14,10 @@ export async function inBatches<Item, Result>(
   return results.flat()
 }
 
-/** Calls `run` for every item, also after a failure. Resolves with all results, or rejects with the first failure when all have ended. */
+/**
+ * Calls `run` for every item, even after a failure. Once all calls have settled, resolves with their results or rejects with the first
+ * failure.
+ */
 export async function eachInBatches<Item, Result>(
   items: readonly Item[],
   run: (item: Item) => Promise<Result>,

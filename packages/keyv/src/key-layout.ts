@@ -4,23 +4,23 @@ import { SEPARATOR, isPrefixed } from './namespaces.ts'
 import { KeyLocation, type Stored, dataOf } from './key-location.ts'
 
 /**
- * A key with its namespace is stored where Keyv 5 puts it. If Keyv does not give the namespace (`useKeyPrefix: false`, or there is none),
- * and another key could look the same, the key is stored apart, where keys of different namespaces never meet.
+ * A key prefixed with its namespace is stored under the name that Keyv 5 gives it. If Keyv omits the namespace (`useKeyPrefix: false`, or
+ * no namespace) and the key could collide with another, it is stored in an isolated keyspace, where namespaces cannot collide.
  */
 export class KeyLayout {
   readonly #joined: Keyspace<Stored>
   readonly #isolated: Keyspace<Stored>
 
   constructor(cache: Cache, prefix: string) {
-    // A picture comes back as it was given, so that Express sends it as one.
+    // Return binary values as Buffers, so that Express sends a cached image as binary data.
     const options = { bytes: 'buffer' } as const
     this.#joined = cache.keyspace<Stored>(`${prefix}:`, options)
     this.#isolated = cache.keyspace<Stored>(`${prefix}/apart/`, options)
   }
 
   /**
-   * Returns the key's location, and also its location in version 0.1.0 if that differs, as it does for a key that Keyv 5 passes without its
-   * namespace. `isBare` means that keys never include their namespace.
+   * Returns the location to which the key is written. For a key that Keyv 5 passes without its namespace, also returns the location that
+   * release 0.1.0 used. `isBare` means that keys never include their namespace, even if they appear to.
    */
   of(namespace: string, key: string, isBare: boolean): readonly [KeyLocation, ...KeyLocation[]] {
     const { length } = namespace
@@ -31,7 +31,7 @@ export class KeyLayout {
     return isBare ? [isolated] : [isolated, new KeyLocation(this.#joined, key)]
   }
 
-  /** Goes through the entries of a namespace, with keys as Keyv gives them. */
+  /** Iterates over the entries of a namespace, with keys in the form that Keyv uses. */
   async *scan(namespace: string, generation: number, isBare: boolean): AsyncGenerator<Scanned> {
     const prefix = namespace === '' ? '' : namespace + SEPARATOR
     if (!isBare || isPlain(namespace))
@@ -48,8 +48,8 @@ export class KeyLayout {
   }
 }
 
-/** Whether the namespace and a colon before the key are enough to tell its keys from those of all other namespaces. */
+/** Whether the prefix `namespace:` is enough to distinguish this namespace's keys from those of all others. */
 const isPlain = (namespace: string): boolean => namespace !== '' && !namespace.includes(SEPARATOR)
 
-/** Returns what keys that are stored apart begin with. The length tells where the namespace ends. */
+/** Returns a namespace's prefix in the isolated keyspace. The length makes the end of the namespace unambiguous. */
 const isolatedPrefixOf = (namespace: string): string => `${namespace.length}/${namespace}/`

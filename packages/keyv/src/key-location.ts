@@ -1,13 +1,13 @@
-// Reads and writes one entry of Keyv at its place, and checks that what is there belongs to it.
+// Reads and writes one Keyv entry at its storage key, checking that the stored value belongs to the right namespace and generation.
 import { type Entry, type Keyspace, QuorateError } from '@quorate/client'
 
 /**
- * The stored value: the generation, what Keyv made of the value, and the length of the namespace that the key begins with. If one namespace
- * continues another (`a` and `a:b`) their keys can be the same, and the length tells them apart. Version 0.1.0 wrote no length.
+ * The stored value: the generation, the value as Keyv serialized it, and the length of the key's namespace. If one namespace is a prefix of
+ * another (`a` and `a:b`), their keys can collide, and the length distinguishes them. Release 0.1.0 did not store the length.
  */
 export type Stored = readonly [generation: number, data: unknown, length?: number]
 
-/** How often a deletion tries again because others wrote first. */
+/** The maximum number of attempts for a delete that conflicts with concurrent writes. */
 const DELETE_ATTEMPTS_MAX = 100
 
 export class KeyLocation {
@@ -15,7 +15,7 @@ export class KeyLocation {
   readonly #key: string
   readonly #length: number | undefined
 
-  /** `length` is that of the namespace, if the key begins with it. */
+  /** `length` is the length of the namespace, if the key starts with the namespace. */
   constructor(keyspace: Keyspace<Stored>, key: string, length?: number) {
     this.#keyspace = keyspace
     this.#key = key
@@ -28,7 +28,7 @@ export class KeyLocation {
     return entry === undefined ? undefined : dataOf(entry, generation, this.#length)
   }
 
-  /** Writes the entry. `ttl` is in ms; undefined for no end. */
+  /** Writes the entry. `ttl` is in ms, or undefined for no expiry. */
   async write(generation: number, data: unknown, ttl: number | undefined): Promise<void> {
     const stored: Stored = this.#length === undefined ? [generation, data] : [generation, data, this.#length]
     await this.#keyspace.set(this.#key, stored, { ttl })
@@ -39,7 +39,7 @@ export class KeyLocation {
     for (let attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt += 1) {
       const entry = await this.read(current)
       if (entry === undefined) return false
-      // Only the version that was read: an entry that others set from now on is not the one to delete.
+      // Delete only the version that was read, because an entry written since then has not been checked.
       const deleted = await this.#keyspace.del(this.#key, { ifVersion: entry.version })
       if (deleted.applied) return true
     }

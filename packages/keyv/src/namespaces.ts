@@ -1,32 +1,32 @@
-// The namespaces that an adapter serves: mostly one, that of its Keyv. A Keyv without a namespace counts as ''.
+// The namespaces that an adapter serves, usually just that of its one Keyv instance. A Keyv without a namespace is represented by ''.
 
 /** Keyv 5 puts this between a namespace and a key. */
 export const SEPARATOR = ':'
 
 export class Namespaces {
-  /** The newest is the last. */
+  /** In order of registration, newest last. */
   #names: readonly string[] = []
   #areAdapterManaged = false
 
-  /** Whether the adapter is in charge of namespaces, as with Keyv 6: then keys always come without theirs. */
+  /** Whether the adapter manages namespaces, as with Keyv 6. If so, keys always arrive without a namespace prefix. */
   get areAdapterManaged(): boolean {
     return this.#areAdapterManaged
   }
 
-  /** The namespace that was named last. */
+  /** The most recently set namespace. */
   get newest(): string {
     return this.#names.at(-1) ?? ''
   }
 
-  /** Records that a Keyv 6 took the store, and leaves namespaces to it. Keyv names its own next, if it has one. */
+  /** Records that Keyv 6 uses this store and delegates namespaces to it. Keyv sets its namespace afterwards, if it has one. */
   markAdapterManaged(): void {
     this.#areAdapterManaged = true
     if (this.#names.length === 0) this.#names = ['']
   }
 
   /**
-   * Adds a namespace. `isAlone`: only one Keyv uses the adapter, and the name replaces the one that it had before.
-   * @throws TypeError if it belongs to a second Keyv, and keys do not tell the two apart.
+   * Adds a namespace. If `isAlone`, only one Keyv instance uses the adapter, so `name` replaces its previous namespace.
+   * @throws TypeError if the namespace belongs to a second Keyv whose keys cannot be distinguished from the first's.
    */
   add(name: string, isAlone: boolean): void {
     const others = isAlone ? [] : this.#names.filter((other) => other !== name)
@@ -39,8 +39,8 @@ export class Namespaces {
   }
 
   /**
-   * Returns the namespace of a key. All keys of one call belong to the same one.
-   * @throws TypeError if there are several, and the key belongs to none.
+   * Returns the namespace of a key. All keys of a call belong to the same namespace.
+   * @throws TypeError if there are several namespaces and the key belongs to none.
    */
   of(key: string): string {
     if (this.#names.length < 2) return this.newest
@@ -52,7 +52,10 @@ export class Namespaces {
     return name
   }
 
-  /** Returns the only namespace. @throws TypeError if there are several: the caller does not say which one it means. */
+  /**
+   * Returns the only namespace.
+   * @throws TypeError if there are several, because the call is then ambiguous.
+   */
   only(): string {
     if (this.#names.length < 2) return this.newest
     throw new TypeError(
@@ -67,7 +70,7 @@ export const isPrefixed = (key: string, namespace: string): boolean =>
 const nameOf = (namespace: string): string =>
   namespace === '' ? 'keys without a namespace' : `namespace ${namespace}`
 
-/** Whether no key of one namespace can be taken for a key of the other. */
+/** Whether the keys of the two namespaces can never be confused. */
 function areDisjoint(one: string, other: string): boolean {
   if (one === '' || other === '') return false
   return !isPrefixed(one + SEPARATOR, other) && !isPrefixed(other + SEPARATOR, one)

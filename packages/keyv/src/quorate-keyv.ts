@@ -27,7 +27,7 @@ export interface KeyvEntryToSet {
  * stores are cheap.
  */
 export class QuorateKeyv extends EventEmitter {
-  /** Keyv 5 iterates only over stores whose dialect it knows, so the adapter names one of these. */
+  /** Keyv 5 iterates only over stores whose dialect it knows, so the adapter claims a known dialect. */
   readonly opts: Record<string, unknown> = { dialect: 'etcd' }
   readonly #layout: KeyLayout
   readonly #generations: Generations
@@ -52,12 +52,12 @@ export class QuorateKeyv extends EventEmitter {
   }
 
   set namespace(namespace: string | undefined) {
-    // Each Keyv listens for errors before it sets its namespace, so the listeners tell how many there are.
+    // Each Keyv instance adds an error listener before it sets its namespace, so the listener count is the number of instances.
     this.#namespaces.add(namespace ?? '', this.listenerCount('error') < 2)
   }
 
   /**
-   * Only Keyv 6 reads this, when it takes a store. Undefined makes it turn its deadlines into times to live, and leave namespaces to the
+   * Read only by Keyv 6, when it attaches a store. Undefined makes Keyv pass TTLs instead of deadlines, and delegate namespaces to the
    * store.
    */
   get capabilities(): undefined {
@@ -89,7 +89,7 @@ export class QuorateKeyv extends EventEmitter {
     await this.setMany([{ key, value, ...(ttl === undefined ? {} : { ttl }) }])
   }
 
-  /** Resolves with true for each entry, or rejects with the first failure when all have ended. */
+  /** Waits for all writes, then resolves with true per entry or rejects with the first failure. */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<boolean[]>
   /** The same method, with the result type that Keyv 5 declares. */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<void>
@@ -108,7 +108,7 @@ export class QuorateKeyv extends EventEmitter {
     return removed.includes(true)
   }
 
-  /** Deletes the entries. Resolves for Keyv 5 with true if there was any, and for Keyv 6 with one answer for each key. */
+  /** Deletes the entries. Resolves with true if any existed (Keyv 5), or with one boolean per key (Keyv 6). */
   async deleteMany(keys: string[]): Promise<boolean>
   /** The same method, with the result type that Keyv 6 declares. */
   async deleteMany(keys: string[]): Promise<boolean[]>
@@ -131,8 +131,8 @@ export class QuorateKeyv extends EventEmitter {
   }
 
   /**
-   * Goes through the keys, as Keyv gave them, and what `get` returns for them. The entries come in pages, which show different moments
-   * (docs/guide/consistency.md, "Scans"). If several namespaces share the store, Keyv always asks for the newest one.
+   * Iterates over Keyv's keys and their values, as `get` returns them. Entries are fetched in pages, each read at a different time
+   * (docs/guide/consistency.md, "Scans"). If several namespaces share the store, Keyv always requests the newest one.
    */
   async *iterator<Value>(
     namespace: string = this.#namespaces.newest,
@@ -146,8 +146,8 @@ export class QuorateKeyv extends EventEmitter {
   }
 
   /**
-   * Clears the whole namespace at once, with one write. Cleared entries take room until their ttl ends or they are evicted. If a `set`
-   * overlaps the clear, its key may be missing afterwards, even if another `set` of the key followed the clear.
+   * Clears the whole namespace at once, with one write. Cleared entries use space until they expire or are evicted. If a `set` overlaps the
+   * clear, its key may be missing afterwards, even if another `set` of the key followed the clear.
    */
   async clear(): Promise<void> {
     await this.#generations.clear(this.#namespaces.only())
@@ -158,7 +158,8 @@ export class QuorateKeyv extends EventEmitter {
 
   async #read<Value>(key: string, current: Promise<number>): Promise<Value | undefined> {
     const entries = await Promise.all(this.#locationsOf(key).map((location) => location.read(current)))
-    // An entry at the legacy location must be newer, because every write of this version deletes that entry.
+    // Prefer an entry at the legacy location. It must be the newer of the two, because every write by this release deletes the legacy
+    // entry.
     const found = entries.findLast((entry) => entry !== undefined)
     return found === undefined ? undefined : (withLocalExpiry(found) as Value)
   }
@@ -175,14 +176,17 @@ export class QuorateKeyv extends EventEmitter {
     return this.#layout.of(this.#namespaces.of(key), key, this.#namespaces.areAdapterManaged)
   }
 
-  /** Resolves with the generation of the key's namespace. @throws TypeError at once, not as a promise that nobody might wait for. */
+  /**
+   * Resolves with the generation of the key's namespace.
+   * @throws TypeError synchronously, because a rejected promise might go unhandled.
+   */
   #currentOf(key: string): Promise<number> {
     return this.#generations.current(this.#namespaces.of(key))
   }
 
   /**
-   * Reads, and emits an `error` event if that fails and Keyv 5 uses the store: it makes no event of a failed read, and may turn a rejected
-   * `get` into a miss. Keyv 6 makes an event of every rejection itself.
+   * Runs `read`, and under Keyv 5 emits `error` if it fails. Keyv 5 emits no event for a failed read and may turn a rejected `get` into a
+   * miss, whereas Keyv 6 emits an event for every rejection.
    */
   async #emittingErrors<T>(read: () => Promise<T>): Promise<T> {
     try {
@@ -194,7 +198,10 @@ export class QuorateKeyv extends EventEmitter {
   }
 }
 
-/** Writes the value. If the write is refused, it deletes the old value, so that a page that has grown too large is not served stale. */
+/**
+ * Writes the value, and deletes the old entry if the write is refused. Otherwise a page that has grown too large to cache would still be
+ * served in its old form.
+ */
 async function replace(
   location: KeyLocation,
   generation: Promise<number>,
@@ -203,7 +210,7 @@ async function replace(
   try {
     await location.write(await generation, value, ttlMs)
   } catch (error) {
-    // The program hears of the refusal, whatever becomes of the deletion.
+    // Ignore a failed delete, so that the caller always gets the original error.
     if (isWriteRefused(error)) await location.remove(generation).catch(() => false)
     throw error
   }

@@ -1,10 +1,10 @@
-// Turns times to live as programs compute them into those that the cluster takes.
+// Converts the TTLs that applications compute into TTLs that the cluster accepts.
 
 const TEN_YEARS_MS = 3_650 * 86_400_000
 
 /**
- * Returns the time to live for the cluster, ms from 1 to ten years; undefined for no end; 0 if it is over already. As in Keyv's own
- * store, a ttl of 0 and one that is no number mean no end.
+ * Returns the TTL for the cluster, between 1 ms and ten years. Returns undefined for no expiry, and 0 if the value has already expired. As
+ * in Keyv's own store, a `ttl` that is 0 or not a number means no expiry.
  */
 export function normalizeTtl(ttl: unknown): number | undefined {
   const ms = Number(ttl ?? 0)

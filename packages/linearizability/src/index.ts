@@ -1,4 +1,4 @@
-// A checker of linearizability for histories of operations on keys. See README.md for the format, the models and the engines.
+// A linearizability checker for histories of operations on keys. See README.md for the format, the models and the engines.
 export type { BudgetOptions } from './engines/budget.ts'
 export type { Engine } from './engines/decide.ts'
 export type { Fault } from './history/fault.ts'

@@ -1,26 +1,26 @@
-// The bounds of the checker. Beyond a bound there is a typed error or the verdict `unknown`, never a guess.
+// The checker's limits. Exceeding one gives a typed error or the verdict `unknown`, never a guess.
 
-/** A line of a history: one operation. A longer one is refused before it is kept. */
+/** The maximum size of a history line. Longer lines are rejected, not stored. */
 export const LINE_BYTES_MAX: number = 16 * 1024 * 1024
 /** Bytes that are read from a file at a time. */
 export const READ_CHUNK_BYTES: number = 1024 * 1024
-/** The most distinct values, and distinct states of a model. Two of their numbers fit into one exact number, which is used as a key. */
+/** The maximum number of distinct values, and of model states. It lets two ids be packed into one safe integer, for use as a map key. */
 export const IDS_MAX: number = 2 ** 26
-/** 32-bit words of the search's memo (256 MiB). When it is full the verdict is `unknown`. */
+/** The search memo's capacity in 32-bit words (256 MiB). A full memo gives the verdict `unknown`. */
 export const MEMO_WORDS_MAX: number = 64 * 1024 * 1024
-/** Model steps of one search, by default. */
+/** The default step limit of one search. */
 export const SEARCH_STEPS = 200_000_000
-/** Seconds for one key, by default. */
+/** The default time limit per key. */
 export const SEARCH_SECONDS = 60
-/** Steps between two examines the clock, as a look costs more than a step. */
+/** The number of steps between clock reads, since a read costs more than a step. */
 export const STEPS_PER_CLOCK_CHECK = 4_096
-/** The step budget of brute force for confirming a minimised history: about a second. */
+/** The step limit for confirming a minimised history by brute force, worth about a second. */
 export const CONFIRM_STEPS = 10_000_000
-/** The limits on checks and seconds for minimising a history. The search for the suspect gets the same limits again. */
+/** The budget, in checks and seconds, for minimising an illegal history. Finding the operation to blame gets the same budget. */
 export const SHRINK_CHECKS = 400
 export const SHRINK_SECONDS = 10
-/** The most operations that are tried as the one to blame. */
+/** The maximum number of operations tested as the cause of a violation. */
 export const SUSPECTS_TRIED_MAX = 12
-/** The most operations that a report draws for one key, and the most keys that it draws. */
+/** The maximum number of operations per key, and of keys, that a report draws. */
 export const DRAWN_OPERATIONS_MAX = 300
 export const DRAWN_KEYS_MAX = 20

@@ -1,4 +1,4 @@
-// `quorate-check HISTORY --model NAME`: the checker as a program. README.md describes the format.
+// The entry point of `quorate-check HISTORY --model NAME`. README.md describes the history format.
 import process from 'node:process'
 import { runCheck } from './command/run-check.ts'
 

@@ -1,4 +1,4 @@
-// The checker as a program that prints at its end, on stderr, how much CPU time and memory it took. `main-proof.ts` runs it.
+// Runs the checker, then prints its CPU time and peak memory to stderr. Used by `main-proof.ts`.
 import process from 'node:process'
 
 await import('./main-check.ts')

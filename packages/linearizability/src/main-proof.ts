@@ -1,12 +1,12 @@
-// `npm run check-proof [-- --histories 10000 --seeds 50 --operations 1000000 --runs 3]`: measures what the checker promises,
-// prints a table, and exits with 1 if a promise is not kept.
+// `npm run check-proof [-- --histories 10000 --seeds 50 --operations 1000000 --runs 3]`: tests the checker's correctness and performance
+// claims, prints a table, and exits with 1 if a claim fails.
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { models } from './models/models.ts'
 import { checkLongHistory, checkWrongRead, compareWithBruteForce, namedModel } from './proof/measurements.ts'
 
 const WRONG_READ_SECONDS_MAX = 10
-/** Seconds of CPU, garbage collection included. On a machine with nothing else to do a run takes no longer. */
+/** The CPU time limit, including garbage collection. On an idle machine, wall-clock time does not exceed CPU time. */
 const LONG_SECONDS_MAX = 20
 const LONG_MIB_MAX = 1_024
 

@@ -1,4 +1,4 @@
-// Makes the node's service for its client servers.
+// Builds the `Service` through which the client-facing servers access the node.
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelCheck } from './server/access/level-check.ts'
@@ -47,7 +47,7 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
   }
 }
 
-/** Only the right `admin` shows which tokens there are. */
+/** Removes the token names, which only clients with the `admin` right may see. */
 function withoutTokenNames(status: NodeStatus): NodeStatus {
   const { near, heldClients = [] } = status
   return {
@@ -59,11 +59,14 @@ function withoutTokenNames(status: NodeStatus): NodeStatus {
   }
 }
 
-/** Returns the address at which clients reach the group's leader, as far as the replica here knows it, or a host if there is none here. */
+/**
+ * Returns the client address of the group's leader, as known to the local replica. Without a local replica, returns the address of a node
+ * that hosts the group.
+ */
 function leaderAddress(deps: NodeDeps, group: GroupId, turn: number): string | null {
   const replica = deps.replicas.get(group)?.replica
   if (replica === undefined) return addressOf(deps, remoteReplicaNode(deps, group, turn))
-  // A quarantined replica receives no messages, so its last known leader is outdated and may even be itself.
+  // A quarantined replica no longer receives messages, so its last known leader is outdated and may even be the replica itself.
   if (replica.condition === 'condemned') return null
   return addressOf(deps, deps.replicas.leaderOf(group))
 }
@@ -72,8 +75,8 @@ const addressOf = ({ map }: NodeDeps, node: DirId | null): string | null =>
   node === null ? null : (map.node(node)?.clientAddress ?? null)
 
 /**
- * Returns a current or future host of the group; null if this node is one. The choice rotates, because a host with an older map may
- * redirect back here, and a client would bounce between the two.
+ * Returns a node that hosts the group, or will host it after its pending membership change. Returns null if this node is such a host. The
+ * choice rotates, because a node with an older map may redirect back to this node, and a client would then bounce between the two.
  */
 function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | null {
   const { replicas = [], change = null } = deps.map.group(id) ?? {}
@@ -83,7 +86,10 @@ function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | n
     : (staying[turn % staying.length]?.node ?? null)
 }
 
-/** An open move is more current than the map. The target gives no hint for an arriving slot, because it will serve that slot shortly. */
+/**
+ * Returns the group to which a slot has moved from `former`. A move in progress takes precedence over the map, because it is more recent.
+ * Returns null if the slot is moving to `former`, which will serve it shortly.
+ */
 function newOwnerOf({ map, slotMoves }: NodeDeps, slot: number, former: GroupId): GroupId | null {
   for (const { from, to, slots, back } of slotMoves.moves) {
     if ((from !== former && to !== former) || !slots.includes(slot)) continue

@@ -1,4 +1,4 @@
-// The lifecycle of one node. Storage, peers, replicas and clients are opened in this order, and closed in reverse.
+// The lifecycle of a node. Storage, peers, replicas and clients are opened in this order, and closed in reverse order.
 import {
   type AdminRequest,
   type MapNode,
@@ -56,13 +56,13 @@ class Node implements QuorateNode {
   readonly halted: Promise<Error>
   readonly #options: ResolvedNodeOptions
   readonly #guard: Guard
-  /** The runtime that was given, with every call from it guarded. */
+  /** The caller's runtime, wrapped so that an exception in any callback halts the node. */
   readonly #runtime: Runtime
   readonly #peerNetwork: Network
   readonly #turn: Turn
   readonly #settings: ReturnType<typeof completeSettings>
   readonly #memorySizes: MemorySizes
-  /** Size of the cluster that this node may form. */
+  /** The size of the cluster, in case this node bootstraps it. */
   readonly #size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
   #resolveHalted: (error: Error) => void = () => {}
   #deps: NodeDeps | null = null
@@ -80,7 +80,7 @@ class Node implements QuorateNode {
   #stopping: Promise<void> | undefined
   #isLeaving = false
   #haltReason: Error | null = null
-  /** The functions that close the open resources, in the order of opening. */
+  /** A close function for each open resource, in the order of opening. */
   readonly #closers: (() => Promise<void>)[] = []
   #closing: Promise<void> = Promise.resolve()
 
@@ -166,7 +166,7 @@ class Node implements QuorateNode {
     await this.#waitForReplacements(deps, timeoutMs)
   }
 
-  /** Waits until other replicas have replaced this node's (docs/internals/shards.md, "Rolling replacement"). */
+  /** Waits until the replicas that replace this node's replicas are ready (docs/internals/shards.md, "Rolling replacement"). */
   async #waitForReplacements({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#isActive() ? copies.awaited() : [])
     const deadline = now() + timeoutMs
@@ -190,7 +190,7 @@ class Node implements QuorateNode {
   }
 
   async #stop(): Promise<void> {
-    // Wait for a running start, because a half-open node cannot be closed. Its error goes to the caller of `start`.
+    // Wait for the startup, because a half-open node cannot be closed. Startup errors are reported to the caller of `start`.
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
       this.#deps.eligibility.markStopping()
@@ -225,7 +225,7 @@ class Node implements QuorateNode {
   }
 
   admits(token: string | undefined, right?: Right): boolean {
-    // The Redis port calls this for each command. `callerOf` would give the same result, but parses an address first.
+    // Fast path, because the Redis server calls this for every command. `callerOf` would give the same result, but parses an address first.
     if (token === undefined) return !this.#access.requiresToken
     const caller = this.#access.callerOf({ remote: '', token })
     if ('code' in caller) return false
@@ -296,7 +296,8 @@ class Node implements QuorateNode {
   async operate(operation: Operation): Promise<OperationAnswer> {
     const deps = this.#running()
     if (this.#phase !== 'running') throw new Error('the node has stopped')
-    // Serialize the caller's object, which may change later or hold values that JSON lacks. It then means the same on every node.
+    // Serialize the operation, because the caller's object may hold non-JSON values or be mutated later. As JSON, it means the same on this
+    // node as on any other.
     return deps.router.operateJson(JSON.stringify(operation))
   }
 
@@ -366,7 +367,7 @@ class Node implements QuorateNode {
     this.#assertRunning()
     await deps.replicas.recover()
     this.#assertRunning()
-    // This comes last, because a failed start must not contact peers or be recorded as a run.
+    // Enable peer handshakes only now. A failed start must not send anything, or record a run id that peers might be assumed to have seen.
     await deps.handshake.begin()
     this.#assertRunning()
     const forming = deps.joining.begin()
@@ -413,13 +414,13 @@ class Node implements QuorateNode {
     own.bound(this.#opened(await this.#runtime.network.listen(own.listens, clients.accept)))
   }
 
-  /** Remembers to close the listener. Returns its address, with the real port. */
+  /** Registers the listener for closing. Returns its address, with the port actually bound. */
   #opened(listener: Listener): string {
     this.#closers.push(() => listener.close())
     return listener.address
   }
 
-  /** Returns this node as the map has it; null if it is not in the map. */
+  /** Returns this node's entry in the map, or null if it has none. */
   #known(): MapNode | null {
     return this.#deps?.map.node(this.#deps.self) ?? null
   }
@@ -433,13 +434,13 @@ class Node implements QuorateNode {
   readonly #event = (event: NodeEvent): void => {
     const { log } = this.#options
     if (log === undefined) return
-    // Add the peer's name to the event, because operators do not know directory ids.
+    // Add the peer's name, because operators know nodes by name, not by directory id.
     const { code, peer } = event
     const name = typeof peer === 'string' ? this.#deps?.map.node(peer)?.name : undefined
     log(name === undefined ? event : { ...event, code, name })
   }
 
-  /** Halts the node because it can no longer keep its guarantees. It sends nothing afterwards. */
+  /** Halts the node because it can no longer uphold its guarantees. It sends no further messages to clients or peers. */
   readonly #halt = (reason: Error): void => {
     if (this.#phase === 'halted' || this.#phase === 'stopped') return
     this.#phase = 'halted'
@@ -451,7 +452,7 @@ class Node implements QuorateNode {
     )
   }
 
-  /** Silences the node at once, then closes what is open, in the reverse order of opening. */
+  /** Stops all output immediately, then closes the open resources in reverse order of opening. */
   #closeAll(reason: Error): Promise<void> {
     this.#ticker.stop()
     this.#deps?.joining.close()

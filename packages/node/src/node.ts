@@ -37,19 +37,19 @@ export interface NodeOptions {
    * Later, the addresses help to find members that have moved. Default: this node alone, unless `join` is given.
    */
   readonly bootstrap?: readonly NamedAddress[]
-  /** Peer addresses of members. A new node asks them to add it; a member uses them to find others that have moved. */
+  /** Peer addresses of members. A new node joins through them; a member uses them to find others that have moved. */
   readonly join?: readonly string[]
   /**
    * The node's location, for example `{ zone: 'a', host: 'h7' }`. At each start, these labels replace labels of the same name that an
    * operator has set. Default: none.
    */
   readonly labels?: Labels
-  /** Number of shards when this node forms a cluster. Default 8, or as many as `maxBytes` has room for if that is less. */
+  /** Number of shards when this node forms a cluster. Default 8, or fewer if `maxBytes` is too small for 8. */
   readonly shards?: number
   /**
-   * Bytes that the entries of all shards together may take, if this node forms a cluster. Each entry counts its key, its value and 64
-   * bytes, and the shards share the limit evenly. Beyond it, entries that were not used recently are evicted. Default: no limit. Less than
-   * `limits.shardBytesMin` for each shard is a RangeError.
+   * The size limit in bytes for all entries, if this node forms a cluster. An entry's size is its key, its value and 64 bytes. The shards
+   * share the limit evenly. Beyond it, entries that were not used recently are evicted. Default: no limit. Less than `limits.shardBytesMin`
+   * per shard is a RangeError.
    */
   readonly maxBytes?: number
   /**
@@ -58,12 +58,12 @@ export interface NodeOptions {
    */
   readonly memory?: number
   /**
-   * How long a node may be silent before others replace it, in ms. Above 0, new nodes also get their share of the shards. Use the same
-   * value on all nodes. Default 0: replicas move only when you order it.
+   * How long a node may be silent before others replace it, in ms. Above 0, shards are also rebalanced onto new nodes. Use the same value
+   * on all nodes. Default 0: replicas move only when you order it.
    */
   readonly replaceAfter?: number
   /**
-   * Origins of web pages that may connect, as `https://host:port`. Default: none. Throws a RangeError together with `runtime`, which brings
+   * Origins of web pages that may connect, as `https://host:port`. Default: none. Throws a RangeError if combined with `runtime`, which has
    * its own network.
    */
   readonly allowOrigins?: readonly string[]
@@ -77,27 +77,27 @@ export interface NodeOptions {
   /** Without tokens, lets clients on other machines change the cluster. Default: only clients on the node's own machine may. */
   readonly allowAdmin?: boolean
   /**
-   * Switches keyspace notifications for Redis clients on in the whole cluster, with the letters of Redis's `notify-keyspace-events`, for
-   * example `KEA`. Default: none.
+   * Enables keyspace notifications for Redis clients in the whole cluster, with the flags of Redis's `notify-keyspace-events`, for example
+   * `KEA`. Default: none.
    */
   readonly redisNotify?: string
   /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. */
   readonly runtime?: Runtime
-  /** Lets clients request changes of members (`admin` frames). For fault tests only, as there is no authorisation. */
+  /** Lets clients request membership changes (`admin` frames). For fault tests only, as there is no authorisation. */
   readonly allowTestAdmin?: boolean
-  /** Network over which peers are reached, if it is not that of the runtime. */
+  /** The network for peer connections. Default: the runtime's network. */
   readonly peerNetwork?: Network
   /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
   readonly openStateStore?: OpenStateStore
   /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. */
   readonly settings?: Partial<NodeSettings>
-  /** Returns where this process serves the node's operator port, for the status. `quorate serve` sets it. Default: null. */
+  /** Returns the address of the node's operator port, for the status. `quorate serve` sets it. Default: null. */
   readonly httpAddress?: () => string | null
   /** Called for each event of the node's log. */
   readonly log?: (event: NodeEvent) => void
   /**
    * Called with the entries that a replica on this node removes because they expired or were evicted. Every replica of a shard reports the
-   * same entries. A history checker needs this to tell such an entry from a lost write.
+   * same entries. A history checker needs this to distinguish them from lost writes.
    */
   readonly removed?: (group: number, removals: readonly Removal[]) => void
 }
@@ -108,9 +108,7 @@ export interface NodeTls {
   readonly cert: PemSource
   /** The certificate's private key. */
   readonly key: PemSource
-  /**
-   * The authority that signs the nodes' certificates. Any certificate from it with such a URI counts as a node. Required without `peers`.
-   */
+  /** The CA that signs the nodes' certificates. Any certificate from it with a node URI is trusted as a node. Required without `peers`. */
   readonly ca?: PemSource
   /** A separate certificate, key and authority between nodes. Use it if clients should see a publicly trusted certificate. */
   readonly peers?: Required<TlsOptions>
@@ -142,11 +140,11 @@ export interface QuorateNode {
    */
   start(): Promise<void>
   /**
-   * Prepares a stop. The node reports that it is not ready, hands over its leaderships, and waits up to `timeoutMs` for copies that are on
-   * their way to replace its own. `stop` ends the wait.
+   * Prepares for shutdown. The node reports that it is not ready, transfers its leaderships, and waits up to `timeoutMs` for pending
+   * replicas that replace its own. `stop` ends the wait.
    */
   leave(timeoutMs: number): Promise<void>
-  /** Hands over leaderships if possible, syncs the log and closes everything. You can call it more than once. */
+  /** Transfers leaderships if possible, syncs the log and closes everything. You can call it more than once. */
   stop(): Promise<void>
   /** Resolves with the reason if the node halts. It never rejects, and stays pending after an ordinary stop. */
   readonly halted: Promise<Error>
@@ -154,7 +152,7 @@ export interface QuorateNode {
   status(): NodeStatus
   /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. */
   slotOwner(group: number, slot: number): SlotOwner | null
-  /** Returns the open moves of slots, as this node has heard of them. For checkers. */
+  /** Returns the slot moves in progress, as known to this node. For checkers. */
   slotMoves(): readonly SlotMove[]
   /**
    * Returns true if the node accepts a client with this token, or without one. With `right`, the token must have that right for all keys. A
@@ -162,12 +160,12 @@ export interface QuorateNode {
    */
   admits(token: string | undefined, right?: Right): boolean
   /**
-   * Opens pub/sub for one connection of the port for Redis clients. Throws if the node is not started.
+   * Opens pub/sub for one Redis client connection. Throws if the node is not started.
    * @internal
    */
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
   /**
-   * Adds one Redis connection to the fair queue. Returns null while the node has not started.
+   * Adds one Redis client connection to the fair queue. Returns null if the node has not started.
    * @internal
    */
   openShare(address: string, resume: () => void): CommandFlow | null
@@ -185,22 +183,22 @@ export interface QuorateNode {
   /** Returns the checks of `/readyz`. The node is ready if all are `ok`. You can call it at any time, even before `start`. */
   readiness(): readonly ReadinessCheck[]
   /**
-   * Begins to hand a group's leadership to the voter that has most of its log. Returns false if this node does not lead the group, or if
-   * there is no other voter. True promises nothing: this node may still lead afterwards.
+   * Starts transferring a group's leadership to its most up-to-date voter. Returns false if this node does not lead the group, or if there
+   * is no other voter. Even if it returns true, the transfer may fail.
    */
   transferLeadership(group: number): boolean
   /**
-   * Requests the group to be hosted by the named nodes; 0 is the meta group, all others are shards. Resolves with the change's id when the
-   * meta group has accepted it; `status().changes` shows its progress. Rejects with a `MembershipRefusedError`, with `NOT_LEADER` at every
-   * node but the one that leads the meta group.
+   * Requests that the named nodes host the group; 0 is the meta group, all others are shards. Resolves with the change's id when the meta
+   * group has accepted it; `status().changes` shows its progress. Rejects with a `MembershipRefusedError`, whose code is `NOT_LEADER`
+   * unless this node leads the meta group.
    */
   changeMembership(group: number, nodes: readonly string[]): Promise<number>
   /**
-   * Requests the group's open change to be undone; the group's own log decides whether it still can be. Resolves and rejects like
+   * Tries to cancel the group's pending change; the group's log decides whether that is still possible. Resolves and rejects like
    * `changeMembership`.
    */
   cancelMembershipChange(group: number, change: number): Promise<number>
-  /** Requests a node without shards to leave the cluster for good. Resolves and rejects like `changeMembership`. */
+  /** Requests the permanent removal of a node without shards. Resolves and rejects like `changeMembership`. */
   removeNode(node: string): Promise<number>
   /**
    * Performs an administrative operation, as `cache.admin` does over a connection. Any node accepts it. A refusal resolves with `ok:
@@ -208,8 +206,8 @@ export interface QuorateNode {
    */
   operate(operation: Operation): Promise<OperationAnswer>
   /**
-   * Writes a flight recording of the group's replica, or of all replicas here, one at a time. Resolves with the paths; `quorate replay`
-   * runs a recording again. Rejects with a `RangeError` if the group has no replica here.
+   * Writes a flight recording of the group's replica, or of all local replicas, one at a time. Resolves with the paths; `quorate replay`
+   * replays a recording. Rejects with a `RangeError` if the group has no local replica.
    */
   record(group?: number): Promise<readonly string[]>
 }

@@ -1,4 +1,4 @@
-// The reports of a node about itself: its status document, its numbers, and whether it can do its part.
+// A node's reports about itself: its status document, its metrics and its readiness.
 import type { ErrorCode, HealthCheck, OverloadReason } from '@quorate/protocol'
 import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
@@ -47,20 +47,20 @@ export interface NodeStatus {
   readonly busyMs?: number
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
-  /** The clients that were throttled in the last ten minutes. At most 16, the most recent last. */
+  /** Clients throttled by fair queuing in the last ten minutes. At most 16, the most recent last. */
   readonly heldClients?: readonly HeldClient[]
-  /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
+  /** How far the clock is ahead of a majority of the nodes; negative if it lags, null without a majority. */
   readonly clockAheadMs?: number | null
   /** Only with TLS. */
   readonly certificates?: readonly CertificateReport[]
-  /** Counted since the process started, except `connections`. */
+  /** Totals since the process started, except `connections`. */
   readonly clients?: {
     readonly connections: number
     /** Keys read. */
     readonly reads: number
     /** Commands executed. */
     readonly writes: number
-    /** Time from the arrival of a request to its reply; `scan` counts each page. */
+    /** Time from a request's arrival to its reply; `scan` is measured per page. */
     readonly durations?: RequestDurations & { readonly boundsMs: readonly number[] }
   }
   /** Only for callers with the right `admin`. */
@@ -81,85 +81,85 @@ export interface NodeStatus {
   readonly shards: readonly ShardStatus[]
   /** How many items were dropped to fit the status into one frame. */
   readonly omitted?: { readonly nodes: number; readonly shards: number }
-  /** Open moves of replicas. */
+  /** Ongoing replica moves. */
   readonly changes: readonly ChangeStatus[]
-  /** Open moves of slots. */
+  /** Ongoing slot moves. */
   readonly slotMoves?: readonly SlotMoveStatus[]
 }
 
-/** One client that is connected. */
+/** A connected client. */
 export interface ClientReport {
-  /** Where the client connects from. */
+  /** The client's remote address. */
   readonly address: string
   /** Name of the token; null without one. */
   readonly token: string | null
   /** Age of the connection. */
   readonly connectedMsAgo: number
-  /** Requests (for Redis, commands) that wait for their answer. One request may carry many operations. */
+  /** Requests (for Redis, commands) in flight. One request may carry many operations. */
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number
-  /** How long its requests were throttled. Absent from older nodes. */
+  /** How long fair queuing has throttled the client. Absent from older nodes. */
   readonly heldMs?: number
 }
 
-/** A client that was throttled for one second out of two. */
+/** A client that was throttled for one second within a two-second window. */
 export interface HeldClient {
-  /** Where the client connected from, `host:port`. */
+  /** The client's remote address, `host:port`. */
   readonly address: string
   /** `quorate` or `redis`. */
   readonly protocol: 'quorate' | 'redis'
-  /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
+  /** The token's name; null without a token, or if the viewer lacks the `admin` right. */
   readonly token: string | null
-  /** For how long it was throttled; shorter bursts are left out. */
+  /** Time spent throttled, excluding short bursts. */
   readonly heldMs: number
-  /** How long ago it was last throttled. */
+  /** Time since it was last throttled. */
   readonly lastMsAgo: number
 }
 
-/** The near caches of a node's clients. The counts begin when the node starts. */
+/** Near cache statistics of a node's clients, since the node started. */
 export interface NearStatus {
-  /** Reads that clients have answered from their own memory, as far as they have reported this node. */
+  /** Reads that clients served from their near caches, as reported to this node. */
   readonly reads: number
-  /** How often this node has let a client remember a key. */
+  /** How often this node allowed a client to cache a key. */
   readonly grants: number
-  /** How often this node has reported a client to forget a key, or all keys of a shard. */
+  /** Invalidations sent to clients, each for one key or all keys of a shard. */
   readonly recalls: number
-  /** Holders at the shards that this node leads: one for each connection and shard. */
+  /** Near cache holders: one per connection and shard that this node leads. */
   readonly holders: number
-  /** How long answers have waited for invalidations. `counts` has one item for each of `boundsMs`, and one for longer waits. */
+  /** How long answers waited for invalidations. `counts` has one bucket per item of `boundsMs`, and one for longer waits. */
   readonly waits: Durations & { readonly boundsMs: readonly number[] }
-  /** The clients that answers have waited for in the last ten minutes, for 100 ms or more. At most 16, the most recent last. */
+  /** Clients that delayed answers by 100 ms or more in the last ten minutes. At most 16, the most recent last. */
   readonly delays: readonly NearDelay[]
 }
 
-/** A client whose near cache has delayed the answers to others. */
+/** A client whose near cache delayed answers to other clients. */
 export interface NearDelay {
-  /** Where the client connected from, `host:port`. */
+  /** The client's remote address, `host:port`. */
   readonly address: string
-  /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
+  /** The token's name; null without a token, or if the viewer lacks the `admin` right. */
   readonly token: string | null
-  /** How many of its invalidations were waited for this long. */
+  /** Invalidations that delayed answers by 100 ms or more. */
   readonly recalls: number
-  /** The longest of these waits, ms. */
+  /** The longest delay, in ms. */
   readonly longestMs: number
-  /** How long ago the last of these waits ended, ms. */
+  /** Time since the last delay ended, in ms. */
   readonly lastMsAgo: number
 }
 
 /** The busiest and the largest keys of the shards that a node leads. */
 export interface HotReport {
-  /** How long the node counted. */
+  /** Length of the measurement. */
   readonly seconds: number
   /** The shards that the node leads. Only their keys are counted. */
   readonly shards: readonly number[]
-  /** Keys that clients read and changed, without stale reads at other nodes. */
+  /** Key reads and writes by clients, excluding stale reads at other nodes. */
   readonly operations: number
   /** Up to 20. A count may be too low by a thousandth of `operations`, and is never too high. */
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
-  /** Up to 20, counted in the same way. */
+  /** Up to 20, as for `busiestKeys`. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
-  /** Entries in those shards. */
+  /** Total entries in `shards`. */
   readonly entries: number
   /** How many of the `entries` were sampled for the largest ones: up to a few thousand per second. */
   readonly entriesSeen: number
@@ -170,7 +170,7 @@ export interface HotReport {
 }
 
 export interface MemoryStatus {
-  /** Limit of the container; null without one. */
+  /** Container memory limit, or null if none. */
   readonly limitBytes: number | null
   /** Memory of the process without file pages; null if unknown. */
   readonly usedBytes: number | null
@@ -190,7 +190,7 @@ export interface CertificateReport {
   readonly objections: readonly string[]
 }
 
-/** An open move of slots between two shards. */
+/** An ongoing slot move between two shards. */
 export interface SlotMoveStatus {
   /** Id of the move. */
   readonly move: number
@@ -221,7 +221,7 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly group: number
   /** Id of the replica, never reused. */
   readonly incarnation: number
-  /** `live`; `stopped` by an error; `condemned`: damaged; `removed`. */
+  /** `live`, `stopped` (by an error), `condemned` (damaged) or `removed`. */
   readonly state: 'live' | 'stopped' | 'condemned' | 'removed'
   /** Why the replica is not `live`. */
   readonly reason: string | null
@@ -271,13 +271,13 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly servesReads: boolean
 }
 
-/** Watches on a node. The counts are since the process started. */
+/** A node's watch metrics, counted since the process started. */
 export interface WatchMeasures {
-  /** Open streams. A watch has one at each shard that it covers. */
+  /** Open streams. A watch has one stream per shard it covers. */
   readonly streams: number
   /** Changes sent, counted once for each stream. */
   readonly changes: number
-  /** Streams that could not go on without a gap. */
+  /** Streams that ended with a gap. */
   readonly gaps: number
   /** Memory of the recent changes that replicas keep for watches. */
   readonly windowBytes: number
@@ -296,9 +296,9 @@ export interface NodeMeasures {
     readonly syncs: number
     readonly bytesWritten: number
     readonly segments: number
-    /** How long the write or sync in flight has taken, ms; 0 if there is none. */
+    /** Elapsed time of the write or sync in flight, in ms; 0 if none. */
     readonly busyMs: number
-    /** Durations of writes with their syncs, in the classes of `durationBoundsMs` of `@quorate/storage`. */
+    /** Durations of writes including their syncs, bucketed by `durationBoundsMs` of `@quorate/storage`. */
     readonly durations: Durations
   }
   /** Open connections, and requests since the process started. */
@@ -313,13 +313,13 @@ export interface NodeMeasures {
   readonly overloads: Readonly<Record<OverloadReason, number>>
   /** The near caches of this node's clients. */
   readonly near: NearMeasures
-  /** The requests that fair queuing has throttled. */
+  /** Requests throttled by fair queuing. */
   readonly shares: ShareMeasures
   /** The locks of this node's shards. */
   readonly locks: LockFigures
   /** Pub/sub of Redis clients. */
   readonly pubsub: PubSubMeasures
-  /** Bytes of changes in all shards that are in no checkpoint yet. */
+  /** Bytes of changes not yet checkpointed, across all shards. */
   readonly overlayBytes: number
   /** Memory of the process and of its cached entries, in bytes. */
   readonly memory: MemoryStatus
@@ -327,64 +327,64 @@ export interface NodeMeasures {
   readonly certificates: readonly CertificateReport[]
   /** As in `NodeStatus`. */
   readonly clockAheadMs: number | null
-  /** Copies that each group of the map should have and that this node does not hear, hosted here or not; 0 is the meta group. */
+  /** Expected replicas that this node has no contact with, for every group in the map. Group 0 is the meta group. */
   readonly copiesMissing: readonly { readonly group: number; readonly count: number }[]
   /** An operator has paused moves. */
   readonly movesPaused: boolean
-  /** All other nodes of the map; null = not heard since this process started. */
+  /** All other nodes in the map. `heardMsAgo` is null before the first contact. */
   readonly peers: readonly { readonly name: string; readonly heardMsAgo: number | null }[]
   /** One item for each replica on this node. */
   readonly shards: readonly ShardMeasures[]
 }
 
-/** The metrics of fair queuing, counted since the node started. */
+/** Fair queuing metrics, counted since the node started. */
 export interface ShareMeasures {
-  /** Requests and Redis commands that wait now. */
+  /** Requests and Redis commands now queued. */
   readonly waiting: number
   readonly tokens: readonly HeldToken[]
 }
 
-/** The throttling of all clients with one token. */
+/** Throttling statistics for the clients of one token. */
 export interface HeldToken {
   /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
   readonly token: string
-  /** The sum of the times for which each of its connections was throttled, ms. */
+  /** Time spent throttled, summed over the token's connections, in ms. */
   readonly heldMs: number
-  /** Requests that have waited. */
+  /** Requests that were queued. */
   readonly waited: number
-  /** Requests that were refused, because they had waited too long or too many waited. */
+  /** Requests refused because they waited too long or the queue was full. */
   readonly refused: number
 }
 
-/** The metrics of pub/sub. The counts begin when the node starts. */
+/** Pub/sub metrics, counted since the node started. */
 export interface PubSubMeasures {
   /** Subscriptions of this node's clients. */
   readonly subscriptions: number
   /** Messages that this node's clients have published. */
   readonly published: number
-  /** Keyspace notifications that this node has made as a leader. */
+  /** Keyspace notifications that this node emitted as a leader. */
   readonly notifications: number
   /** Messages for this node's subscribers, counted once for each subscription. */
   readonly delivered: number
-  /** Messages that a peer did not confirm before its link broke, and notifications that found no room. */
+  /** Messages unconfirmed when a peer's link broke, and notifications dropped from a full queue. */
   readonly dropped: number
-  /** Subscribers that were disconnected because they did not read. */
+  /** Subscribers disconnected for reading too slowly. */
   readonly slowSubscribers: number
-  /** Bytes of messages that wait for their turn, or for the slowest peer. */
+  /** Bytes of messages queued for delivery or for the slowest peer. */
   readonly waitingBytes: number
 }
 
 /** The metrics of near caches, counted since the process started. */
 export interface NearMeasures extends Omit<NearStatus, 'delays'> {
-  /** The invalidations that answers have waited for, by the token of the invalidated client. */
+  /** Invalidations that delayed answers, by the token of the invalidated client. */
   readonly awaited: readonly AwaitedToken[]
 }
 
-/** The invalidations that answers have waited for, of all clients with one token. */
+/** Invalidations that delayed answers, for all clients of one token. */
 export interface AwaitedToken {
   /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
   readonly token: string
-  /** The sum of the waits, ms. An invalidation counts once, however many answers have waited for it. */
+  /** Total wait in ms. Each invalidation is counted once, however many answers it delayed. */
   readonly sumMs: number
   /** How many of the waits took 100 ms or more. */
   readonly delays: number
@@ -420,12 +420,12 @@ export interface ShardMeasures extends Pick<ShardStatus, ShardMetricField> {
 export type RequestKind = 'read' | 'write'
 
 /**
- * From the arrival of a request to its reply, in the classes of `durationBoundsMs` of `@quorate/storage`. Refused requests do not count. `scan`
- * is for one page.
+ * Time from a request's arrival to its reply, bucketed by `durationBoundsMs` of `@quorate/storage`. Excludes refused requests. `scan` is
+ * per page.
  */
 export type RequestDurations = Readonly<Record<'read' | 'write' | 'scan', Durations>>
 
-/** `answered`; `unknown`: it may or may not take effect; otherwise the reason of the refusal. */
+/** `answered`, `unknown` (the request may or may not take effect), or the refusal code. */
 export type RequestOutcome = 'answered' | 'unknown' | ErrorCode
 
 export interface RequestCount {
@@ -434,18 +434,18 @@ export interface RequestCount {
   readonly count: number
 }
 
-/** A line of `/readyz`. Its name is `running`, `storage`, `cluster`, `map`, `copies`, `meta group`, or like `shard 3`. */
+/** A line of `/readyz`, named `running`, `storage`, `cluster`, `map`, `copies`, `meta group` or, for example, `shard 3`. */
 export type ReadinessCheck = HealthCheck
 
-/** What a node's present replicas have done with locks, as leaders, since the node started. */
+/** Lock operations that a node's current replicas handled as leaders since it started. */
 export interface LockCounts {
-  /** Locks that were given to a claim. */
+  /** Locks granted. */
   grants: number
-  /** Renewals that holders requested. */
+  /** Renewals requested by holders. */
   renewals: number
-  /** Locks that were taken from a holder that had stopped renewing. */
+  /** Locks that expired because the holder stopped renewing. */
   expiries: number
-  /** Grants that their waiter did not take in time. */
+  /** Grants that the waiter did not accept in time. */
   missedTurns: number
 }
 
@@ -453,6 +453,6 @@ export interface LockCounts {
 export interface LockFigures extends Readonly<LockCounts> {
   /** Locks that are held now, in the shards that the node leads. */
   readonly held: number
-  /** Claims that wait there. */
+  /** Waiting lock requests. */
   readonly waiters: number
 }

@@ -1,4 +1,4 @@
-// Asks the server of the page. The token stays in the tab: closing it forgets the token.
+// HTTP client for the page's server. The token is kept in session storage, so closing the tab discards it.
 import type { FoundKeys, KeyPreview, ClusterOverview } from './overview.ts'
 import type { EventsReport, HotReport } from './reports.ts'
 
@@ -23,7 +23,7 @@ export async function fetchOverview(): Promise<Answer> {
   }
 }
 
-/** Searches from a slot on. Rejects with what the server says. */
+/** Searches for keys, starting at `slot`. Rejects with the server's error message. */
 export const searchKeys = (prefix: string, slot: number): Promise<FoundKeys> =>
   fetchJson(`/page/keys?${new URLSearchParams({ prefix, slot: String(slot) }).toString()}`)
 
@@ -31,11 +31,11 @@ export const searchKeys = (prefix: string, slot: number): Promise<FoundKeys> =>
 export const fetchKey = (key: string): Promise<KeyPreview | null> =>
   fetchJson(`/page/key?${new URLSearchParams({ key }).toString()}`)
 
-/** `since`: a time; empty for all that nodes remember. */
+/** `since` is an ISO timestamp, or empty to fetch all events that the nodes have retained. */
 export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
   fetchJson(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
-/** Lets the nodes count for this long. */
+/** Has the nodes sample key accesses for the given number of seconds. */
 export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
   fetchJson(`/page/hot?seconds=${seconds}`)
 
@@ -45,7 +45,7 @@ async function fetchJson<T>(path: string): Promise<T> {
   return (await response.json()) as T
 }
 
-/** Gives an order to `quorate dev`. Resolves with why it was refused; with null if it was executed. */
+/** Sends an action to `quorate dev`. Resolves with null on success, or with the reason for the failure. */
 export async function postAction(path: string): Promise<string | null> {
   try {
     const response = await send('POST', `/page/${path}`)

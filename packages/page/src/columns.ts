@@ -1,16 +1,16 @@
-// Which nodes a screen shows, if there are more than it has room for.
+// Chooses which nodes to display when they do not all fit on the screen.
 import type { NodeOverview } from './overview.ts'
 
-/** More columns are shown only to those who request them. */
+/** Further columns are shown only if the user requests them. */
 export const COLUMNS_MAX = 12
 
 export interface Choice {
   readonly shown: readonly NodeOverview[]
-  /** How many more nodes there are with such a name. */
+  /** Number of nodes that match the name filter but are not shown. */
   readonly more: number
 }
 
-/** Nodes that do not serve come first, then the busiest ones; all of them stay in the order of their names. */
+/** Prefers unhealthy nodes, then the busiest nodes. The chosen nodes stay sorted by name. */
 export function chooseColumns(nodes: readonly NodeOverview[], name: string, isAll: boolean): Choice {
   const named = nodes.filter((node) => node.name.toLowerCase().includes(name.trim().toLowerCase()))
   if (isAll || named.length <= COLUMNS_MAX) return { shown: named, more: 0 }

@@ -1,13 +1,13 @@
-// What happened, as one list of all nodes.
+// Merges the events of all nodes into one list.
 import type { EventsReport, LoggedEvent } from './reports.ts'
 
-/** The page remembers this many, and shows fewer: a list of thousands tells nobody anything. */
+/** The number of events kept, and the number displayed. A list of thousands would be unreadable. */
 export const EVENTS_MAX = 1000
 export const EVENTS_SHOWN = 20
-/** Some events tell every address that was tried. */
+/** Long lines are truncated, because some events list every address that was tried. */
 const LINE_LENGTH_MAX = 160
 
-/** Merges new events, newest first. Duplicates are dropped, because each query overlaps the previous one. */
+/** Merges new events into the list, newest first. Duplicates are removed, because consecutive queries overlap in time. */
 export function mergeEvents(
   known: readonly LoggedEvent[],
   reports: readonly EventsReport[],
@@ -18,16 +18,16 @@ export function mergeEvents(
     .slice(0, EVENTS_MAX)
 }
 
-/** Clocks of nodes differ a little, and an event takes a moment to get here. */
+/** Consecutive queries overlap by this much, because node clocks differ slightly and events take a moment to arrive. */
 const OVERLAP_MS = 5000
 
-/** Returns the time from which on the nodes are asked next; empty for all that they remember. */
+/** Returns the start time for the next query, or an empty string to fetch all retained events. */
 export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
   newest === undefined ? '' : new Date(Date.parse(newest.time) - OVERLAP_MS).toISOString()
 
 export const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
 
-/** Returns the events of a kind in whose text each of the words occurs. */
+/** Returns the events that contain every word of `text`. `problemsOnly` restricts them to warnings and errors. */
 export function filterEvents(
   events: readonly LoggedEvent[],
   text: string,
@@ -60,7 +60,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   replica_removed: ({ group }) => `no longer has a copy of ${shard(group)}`,
 }
 
-/** Describes a common event in a sentence, and a rare one by its code and fields. */
+/** Describes a common event in plain English. Other events are shown by code and fields, as in the log. */
 export function describeEvent(event: LoggedEvent): string {
   const sentence = Object.hasOwn(sentences, event.code) ? sentences[event.code] : undefined
   if (sentence !== undefined) return sentence(event)

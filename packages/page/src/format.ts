@@ -1,4 +1,4 @@
-// Numbers as people read them, the command in a sentence, and the first lines of the page.
+// Formats numbers for display, extracts commands from advice text, and builds the page's headlines.
 import type { Sample } from './time-series.ts'
 import type { ClusterOverview } from './overview.ts'
 
@@ -31,12 +31,15 @@ export function bytes(value: number | null): string {
 
 export interface Advice {
   readonly before: string
-  /** To be typed as it is; empty if the sentence has none. */
+  /** A command that can be run verbatim, or empty if the sentence contains none. */
   readonly command: string
   readonly after: string
 }
 
-/** Finds the first command in a sentence of `quorate doctor`. It stands at the beginning or after a colon, and ends at a comma or semicolon. */
+/**
+ * Finds the first command in a sentence from `quorate doctor`. A command starts the sentence or follows a colon, and ends at a comma or
+ * semicolon.
+ */
 export function adviceOf(sentence: string): Advice {
   const match = /(?:^|: )(quorate [^,;]+)/.exec(sentence)
   const command = match?.[1] ?? ''
@@ -45,7 +48,7 @@ export function adviceOf(sentence: string): Advice {
   return { before: sentence.slice(0, start), command, after: sentence.slice(start + command.length) }
 }
 
-/** Formats a time that is left: `45 s`, `12 min`, `3 h`, `5 d`; `–` for an entry that stays. */
+/** Formats a remaining ttl: `45 s`, `12 min`, `3 h`, `5 d`, or `–` for an entry that never expires. */
 export function formatTtl(leftMs: number | null): string {
   if (leftMs === null) return '–'
   const seconds = leftMs / 1000
@@ -54,7 +57,7 @@ export function formatTtl(leftMs: number | null): string {
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
 }
 
-/** Returns the first line of the page. Where something is wrong, it also says whether programs can notice. */
+/** Returns the page's headline. If something is wrong, the headline also states whether all shards are still served. */
 export function verdictOf({ findings, checks, shards, servedShards }: ClusterOverview): string {
   const wrong = findings.filter(({ level }) => level === 'wrong').length
   if (wrong === 0) return `All is well: ${checks} checks found nothing wrong`
@@ -65,7 +68,7 @@ export function verdictOf({ findings, checks, shards, servedShards }: ClusterOve
     : `${trouble}, and ${servedShards} of ${pluralize(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
 }
 
-/** Says why there is no new overview, and that the one on the screen is old. */
+/** Explains why the refresh failed, and warns that the displayed data is outdated. */
 export function describeFetchError(reason: string, last: Sample | undefined): string {
   if (last === undefined) return reason
   const { servedBy } = last.picture

@@ -1,18 +1,18 @@
-// The busiest and the largest keys of several nodes as one overview. Each node reports the shards that it leads.
+// Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
 import type { HotReport } from './reports.ts'
 
 const ROWS_MAX = 10
 
 export interface HotSummary {
-  /** The nodes that have counted, and how many shards they lead. */
+  /** The nodes that contributed measurements, and the total number of shards that they lead. */
   readonly nodes: readonly string[]
   readonly shards: number
-  /** Over how long was counted. */
+  /** Duration of the measurement. */
   readonly seconds: number
   readonly operationsPerSecond: number
   readonly busiestKeys: readonly Row[]
   readonly busiestPrefixes: readonly Row[]
-  /** Which part of the entries was examined for the largest ones, 0 to 1. */
+  /** Fraction of the entries sampled to find the largest keys, from 0 to 1. */
   readonly seen: number
   readonly largestKeys: readonly Row[]
   readonly largestPrefixes: readonly Row[]
@@ -57,7 +57,7 @@ export function summarizeHot(reports: readonly HotReport[]): HotSummary {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
 
-/** The keys of a prefix lie in all shards, so that several nodes reports it. */
+/** Sums rows with the same name before ranking, because a prefix spans all shards and so appears in several nodes' reports. */
 function top(rows: readonly Row[]): Row[] {
   const amounts = new Map<string, number>()
   for (const { name, amount } of rows) amounts.set(name, (amounts.get(name) ?? 0) + amount)

@@ -1,4 +1,4 @@
-// Markup as tagged templates. What is filled in becomes text or attributes, never markup.
+// Builds markup from tagged templates. Interpolated values become text or attributes, and are never parsed as markup.
 import htm from 'htm'
 import { h, type VNode } from 'preact'
 

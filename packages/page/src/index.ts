@@ -1,4 +1,5 @@
-// What a server of the page tells it. The page itself begins at `main-page.ts`, which `scripts/package.mjs` bundles for browsers.
+// The types of the data that a server sends to the page. The page's entry point is `main-page.ts`, which `scripts/package.mjs` bundles for
+// browsers.
 export type {
   DemoOverview,
   FindingOverview,

@@ -1,4 +1,4 @@
-// The page's entry point. It polls the server for the cluster overview while the tab is visible.
+// The page's entry point. Polls the server for a cluster overview and renders it, for as long as the page is visible.
 import { render } from 'preact'
 import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
@@ -15,37 +15,37 @@ import { SignIn } from './views/sign-in.ts'
 import { Findings, Verdict } from './views/health.ts'
 import { describeFetchError } from './format.ts'
 
-/** After an answer without an overview. */
+/** Delay before retrying a failed overview request. */
 const RETRY_MS = 2000
 
-/** How often the page asks what happened. */
+/** Interval between polls for new events. */
 const EVENTS_MS = 5000
 
 let moments: readonly Sample[] = []
 let answer: Answer | null = null
 /** Null until the server has answered for the first time. */
 let events: readonly LoggedEvent[] | null = null
-/** Infinity while the request is open, so that only one is open at a time. */
+/** When the last events request completed. Infinity while a request is in flight, which prevents overlapping requests. */
 let eventsAnsweredAt = 0
-/** The first frame has only the overview, so that it comes soon. */
+/** False for the first paint, which shows only the overview so that it appears quickly. */
 let showsDetails = false
-/** Why the last order was refused. */
+/** The reason why the last action was refused. */
 let refusal: string | null = null
 let timer: number | undefined
 
 async function poll(): Promise<void> {
   clearTimeout(timer)
-  // A page that nobody sees requests nothing.
+  // Stop polling while the tab is hidden.
   if (document.hidden) return
   await refreshOverview()
   draw()
   if (answer?.kind === 'picture') {
     if (!showsDetails) requestAnimationFrame(() => setTimeout(showDetails))
-    // Overviews do not wait for events: the events of a node that hangs take seconds.
+    // Do not await the events, because fetching them from a hung node takes seconds and would delay the overview.
     if (Date.now() - eventsAnsweredAt > EVENTS_MS) void refreshEvents()
   }
   clearTimeout(timer)
-  // Without a token there is nothing to retry.
+  // If the server requires a token, stop polling until the user signs in.
   if (answer?.kind !== 'token')
     timer = setTimeout(poll, answer?.kind === 'picture' ? answer.picture.askAgainMs : RETRY_MS)
 }
@@ -58,7 +58,7 @@ async function refreshOverview(): Promise<void> {
 
 async function refreshEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
-  // Ignore a failure here, because the next overview request reports an unreachable server.
+  // Errors can be ignored, because the next overview request reports an unresponsive server.
   const reports = await fetchEvents(nextQuerySince(events ?? [])).catch(() => [])
   events = mergeEvents(events ?? [], reports)
   eventsAnsweredAt = Date.now()
@@ -96,7 +96,8 @@ function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
   const { servedBy, demo } = picture
   const findings = html`<${Findings} picture=${picture} />`
   const nodes = html`<${Nodes} picture=${picture} onOrder=${runAction} />`
-  // In `quorate dev` the table has buttons. Findings above the table would move them away under the pointer.
+  // In `quorate dev` the table has buttons, so it comes first. Findings that appeared above it would shift the buttons from under the
+  // pointer.
   return html`
     ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys cover ${servedBy} only.</p>`}
     <${Verdict} picture=${picture} />

@@ -1,22 +1,22 @@
-// The document that the page requests, again and again: a cluster at one moment.
+// The document that the page polls for: a point-in-time overview of the cluster.
 
 export interface ClusterOverview {
-  /** The page retries after this time, or later. */
+  /** Minimum delay before the page polls again. */
   readonly askAgainMs: number
   /** The findings of `quorate doctor`, the worst first. */
   readonly findings: readonly FindingOverview[]
-  /** How many checks were made; 0 if nothing could be asked. */
+  /** Number of checks performed, or 0 if no node could be queried. */
   readonly checks: number
-  /** How many shards the cluster has, without the meta group, and how many of them have a leader that serves; 0 if nothing could be asked. */
+  /** The number of shards (excluding the meta group), and how many have a serving leader. Both are 0 if no node could be queried. */
   readonly shards: number
   readonly servedShards: number
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly nodes: readonly NodeOverview[]
   /** Whether the server shows keys and their values to this viewer. */
   readonly showsKeys: boolean
   /** The name of the node that serves the page; absent from `quorate dev`. */
   readonly servedBy?: string
-  /** Only from `quorate dev`, which starts and kills nodes for the page. */
+  /** Present only with `quorate dev`, which lets the page start and kill nodes. */
   readonly demo?: DemoOverview
 }
 
@@ -29,24 +29,24 @@ export interface FindingOverview {
   readonly do: string
 }
 
-/** Numbers are null where a node did not tell them. */
+/** A number is null if the node did not report it. */
 export interface NodeOverview {
   readonly name: string
   /** `serving` if all is well. */
   readonly state: string
-  /** How many shards it leads, without the meta group. */
+  /** Number of shards that the node leads, excluding the meta group. */
   readonly leads: number
   readonly readsPerSecond: number | null
   readonly writesPerSecond: number | null
-  /** How long reads and writes of clients took there on average since the last overview: the wait for the event loop is in it. */
+  /** Mean latency of client reads and writes on this node since the last overview, including event loop delay. */
   readonly requestMs: number | null
-  /** The fraction of the time since the last overview in which its event loop had work, 0 to 1. */
+  /** Event loop utilization since the last overview, from 0 to 1. */
   readonly busy: number | null
-  /** How long a write to the disk took recently, with its sync. */
+  /** Recent latency of a disk write, including its sync. */
   readonly diskMs: number | null
   readonly isDiskFull: boolean
   readonly memoryBytes: number | null
-  /** The limit of the node's container; null without one. */
+  /** The memory limit of the node's container, or null if there is none. */
   readonly memoryBytesMax: number | null
 }
 
@@ -57,34 +57,34 @@ export interface DemoOverview {
 
 export interface ProcessOverview {
   readonly name: string
-  /** What the page may order; null for a node that somebody has started by hand. */
+  /** The action that the page may trigger, or null for a node that was started manually. */
   readonly order: 'kill' | 'start' | null
 }
 
-/** The small load that the page can switch on. The counts begin at 0 each time it is switched on. */
+/** The demo load that the page can switch on. Its counters are reset each time it is switched on. */
 export interface LoadOverview {
   readonly isOn: boolean
   readonly done: number
   readonly failed: number
-  /** For how long the oldest operation that is in flight has waited. */
+  /** Age of the oldest operation in flight. */
   readonly waitingMs: number
 }
 
-/** The answer to a search for keys that begin with a text. */
+/** The result of a search for keys by prefix. */
 export interface FoundKeys {
   readonly keys: readonly KeyPreview[]
-  /** True if there are more keys than an answer names. */
+  /** True if more keys match than the result lists. */
   readonly hasMore: boolean
-  /** Where to go on, if the time of this search was over; null if everything was looked through. Keys lie in 16,384 slots. */
+  /** The slot (out of 16,384) at which to resume if the search ran out of time, or null if the search is complete. */
   readonly nextSlot: number | null
 }
 
 export interface KeyPreview {
   readonly key: string
   readonly version: number
-  /** How long it has left to live, ms; null if it never expires. */
+  /** Remaining ttl in ms, or null if the key never expires. */
   readonly leftMs: number | null
-  /** The value as text, cut where it is long. */
+  /** The value as text, truncated if it is long. */
   readonly value: string
   readonly isCut: boolean
 }

@@ -1,5 +1,5 @@
-// What nodes reports themselves in `/events` and `/hot` (docs/operations/monitoring.md, "Reports"), as far as the page shows it. The server
-// of the page answers with an array of them, one of each node that it can ask.
+// The fields of the nodes' `/events` and `/hot` reports that the page displays (docs/operations/monitoring.md, "Reports"). The page's
+// server returns an array with one report for each node that it can query.
 
 export interface EventsReport {
   readonly node: string

@@ -1,27 +1,27 @@
-// The last minutes as curves. The page remembers them, so that they cost the cluster nothing.
+// Time series of the last few minutes. The browser stores the history, so it costs the cluster nothing.
 import type { NodeOverview, ClusterOverview } from './overview.ts'
 
-/** Five minutes, at an overview a second. */
+/** Five minutes of history at one sample per second. */
 export const SAMPLES_MAX = 300
-/** With more nodes than this a chart shows the highest, the middle and the lowest of them. */
+/** With more nodes than this, a chart shows only the highest, median and lowest values. */
 export const LINES_MAX = 8
 
 export interface Sample {
-  /** Seconds since 1970, by the clock of the browser. */
+  /** Unix time in seconds, from the browser's clock. */
   readonly at: number
   readonly picture: ClusterOverview
 }
 
 export interface Line {
   readonly name: string
-  /** A value for each moment; null where there is none. */
+  /** One value per sample, or null if the value is missing. */
   readonly values: readonly (number | null)[]
 }
 
 export const appendSample = (samples: readonly Sample[], next: Sample): readonly Sample[] =>
   [...samples, next].slice(-SAMPLES_MAX)
 
-/** Returns a line for each node, or three for many nodes. All charts of a page do the same. */
+/** Returns one line per node, or three summary lines if there are more than `LINES_MAX` nodes. All charts use the same rule. */
 export function linesOf(
   samples: readonly Sample[],
   valueOf: (node: NodeOverview) => number | null,
@@ -54,7 +54,7 @@ function extremesOf(
   ]
 }
 
-/** Returns the operations of the small load per second, and those that failed. */
+/** Returns the demo load's completed and failed operations per second. */
 export function loadLines(samples: readonly Sample[]): readonly Line[] {
   const rateOf = (count: 'done' | 'failed') =>
     samples.map(({ at, picture }, index) => {

@@ -1,7 +1,7 @@
-// Lets the Redis port give up a write for which its shard has no room, without making the outcome of the write unknown.
+// Lets the Redis port abort a write to an overloaded shard without making the write's outcome unknown.
 
 /**
- * As the reason of an `AbortSignal`, this ends an operation only while no attempt is open: at once, or at the next `OVERLOADED`. An attempt
- * that the shard has accepted gets its answer.
+ * An `AbortSignal` reason that aborts an operation only when no attempt can still take effect: either immediately, or at the next
+ * `OVERLOADED`. An attempt that the shard has accepted still gets its answer.
  */
 export const ABORT_IF_REFUSED: unique symbol = Symbol('abort if refused')

@@ -1,4 +1,4 @@
-// Verdicts on commands and answers to reads, on the wire and in the stored answers of a session.
+// Encodes and decodes the answers to commands and reads, both for the wire and for a session's stored answers.
 import assert from 'node:assert/strict'
 import { ByteReader } from './bytes/byte-reader.ts'
 import { ByteWriter } from './bytes/byte-writer.ts'
@@ -30,9 +30,9 @@ const TOUCHED = 12
 const PAGE = 13
 const SLOTS = 14
 const UNCHANGED = 15
-/** Tags from 16 to 31 mean refused, with the code at that place of the list. Further results take 32 to 63. */
+/** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are reserved for future results. */
 const REFUSED = 16
-/** Codes by number. The list only grows at its end, since numbers are stored. */
+/** Refusal codes by number. Only append to this list, because the numbers are persisted. */
 const refusalCodes: readonly RefusalCode[] = [
   'MOVED',
   'SESSION_EXPIRED',
@@ -44,14 +44,14 @@ const refusalCodes: readonly RefusalCode[] = [
 ]
 
 const TYPE_MASK = 0b0011_1111
-/** Set if the slot epoch is that of the answer before: answers of one reply mostly share it. */
+/** Set if the slot epoch equals the previous answer's, which is the usual case within one reply. */
 const SAME_EPOCH = 0b0100_0000
 const SAME_T = 0b1000_0000
 
 const LOST_VALUE = 1
 const LOST_VALUE_OMITTED = 2
 
-/** The position before the first answer. */
+/** Serves as the previous position when the first answer is encoded or decoded. */
 export const positionZero: Position = { epoch: 0, version: 0, t: 0 }
 
 /** Encodes one answer, for a session's stored answers. */
@@ -62,7 +62,7 @@ export function encodeAnswer(answer: Answer): Uint8Array {
 }
 
 /**
- * Decodes an answer that fills `bytes`. A value in it is a copy, safe to keep.
+ * Decodes an answer that occupies all of `bytes`. Any value in the answer is a copy, so it is safe to retain.
  * @throws BadFrameError
  */
 export function decodeAnswer(bytes: Uint8Array): Answer {
@@ -74,7 +74,7 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
 
 /** Returns an upper bound of an answer's length on the wire. */
 export function answerBytesMax(answer: Answer): number {
-  // Type and position take at most 25 of these bytes, which leaves enough for two numbers of the result.
+  // The type and position use at most 25 of these bytes, so two numeric result fields also fit.
   const fixed = 48
   if (answer.type === 'refused') return fixed
   const { result } = answer
@@ -135,7 +135,7 @@ function typeOf(answer: Answer): number {
   return resultCodeOf(answer.result)
 }
 
-/** The numbers that the encoder writes. `readResult` does not compile unless it reads them all. */
+/** The result codes that the encoder can write. `readResult` does not compile unless it handles all of them. */
 type ResultCode = ReturnType<typeof resultCodeOf>
 
 function resultCodeOf(result: Result) {

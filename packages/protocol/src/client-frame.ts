@@ -9,7 +9,7 @@ import type { ShardMap } from './shard-map.ts'
 import type { WatchNotice, WatchRequest } from './watch.ts'
 import type { OverloadReason } from './overload.ts'
 
-/** From client to node. The first frame of a connection is `hello`; after any other the node closes it. */
+/** From client to node. The first frame must be `hello`, or the node closes the connection. */
 export type ClientFrame =
   | {
       readonly type: 'hello'
@@ -18,13 +18,13 @@ export type ClientFrame =
       readonly clusterId: ClusterId | null
       readonly features: number
     }
-  /** One frame per turn, with requests for any groups of this node. */
+  /** The requests of one event loop turn, for any groups of this node. */
   | { readonly type: 'requests'; readonly mapEpoch: number; readonly requests: readonly ClientRequest[] }
   | { readonly type: 'status'; readonly requestId: number }
-  /** A change of members. A node carries it out only if it was started with `--allow-test-admin`. */
+  /** A membership change. A node executes it only if started with `--allow-test-admin`. */
   | { readonly type: 'admin'; readonly requestId: number; readonly request: AdminRequest }
   | OperateFrame
-  /** What the client was given with its sessions. A node that announced `FEATURE_TOKENS` gets them ahead of the first writes in them. */
+  /** The client's session grants. Sent before the sessions' first writes to a node that announced `FEATURE_TOKENS`. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
   | LockRequestsFrame
   | CopyFrame
@@ -38,14 +38,14 @@ export interface SessionGrant {
   readonly seal: string
 }
 
-/** An operation, as the JSON text of an `Operation`. Only for a node that announced `FEATURE_CLUSTER_PLAN`. Answered by one `operated`. */
+/** An `Operation` as JSON. Only for a node that announced `FEATURE_CLUSTER_PLAN`. Answered by one `operated` frame. */
 export interface OperateFrame {
   readonly type: 'operate'
   readonly requestId: number
   readonly json: string
 }
 
-/** Only for a node that announced `FEATURE_COPIES`. Answered by one `copied`. */
+/** Requires a node with `FEATURE_COPIES`. Answered by one `copied` frame. */
 export interface CopyFrame {
   readonly type: 'copy'
   readonly requestId: number
@@ -66,14 +66,14 @@ export interface OperatedFrame {
 }
 
 export type AdminRequest =
-  /** Lets the named nodes host the group. */
+  /** Assigns the group to these nodes. */
   | { readonly action: 'assign'; readonly group: GroupId; readonly nodes: readonly string[] }
-  /** Undoes the group's open change with this id. */
+  /** Cancels the group's pending change with this id. */
   | { readonly action: 'cancel'; readonly group: GroupId; readonly change: number }
-  /** Lets a node without shards leave the cluster. */
+  /** Removes a node that hosts no shards. */
   | { readonly action: 'remove'; readonly node: string }
 
-/** `requestId` is unique per connection, and answered exactly once. */
+/** `requestId` is unique per connection. Each request gets exactly one reply. */
 export type ClientRequest =
   /** `section` holds encoded commands, `openSession` or `closeSession`: it is validated, then copied unchanged into the log. */
   | {
@@ -83,8 +83,8 @@ export type ClientRequest =
       readonly section: Uint8Array
     }
   /**
-   * A linearizable read, unless `how` says otherwise. `how` may only go to a node that announced `FEATURE_RELAXED_READS`: any other node
-   * takes the frame for a bad one.
+   * A linearizable read, unless `how` is set. Send `how` only to a node that announced `FEATURE_RELAXED_READS`, because other nodes reject
+   * the frame as malformed.
    */
   | {
       readonly type: 'read'
@@ -93,12 +93,12 @@ export type ClientRequest =
       readonly how?: RelaxedRead
       readonly near?: NearRead
     }
-  /** Only for a node that announced `FEATURE_SCANS`. Answered by one `page`. */
+  /** Requires a node with `FEATURE_SCANS`. Answered by one `page`. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
 
 /**
- * `lease`: linearizable as well, and without a round while the leader has a lease. `stale`: any replica answers from what it has applied.
- * `maxAge` in ms, 0 to 2^53 - 1, may have a fraction; null allows any age.
+ * `lease` is linearizable, but skips the heartbeat round while the leader has a lease. `stale` reads any replica's applied state. `maxAge`
+ * is in ms, from 0 to 2^53 - 1, and may be fractional; null allows any age.
  */
 export type RelaxedRead =
   | { readonly consistency: 'lease' }
@@ -124,9 +124,9 @@ export type ServerFrame =
     }
   /** Sent when the client needs a newer map (docs/internals/shards.md, "The map at the clients"). */
   | { readonly type: 'map'; readonly map: ShardMap }
-  /** Travels ahead of the refusals that it belongs to, and only to a client that announced `FEATURE_SLOT_MOVES`. */
+  /** Sent before the related refusals, and only to a client that announced `FEATURE_SLOT_MOVES`. */
   | { readonly type: 'hints'; readonly hints: readonly SlotHint[] }
-  /** Travels ahead of the answers that open these sessions, and only to a client with a token. */
+  /** Sent before the answers that open these sessions, and only to a client with a token. */
   | { readonly type: 'grants'; readonly grants: readonly SessionGrant[] }
   /** The node's status document as JSON text. */
   | { readonly type: 'status'; readonly requestId: number; readonly json: string }
@@ -134,7 +134,7 @@ export type ServerFrame =
   | OperatedFrame
   | CopiedFrame
   | WatchNotice
-  /** `change` is the id of the accepted change; null if it was refused, for `reason`. */
+  /** `change` is the accepted change's id, or null if refused (see `reason`). */
   | {
       readonly type: 'admin'
       readonly requestId: number
@@ -142,22 +142,22 @@ export type ServerFrame =
       readonly reason: string
     }
 
-/** Where slots went that a shard has refused to serve. The client's map may not say it for a second. */
+/** The new owner of slots that a shard refused to serve. The client's map may lag by a second. */
 export interface SlotHint {
   /** The shard that refused. */
   readonly from: GroupId
-  /** The shard that has the slots, or will have them in a moment. */
+  /** The shard that owns the slots, or is about to. */
   readonly to: GroupId
-  /** Client address at which that shard is asked: the client's map may lack the shard. */
+  /** A client address for shard `to`, which may be missing from the client's map. */
   readonly leader: string | null
   readonly slots: readonly number[]
 }
 
 export type ClientReply =
   /**
-   * Answers in the order of the section's commands or keys. `leaderTime` is L at the answer, for `notAfter`. Only answers to stale reads
-   * have an `age`: their data was current at most this many ms before the request came; null if that is not known. Their `leaderTime` is no
-   * L, as the replica need not lead.
+   * Answers in the order of the section's commands or keys. `leaderTime` is the leader's log clock, used to compute `notAfter`. Only stale
+   * reads have an `age`: the data's maximum age in ms when the request arrived, or null if unknown. Their `leaderTime` may be a follower's
+   * log clock.
    */
   | {
       readonly type: 'answers'
@@ -165,7 +165,7 @@ export type ClientReply =
       readonly leaderTime: number
       readonly answers: readonly Answer[]
       readonly age?: number | null
-      /** Only for a read that asked to remember, and so never beside an `age`. */
+      /** Present only if the read requested tracking, so never with `age`. */
       readonly grant?: NearGrant
     }
   /** The section never entered a log: no part of it has or will have an effect. `leader` is a hint: a client address or null. */
@@ -175,7 +175,7 @@ export type ClientReply =
       readonly code: ErrorCode
       readonly reason?: OverloadReason
       readonly leader: string | null
-      /** L at the refusal, if the leader refused because of `notAfter`. */
+      /** The leader's log clock, if it refused because of `notAfter`. */
       readonly leaderTime?: number
     }
   /** The section may still take effect: leadership was lost after the append. */

@@ -1,5 +1,5 @@
-// Drives all load with a group of clients, each repeating a step until the workload ends. The real or simulated environment supplies their
-// processes.
+// The load driver of all workloads: a group of clients, each repeating a step until the workload ends. A `ClientWorld`, real or simulated,
+// supplies the processes in which they run.
 import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { type BurstOptions, Bursts } from './bursts.ts'
@@ -16,78 +16,78 @@ import {
 } from './worker.ts'
 
 const THINK_MS = 10
-/** The fraction of its linearizable reads that a client with a near cache makes by lease instead. */
+/** A client with a near cache turns this fraction of its linearizable reads into lease reads. */
 const LEASE_FRACTION = 0.75
 
 export interface ClientsOptions {
-  /** Default: as many as the run requests. */
+  /** The number of clients. Default: the number configured for the run. */
   readonly count?: number
-  /** How many workers repeat the step side by side in each client. Default 1. */
+  /** How many workers repeat the step concurrently in each client. Default 1. */
   readonly workers?: number
-  /** Mean pause between two steps on real processes, ms. Default 10. */
+  /** Mean pause between two steps on real processes, in ms. Default 10. */
   readonly thinkMs?: number
-  /** The clients shall stay with one node each. The simulator lets them reach no other; on real processes they are like any client. */
+  /** Pins each client to one node. Only the simulator enforces this; it has no effect on real processes. */
   readonly isLoyal?: boolean
-  /** Each client runs on a host that the workload can hurt, also without a near cache. Default false. */
+  /** Runs every client on a `ClientHost`, even without a near cache, so that the workload can inject client faults. Default false. */
   readonly hasHosts?: boolean
   /** Wraps each connected client before the steps use it. Default: no wrapper. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
-  /** What clients with a near cache read beside their steps. These reads are part of `history`. Default: nothing. */
+  /** Extra reads that clients with a near cache make alongside their steps. They are recorded in `history`. Default: none. */
   readonly bursts?: BurstOptions | null
 }
 
 export interface Clients {
-  /** What the workers have recorded, in the order in which it ended. */
+  /** The operations that the workers recorded, in order of completion. */
   readonly history: readonly Operation[]
-  /** Lets each client end its step, and closes it. Rejects if a step did. */
+  /** Waits for each client to finish its current step, then closes the client. Rejects if any step rejected. */
   stop(): Promise<void>
-  /** Runs a task in one more client and closes that: for the last reads. Its operations are part of `history`. */
+  /** Runs a task, such as the final reads, in a temporary extra client. Its operations are recorded in `history`. */
   once<Result>(task: (worker: Worker) => Promise<Result>): Promise<Result>
 }
 
-/** Where clients run. */
+/** The environment, real or simulated, in which clients run. */
 export interface ClientWorld {
-  /** Starts a process for a client. The world may give it another name than this one. */
+  /** Starts a process for a client. The process may get a name other than `name`. */
   spawn(name: string, kind: ClientKind): ClientProcess
   /** Missing in a run without near caches. */
   readonly near?: NearCacheHosts | undefined
   record(operation: Operation): void
-  /** Called at once when a step rejects, which also ends its worker. */
+  /** Called immediately with the error when a step rejects. The step's worker has already stopped. */
   failed(error: unknown): void
 }
 
 export interface ClientKind {
   readonly isLoyal: boolean
   readonly isNear: boolean
-  /** A client with a near cache has a host in any case. */
+  /** A client with a near cache always has a host, regardless of this flag. */
   readonly hasHost?: boolean
 }
 
-/** The kind of the clients that make the last reads. */
+/** The kind of client that makes the final reads. */
 export const plainKind: ClientKind = { isLoyal: false, isNear: false }
 
 export interface ClientProcess {
   readonly name: string
   readonly isNear: boolean
-  /** Null for a client that has no faults of its own. */
+  /** Null if no client faults can be injected into this client. */
   readonly host: ClientHost | null
   readonly clock: WorkerClock
   readonly random: SeededRandom
-  /** Resolves with null if no node answers now, but one may later. */
+  /** Resolves with null if no node responds at the moment. A later attempt may succeed. */
   connect(): Promise<WorkloadClient | null>
   /** Pauses between two steps. */
   think(meanMs: number): Promise<void>
-  /** Kills the process (SIGKILL). Missing if the world cannot. */
+  /** Kills the process (SIGKILL). Absent if the environment cannot crash clients. */
   readonly crash?: () => void
 }
 
-/** An operation that has not ended. */
+/** An operation in flight. */
 interface Call extends PlannedOperation {
   readonly process: string
   readonly callMs: number
 }
 
-/** A client that is connected, and what it has in flight. */
+/** A connected client with its steps and calls in flight. */
 export interface RunningClient {
   readonly process: ClientProcess
   readonly connection: WorkloadClient
@@ -97,7 +97,7 @@ export interface RunningClient {
 
 export class ClientGroup implements Clients {
   readonly history: Operation[] = []
-  /** The clients that repeat the step. None crashes once the group is stopped, so `stop` can wait for their steps. */
+  /** The clients that repeat the step. No client crashes after the group is stopped, so `stop` can safely wait for their steps. */
   readonly running: Set<RunningClient> = new Set()
   readonly options: Required<ClientsOptions>
   readonly #world: ClientWorld
@@ -105,7 +105,7 @@ export class ClientGroup implements Clients {
   readonly #step: Step
   readonly #errors: unknown[] = []
   #spawned = 0
-  /** The number of live clients with a near cache, minus the number without one. */
+  /** The number of live clients with a near cache minus the number without. */
   #nearSurplus = 0
   #isStopped = false
 
@@ -124,18 +124,18 @@ export class ClientGroup implements Clients {
     }
   }
 
-  /** Resolves when each client is at work, or has found no node and will try again. */
+  /** Resolves when every client has either started working, or failed to connect and scheduled a retry. */
   async start(): Promise<this> {
     await Promise.all(Array.from({ length: this.options.count }, () => this.#join(this.#spawn())))
     return this
   }
 
-  /** Starts one more client, under a name that no other had. */
+  /** Starts one more client, under a new name. */
   startOne(): void {
     if (!this.#isStopped) this.#reportFailureOf(this.#join(this.#spawn()))
   }
 
-  /** Kills a client. Its operations in flight may still happen, so they are recorded as unknown. */
+  /** Kills a client. Its operations in flight may still take effect, so they are recorded as unknown. */
   crash(client: RunningClient): void {
     const { host, isNear } = client.process
     if (this.running.delete(client)) this.#nearSurplus -= isNear ? 1 : -1
@@ -165,7 +165,7 @@ export class ClientGroup implements Clients {
     return result
   }
 
-  /** In a run with near caches, half of the clients have one. The others read from the nodes at the same time, for comparison. */
+  /** In a run with near caches, only half of the clients get one. The other half show what the nodes return at the same time. */
   #spawn(): ClientProcess {
     this.#spawned += 1
     const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0
@@ -251,7 +251,7 @@ export class ClientGroup implements Clients {
     const call = { process: name, ...planned, callMs: process.clock.nowMs() }
     calls.add(call)
     const outcome = await connection.execute(planned)
-    // A client that has crashed reports nothing: its operation is recorded as unknown already.
+    // If the client crashed meanwhile, the operation is already recorded as unknown, so never resolve.
     if (!calls.delete(call)) return new Promise(() => {})
     const operation = {
       ...call,
@@ -276,7 +276,7 @@ export class ClientGroup implements Clients {
     this.#world.near?.ended(operation)
   }
 
-  /** Reports the failure of work that nobody waits for. */
+  /** Reports the failure of a promise that is not awaited. */
   #reportFailureOf(work: Promise<void>): void {
     work.catch((error: unknown) => this.#fail(error))
   }

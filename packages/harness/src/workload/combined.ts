@@ -1,5 +1,5 @@
-// Everything that clients do with single keys, on the same few keys. Each run draws how they read, whether some values are long,
-// and whether others scan. Every seed of the simulator has this workload.
+// A workload that mixes all single-key operations on the same few keys. Each run randomly chooses the read modes, whether some values are
+// long, and whether extra clients scan. The simulator runs it for every seed.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Clients } from './clients.ts'
 import { type KeyedLoad, startKeyed } from './keyed.ts'
@@ -9,23 +9,26 @@ import { joinScanners } from './scan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
 
-/** Four in five runs have reads by lease, and four in five stale ones. */
+/** The probability that a run has lease reads and, independently, that it has stale reads. */
 const RELAXED_PROBABILITY = 0.8
-/** Only a leader can satisfy the smallest `maxAge`. A follower can satisfy the largest throughout an election. */
+/**
+ * The range of `maxAge` for stale reads. Only a leader can satisfy the minimum, while a follower can satisfy the maximum even during an
+ * election.
+ */
 const MAX_AGE_MS_MIN = 20
 const MAX_AGE_MS_MAX = 5_000
 
 const LONG_VALUES_PROBABILITY = 0.3
-/** Such a value has memory of its own, and exceeds a segment of the log and a chunk of a snapshot as the harness sets them. */
+/** A value this long gets its own allocation, and exceeds the sizes that the harness configures for log segments and snapshot chunks. */
 const LONG_LENGTH = 140_000
 
 const SCANS_PROBABILITY = 0.5
 
-/** One for each of the first three nodes. */
+/** One client for each of the first three nodes. */
 const PINNED_CLIENTS = 3
-/** There are several workers, so that a partitioned leader is still read while writes to it hang. */
+/** Several workers per client, so that a partitioned leader still receives reads while writes to it hang. */
 const PINNED_WORKERS = 3
-/** Few, so that somebody reads what somebody else has just written. */
+/** Few keys, so that one client often reads a value that another has just written. */
 const PINNED_CLIENT_KEYS = 3
 
 export const combined: Workload = {
@@ -36,7 +39,7 @@ export const combined: Workload = {
   start: async (context) => {
     const { random } = context
     const shape = { ...registerShape, reads: drawReadMix(random) }
-    // The limit of a cluster that evicts is less than one long value.
+    // With eviction enabled, the cluster's size limit is smaller than one long value.
     const hasLongValues = random.chance(LONG_VALUES_PROBABILITY) && context.evictions === undefined
     const hasScans = random.chance(SCANS_PROBABILITY)
     const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)

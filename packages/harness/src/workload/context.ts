@@ -20,19 +20,19 @@ export interface ContextDeps {
   readonly random: Random
   /** Default: real time. */
   readonly clock?: WorkerClock
-  /** Makes the runtime below the host of a client. Default: the real runtime. */
+  /** Creates the runtime that a `ClientHost` wraps. Default: the real runtime. */
   readonly runtime?: () => HostRuntime
-  /** Only clients on a host have options. */
+  /** `options` is passed only for clients that run on a `ClientHost`. */
   readonly connect: (options?: ConnectOptions) => Promise<WorkloadClient>
   /** Missing in a run without near caches. */
   readonly near?: NearCacheHosts | undefined
-  /** Takes note of an operation that has ended, for the history, the rates and the page. */
+  /** Records a completed operation, for the history, the rates and the report page. */
   readonly record: (operation: Operation) => void
 }
 
 export interface OpenContext {
   readonly context: WorkloadContext
-  /** Throws what a step of a workload has thrown: then its client does nothing any more. */
+  /** Rethrows the first error thrown by a workload step, since such an error stops the step's client. */
   readonly check: () => void
 }
 
@@ -66,7 +66,7 @@ export function openContext({
       }
     },
     record: (operation) => {
-      // One page of a scan stands for many reads, which would distort rates and latencies.
+      // Skip scan results: one page is recorded as many reads, which would distort rates and latencies.
       if (operation.inPage !== true) record(operation)
     },
     failed: (error) => void errors.push(error),

@@ -1,4 +1,4 @@
-// Finds elections that no fault explains, because load alone must not depose a leader.
+// Detects elections that no fault explains. Load alone must never depose a leader.
 import type { Cache, NodeReport } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import type { GroupLeader } from '../store/store.ts'
@@ -8,10 +8,13 @@ import type { WorkerClock } from './worker.ts'
 import type { RunEvents, WorkloadContext } from './workload.ts'
 
 const TRANSFER_ATTEMPTS = 20
-/** A new leader tells that it leads within this time, ms. */
+/** The time within which a new leader appears in the status, in ms. */
 const TRANSFER_MS = 200
 
-/** Returns the elections between the state `before` and the first fault. After a fault, the cause of an election is unknown. */
+/**
+ * Returns a finding for each election between the sample `before` and the first fault. Later elections are ignored, because a fault may
+ * have caused them.
+ */
 export function findElections({ faults, leaders }: RunEvents, before: readonly GroupLeader[]): Finding[] {
   const untilMs = Math.min(...faults.map(({ fromMs }) => fromMs))
   const terms = new Map(before.map(({ group, term }) => [group, term]))
@@ -29,8 +32,8 @@ export function findElections({ faults, leaders }: RunEvents, before: readonly G
 }
 
 /**
- * Spreads the leaders of a Quorate cluster evenly over its nodes. Otherwise it does so itself after some time, and that looks like an
- * election. Other stores stay as they are. Resolves with who leads what then.
+ * Spreads the leaders of a Quorate cluster evenly over its nodes. Otherwise the cluster would rebalance them later, which would be mistaken
+ * for an election. Other stores are not changed. Resolves with the resulting leaders.
  */
 export async function spreadLeaders(context: WorkloadContext): Promise<readonly GroupLeader[]> {
   if (context.leaders === undefined) return []
@@ -49,7 +52,7 @@ async function spread(cache: Cache, clock: WorkerClock): Promise<void> {
   }
 }
 
-/** Returns a shard whose leader leads two more than another voter of it does. */
+/** Returns a shard and a voter to transfer it to, such that the current leader leads at least two more shards than that voter. */
 function nextLeaderTransfer(
   reports: readonly NodeReport[],
 ): { readonly group: number; readonly to: string } | undefined {

@@ -1,7 +1,8 @@
 /**
- * Records one `getOrSet` call as the individual operations that the client's observer reports. Their expected versions follow from the
- * contract, not from what the client sent: a lease replaces the entry that was read, or is stored beside a stale value, and the loaded
- * value replaces exactly that entry.
+ * One call of the fill workload. The result of `getOrSet` does not reveal its steps, so the call is recorded as the individual operations
+ * that the client reports to its observer. Each operation's precondition is derived from the contract, not from the client's request: a
+ * fill lease replaces the entry that was read, or is stored under a separate key while a stale value is served, and the loaded value
+ * replaces exactly that lease or stale value.
  */
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
@@ -14,53 +15,56 @@ import { ownMs, type WorkerClock } from './worker.ts'
 export const LEASE = 'lease'
 
 export interface FillOperation extends Operation {
-  /** For a lease: log time until which nobody else may load, ms. */
+  /** For a fill lease: the log time until which no other caller may load, in ms. */
   readonly leaseUntil?: number
 }
 
 export interface FillCallOptions {
   readonly process: string
-  /** The client reads by lease, through a near cache. */
+  /** True if the client makes lease reads through a near cache. */
   readonly isNear?: boolean
   readonly clock: WorkerClock
   readonly record: (operation: FillOperation) => void
   readonly violate: (message: string) => void
   /**
-   * What callers of the same client have loaded, and when each load began, ms. A value that could not be kept goes to all callers who were
-   * there before its load began.
+   * The values loaded by callers of the same client, each with the start time of its load in ms. A value that could not be stored is still
+   * returned to every caller whose call began before the load.
    */
   readonly loaded: Map<unknown, number>
 }
 
-/** A write that may be in flight, and what it needs to find. */
+/** A write that may be in flight, with its precondition. */
 type Intent = Pick<FillOperation, 'key' | 'argument' | 'expectedVersion' | 'ttl' | 'leaseUntil'> & {
   readonly f: 'set' | 'cas' | 'del'
 }
 
-/** A load may go on for another caller of the client, whose deadline is 3 s at most. The release of its lease has one of its own, 5 s. */
+/**
+ * How long to wait for a fill lease to be released. A load may continue for another caller of the same client, whose timeout is at most 3
+ * s, and the release has its own timeout of 5 s.
+ */
 const RELEASE_MS_MAX = 9_000
-/** The time for the release passes in steps, so that a program which stands still uses up only one of them. */
+/** The wait for the release is split into steps, so that a pause of the client uses up only one step. */
 const RELEASE_STEP_MS = 250
 
-/** Returns the key at which a client keeps the lease of a value that is still served. */
+/** Returns the key that holds the fill lease while a stale value is still being served. */
 const leaseKeyOf = (key: string): string => `\0fill:${key}`
 
 export class FillCall {
   readonly #plan: FillPlan
   readonly #options: FillCallOptions
-  /** All values that were answered or loaded. What a caller gets has to be among them. */
+  /** All values returned by a read or by the loader. The call's result must be one of them. */
   readonly #shown = new Set<unknown>([undefined])
   #intents: readonly Intent[]
-  /** When the operation in flight began at the earliest: by the right time, and by the client's clock. */
+  /** The earliest possible start of the operation in flight, in true time. `#sinceOwnMs` is the same moment on the client's clock. */
   #sinceMs: number
   #sinceOwnMs: number
   #loads = 0
-  /** The version of the value that is in its stale part. */
+  /** The version of the stale value that is being revalidated. */
   #stale = 0
   #lease: Pick<Intent, 'key' | 'expectedVersion'> | null = null
-  /** When the read began from which the lease counts, by the client's clock. */
+  /** The start of the read from which the fill lease is measured, on the client's clock. */
   #readStartedMs = 0
-  /** The call has loaded and ended its lease. From here on it reads only to see whether somebody has touched its value. */
+  /** True once the call has loaded and ended its lease. Later reads only check whether another client has touched the value. */
   #isOver = false
   #leaseEnded: () => void = () => {}
 
@@ -72,7 +76,10 @@ export class FillCall {
     this.#intents = intentsOf(plan)
   }
 
-  /** Runs the call; never rejects. Also waits until a lease that the call took has ended; loading behind a stale value may go on. */
+  /**
+   * Runs the call and never rejects. Also waits for the end of any fill lease that the call acquired. Background revalidation of a stale
+   * value may continue afterwards.
+   */
   async run(cache: Cache): Promise<void> {
     const { key } = this.#plan
     const calledMs = this.#options.clock.nowMs()
@@ -93,14 +100,17 @@ export class FillCall {
     this.#violate(`stopped loading ${key} but did not release its lease`)
   }
 
-  /** Returns whether the lease had expired when the call received it, and the call's next read failed. Such a lease simply expires. */
+  /**
+   * Returns whether the lease had already expired when the call received it, so that the call reread the key, without success, instead of
+   * loading. Such a lease needs no release.
+   */
   #wasLate(): boolean {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#lease?.key !== plan.key || this.#loads > 0) return false
     return ownMs(this.#options.clock) - this.#readStartedMs >= plan.lease
   }
 
-  /** Records what is in flight as unknown: it may still happen, and nobody will hear of it. */
+  /** Records the writes in flight as unknown, because they may still take effect and no response will arrive. */
   recordInFlightAsUnknown(): void {
     for (const intent of this.#intents) this.#record(intent, { type: 'info', error: 'CLIENT_CRASHED' })
   }
@@ -176,9 +186,9 @@ export class FillCall {
     if (plan.f !== 'fill' || this.#isOver) return
     const { key, lease, staleWhileRevalidate: staleMs } = plan
     if (this.#lease !== null) {
-      // A second read, under a lease beside the key, changes nothing of what is to be replaced.
+      // If the lease is under a separate key, a second read does not change which version is to be replaced.
       if (this.#lease.key !== key) return
-      // The call may read again only if its lease was over when it got it.
+      // The call may read again only if its lease had already expired on arrival.
       if (ownMs(this.#options.clock) - this.#readStartedMs < lease)
         this.#violate(`did not use its lease on ${key}`)
       this.#lease = null
@@ -205,7 +215,7 @@ export class FillCall {
       const fence = key === plan.key ? result.version : this.#stale
       const keep = { f: 'cas', key: plan.key, argument: value, expectedVersion: fence } as const
       const release = { f: 'del', argument: null, ...this.#lease } as const
-      // During a background revalidation, a loader that returns nothing deletes the stale value.
+      // If the loader finds nothing while revalidating a stale value, the client deletes that value.
       const drop = { f: 'del', key: plan.key, argument: null, expectedVersion: fence } as const
       this.#intents = [
         ttl === undefined ? keep : { ...keep, ttl: ttl + staleWhileRevalidate },
@@ -255,7 +265,10 @@ function intentsOf(plan: FillPlan): Intent[] {
   return [{ f, key, argument: value, expectedVersion: null, ...(ttl === undefined ? {} : { ttl }) }]
 }
 
-/** Returns the entry that an answer shows, with version null if there was none. Returns null if the answer shows nothing. */
+/**
+ * Returns the entry that a result reveals, with a null version if the key was absent. Returns null if the result reveals nothing about the
+ * key.
+ */
 function foundIn(result: Result): Seen | null {
   if (result.type === 'absent') return noEntry
   if (result.type === 'deleted') return result.existed ? null : noEntry

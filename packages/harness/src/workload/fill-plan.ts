@@ -1,10 +1,10 @@
-// What a caller does at a key that is filled: loaders that fail, hang and outlive their lease, next to deletions and other writes.
+// Random plans for the calls of the fill workload: loaders that fail, hang or outlive their lease, mixed with deletes and other writes.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 
 const TTL_MS_MAX = 3_000
 const STALE_MS_MAX = 1_500
 const TIMEOUT_MS = [1_000, 3_000] as const
-/** The shortest lease is over before its loader begins, and the longest outlives an election. */
+/** The shortest lease expires before its loader starts, and the longest outlasts an election. */
 const LEASE_MS = [30, 1_500] as const
 
 export interface LoaderPlan {
@@ -12,7 +12,7 @@ export interface LoaderPlan {
   readonly afterMs: number
 }
 
-/** Values are integers that are written once, so that a read of one tells who wrote it. */
+/** Each value is a unique integer, so a read identifies the write that produced it. */
 export type FillPlan = { readonly key: string } & (
   | { readonly f: 'get' | 'del' }
   | { readonly f: 'set'; readonly value: number; readonly ttl: number | undefined }

@@ -1,4 +1,5 @@
-// `getOrSet` with loaders that are slow, fail, find nothing or never end: one loads, the others wait, and no lease stays.
+// Tests `getOrSet` with loaders that are slow, fail, find nothing or hang. One caller must load while the others wait, and no fill lease
+// may leak.
 import { checkFills } from '../check/fills.ts'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
@@ -7,15 +8,15 @@ import { drawFill, type FillPlan } from './fill-plan.ts'
 import { ownMs, type Worker, type WorkloadClient } from './worker.ts'
 import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
-/** Fewer keys than clients, so that callers meet. */
+/** Fewer keys than clients, so that callers contend. */
 const KEYS_PER_CLIENT = 2 / 3
-/** The concurrent callers in one client, which share a load. */
+/** Concurrent callers per client. They share the result of a load. */
 const CALLERS = 2
-/** The fraction of loads during whose lease the client crashes. */
+/** The probability that the client crashes during a load's lease. */
 const CRASH_PROBABILITY = 0.03
-/** A background revalidation ends within this time, which is two timeouts. */
+/** Background revalidation of a stale value finishes within this time, which equals two timeouts. */
 const REVALIDATION_MS_MAX = 10_000
-/** The longest lease that a loader may have left is over by then. */
+/** The timeout of the final fills. It outlasts the longest lease that a loader may have abandoned. */
 const LAST_TIMEOUT_MS = 10_000
 
 export const fills: Workload = {
@@ -49,8 +50,8 @@ export const fills: Workload = {
             const from = history.length
             await calls.run(worker, lastFill(key, calls.nextValue()))
             const last = history.slice(from)
-            // An evicting cluster may evict the lease, so that no value is stored. Getting a lease still proves that no old lease was left
-            // behind.
+            // With eviction enabled, the lease itself may be evicted, and then no value is stored. Acquiring a lease is enough to prove
+            // that no earlier lease leaked.
             const isLoaded = last.some(isValue) || (context.evictions !== undefined && last.some(isLease))
             if (!isLoaded) calls.violate(`${key} could not be loaded at the end`, last)
           }
@@ -62,10 +63,10 @@ export const fills: Workload = {
   },
 }
 
-/** What the callers of one client share. */
+/** State shared by the callers of one client. */
 interface ClientCalls {
   readonly loaded: Map<unknown, number>
-  /** The calls that may still write, each with the time after which it certainly does not. */
+  /** The calls that may still write, each with the latest time at which it can do so. */
   readonly open: Map<FillCall, number>
 }
 
@@ -75,7 +76,7 @@ class FillCalls {
   readonly #clients = new Map<WorkloadClient, ClientCalls>()
   #values = 0
 
-  /** Returns a value that nobody has written. */
+  /** Returns a value that has not been used before. */
   nextValue(): number {
     this.#values += 1
     return this.#values
@@ -93,7 +94,9 @@ class FillCalls {
     open.set(call, ownMs(clock) + REVALIDATION_MS_MAX)
   }
 
-  /** Records as unknown what was in flight when its client crashed or was closed: nobody has heard how it ended. */
+  /**
+   * Records as unknown the writes that were in flight when their client crashed or was closed, because their outcome was never reported.
+   */
   abandonOpenCalls(): void {
     for (const { open } of this.#clients.values())
       for (const call of open.keys()) call.recordInFlightAsUnknown()
@@ -106,7 +109,7 @@ class FillCalls {
 
 const isLease = ({ leaseUntil, applied }: FillOperation): boolean => leaseUntil !== undefined && applied
 
-/** Returns whether the operation wrote or showed a value that somebody loaded. */
+/** Returns whether the operation wrote or read a real value, as opposed to a fill lease. */
 const isValue = ({ type, applied, argument, seen }: FillOperation): boolean =>
   type === 'ok' && typeof (applied ? argument : seen?.value) === 'number'
 

@@ -1,11 +1,11 @@
-// What the clients did: one record per completed operation, in Jepsen's words (ok, fail, info).
+// The history of a run: one record per completed client operation, with Jepsen's outcomes (ok, fail, info).
 
-/** Only the system does an `evict` (check/evictions.ts); no client plans one. */
+/** Only the store performs an `evict` (check/evictions.ts). Clients never request it. */
 export type OperationKind = ClientOperationKind | 'evict'
 
 export type ClientOperationKind = 'get' | 'set' | 'cas' | 'incr' | 'del' | 'touch' | 'persist'
 
-/** What an answer showed of a key. `version` is null if there was no entry. */
+/** The state of a key as observed in a response. `version` is null if there was no entry. */
 export interface Seen {
   readonly value: string | number | null
   readonly version: number | null
@@ -13,7 +13,10 @@ export interface Seen {
 
 export const noEntry: Seen = { value: null, version: null }
 
-/** `(slot epoch, version, t)`: an applied write has its own version, any other operation the counter at which it was evaluated. */
+/**
+ * `(slot epoch, version, t)`. For an applied write, `version` is the write's own version. For any other operation, it is the shard's change
+ * counter at evaluation.
+ */
 export interface OperationPosition {
   readonly epoch: number
   readonly version: number
@@ -29,34 +32,39 @@ export interface Operation {
   readonly type: 'ok' | 'fail' | 'info'
   readonly f: OperationKind
   readonly key: string
-  /** Argument: the value of set and cas, the step of incr. */
+  /** The value for set and cas, or the increment for incr. */
   readonly argument: string | number | null
-  /** set, touch, incr: the time to live, ms; missing = none. */
+  /** For set, touch and incr: the time to live in ms, if any. */
   readonly ttl?: number
-  /** get of an entry: its deadline in ms of the log clock; missing = none. */
+  /** For a get that found an entry: the entry's deadline on the log clock in ms, if any. */
   readonly expiresAt?: number
-  /** get: missing = linearizable. A read by lease is linearizable, too. */
+  /** For get: the read mode. Absent means linearizable. Lease reads are linearizable too. */
   readonly how?: 'lease' | 'stale'
-  /** get: the client's near cache answered. The position is that of the answer that it had kept (check/memory-reads.ts). */
+  /** For get: set if the client's near cache served the read. `position` then comes from the cached response (check/memory-reads.ts). */
   readonly isFromMemory?: true
-  /** Stale get: the age that was allowed, and the age that the answer came with, ms; null = the node could not tell. */
+  /** For a stale get: the allowed age in ms. `age` is the age that the response reported, or null if the node could not determine it. */
   readonly maxAge?: number
   readonly age?: number | null
-  /** cas: the version that the key must have; 0 = must be absent. evict: the version that it removed. */
+  /** For cas: the version that the key must have, or 0 if it must be absent. For evict: the version that was removed. */
   readonly expectedVersion: number | null
-  /** Whether a set, cas, incr or del changed the key; false also for a cas that lost and a del of nothing. */
+  /** Whether a set, cas, incr or del changed the key. False for a cas whose condition failed and for a del of a missing key. */
   readonly applied: boolean
   /**
-   * What the operation showed of the key; null if nothing is known. touch, persist: the entry's version, without its value. get:
-   * what was there. set, incr, applied cas: what is there now. Lost cas: what it saw.
+   * The state of the key that the operation observed, or null if unknown.
+   *
+   * - touch, persist: the entry's version, without its value
+   * - get, failed cas: the entry that was found
+   * - set, incr, applied cas: the new entry
    */
   readonly seen: Seen | null
-  /** Milliseconds of one monotonic clock. */
+  /** The start time in ms, on a monotonic clock common to all operations. */
   readonly callMs: number
   /** Null for `info`. */
   readonly returnMs: number | null
   readonly position: OperationPosition | null
-  /** A page of a scan showed it. The position has the epoch of the page's first slot then, which may not be that of the key. */
+  /**
+   * Set if the read comes from a scan page. `position` then has the epoch of the page's first slot, which may differ from the key's slot.
+   */
   readonly inPage?: true
   /** The shard that answered; null if none did. */
   readonly shard: number | null
@@ -76,13 +84,13 @@ export function countHistory(history: readonly Operation[]): HistoryCounts {
   return counts
 }
 
-/** How many reads were answered that were not plain ones. */
+/** Counts of successful lease reads and stale reads. */
 export interface RelaxedCounts {
   readonly lease: number
   /** How many of the lease reads a near cache answered. */
   readonly fromMemory: number
   readonly stale: number
-  /** How many of the stale reads had an age. */
+  /** How many of the stale reads reported an age. */
   readonly dated: number
 }
 
@@ -97,7 +105,7 @@ export function countRelaxed(history: readonly Operation[]): RelaxedCounts {
   return counts
 }
 
-/** Counts how often each error code ended an operation, with its outcome. */
+/** Counts the unsuccessful operations by outcome and error code. */
 export function countErrors(history: readonly Operation[]): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { type, error } of history) {

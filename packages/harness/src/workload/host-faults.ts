@@ -1,5 +1,5 @@
-// Client faults that a workload injects itself, because only it knows which client a fault hurts most. They work on real processes and in
-// the simulator, where they derive from the seed instead of the schedule.
+// Client faults that a workload injects itself, because only the workload knows which clients are the best targets. They work the same in
+// real and simulated runs. In the simulator they derive from the seed, not from the fault schedule.
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Effect } from '../nemesis/fault.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
@@ -7,10 +7,13 @@ import type { Arguments } from '../schedule/argument.ts'
 import type { Tally, WorkloadContext } from './workload.ts'
 
 const GAP_MS_MEAN = 600
-/** Faults heal this soon after `stop`, and no timer outlives the run for longer. */
+/** Sleeps are split into steps of this length, so that faults heal and timers end soon after `stop`. */
 const POLL_MS = 100
 const PREFERRED_PROBABILITY = 0.7
-/** A real node's clock may run at three times its rate, and a client's clock may be four times slower than that. */
+/**
+ * The minimum client clock rate in real runs. A node's clock may run at 3x speed, and a client's clock may be at most four times slower
+ * than a node's.
+ */
 const REAL_RATE_MIN = 0.75
 /** Every run has these faults, however short it is. */
 const REQUIRED_FAULTS = ['client-clock', 'client-pause']
@@ -35,12 +38,12 @@ export class HostFaults {
     return Object.fromEntries(this.#counts)
   }
 
-  /** The needed kinds of faults that have not taken effect. */
+  /** The required kinds of fault that have not taken effect yet. */
   get missing(): string[] {
     return REQUIRED_FAULTS.filter((kind) => !this.#counts.has(kind))
   }
 
-  /** Hurts hosts until `stop`. Resolves when all faults are healed. */
+  /** Injects faults into the hosts until `stop` is called. Resolves when all faults are healed. */
   async run(): Promise<void> {
     const { random } = this.#context
     while (!this.#isStopped) {

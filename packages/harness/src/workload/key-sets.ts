@@ -1,11 +1,11 @@
-// The keys of a workload. Clients leave them for new ones from time to time, so that no key has a history that is too long to judge.
+// The keys of a workload. Clients periodically switch to new keys, so that no key's history grows too long to check.
 import { keysOf, OperationGenerator, type WorkloadShape } from './plan.ts'
 import type { Worker } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 
 /**
- * The more operations of a key have an unknown outcome, the more orders have to be tried. A minute brings few, whatever is hurt.
- * Clients that are slowed down keep their keys longer by as much.
+ * How long a set of keys stays in use. Each operation with an unknown outcome adds orderings for the checker to try, and one minute
+ * produces few of them under any fault. The interval is multiplied by the clients' `slowdown`.
  */
 const ROTATION_MS = 60_000
 
@@ -13,7 +13,7 @@ interface KeySet {
   readonly shape: WorkloadShape
   readonly keys: readonly string[]
   readonly sinceMs: number
-  /** By the client. */
+  /** Keyed by client name. */
   readonly generators: Map<string, OperationGenerator>
 }
 
@@ -39,7 +39,7 @@ export class KeySets {
     return this.#newest().keys
   }
 
-  /** Returns what plans the operations of this client on the keys that are in use now. */
+  /** Returns this client's operation generator for the current keys. */
   generatorOf({ name, random }: Pick<Worker, 'name' | 'random'>): OperationGenerator {
     const { shape, generators } = this.#newest()
     const generator = generators.get(name) ?? new OperationGenerator(name, shape, random)

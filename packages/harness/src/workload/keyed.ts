@@ -1,4 +1,4 @@
-// Workloads in which each operation is about one key: clients draw operations by chance, and each key is judged by its model.
+// Workloads of single-key operations. Clients choose operations at random, and each key's history is checked against its model.
 import { checkCounters, totalCounters } from '../check/counters.ts'
 import { judgeHistory, operationsByKey } from '../check/judge.ts'
 import { checkRealTimeTtls } from '../check/real-time-ttl.ts'
@@ -14,30 +14,30 @@ import type { Step, Worker, WorkloadClient } from './worker.ts'
 import { type Load, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
 
 const FINAL_READ_ATTEMPTS = 4
-/** A key may stay so much longer than its time: the log clock stands still while nobody leads. */
+/** How long a key may outlive its TTL, because the log clock stops while a shard has no leader. */
 const LATE_MS_MAX = 10_000
 
 export interface KeyedOptions extends Omit<ClientsOptions, 'thinkMs'> {
   /** Default: all values are short. */
   readonly values?: LongValues
-  /** The store is known to tell the position of each answer, so a history without any is wrong. */
+  /** True if the store is known to report a position with each answer. A history without positions is then an error. */
   readonly hasPositions?: boolean
-  /** Returns further operations on the same keys, which count in the same history. */
+  /** Returns additional operations on the same keys, which are checked as part of the history. */
   readonly alsoRead?: () => readonly Operation[]
 }
 
 export interface KeyedLoad extends Load {
   readonly name: string
-  /** What the clients that follow the shape have done so far. */
+  /** The operations of the main clients so far, excluding clients added with `join`. */
   readonly history: readonly Operation[]
   readonly values: LongValues
   /** Returns the keys that the clients use at the moment. */
   readonly keys: () => readonly string[]
-  /** Starts further clients on the same keys. They are stopped and judged with the others. */
+  /** Starts more clients on the same keys. They are stopped and checked together with the others. */
   readonly join: WorkloadContext['repeat']
 }
 
-/** Makes a workload of get, set, cas, del, incr and keys that expire, mixed as `shape` says. */
+/** Creates a workload of get, set, cas, del, incr and expiring keys, in the mix that `shape` specifies. */
 export function keyedWorkload(
   about: Pick<Workload, 'name' | 'about' | 'needs'>,
   shape: WorkloadShape,
@@ -45,7 +45,7 @@ export function keyedWorkload(
   return { ...about, simulated: partOfCombined, start: (context) => startKeyed(context, about.name, shape) }
 }
 
-/** For workloads that no seed has to draw, as every seed has `combined`, which does the same among other things. */
+/** Simulator settings for workloads that are never chosen at random, because `combined` runs for every seed and already covers them. */
 export const partOfCombined = { share: 0, clients: 4, judgesEvictions: true } as const
 
 export async function startKeyed(
@@ -93,7 +93,7 @@ export async function startKeyed(
   }
 }
 
-/** Reads every key after all other operations, linearizably and as part of the history. A key that never answers is left out. */
+/** Makes a final linearizable read of every key, recorded in the history. Keys that cannot be read are omitted from the result. */
 async function readAll({ run }: Worker, keys: readonly string[]): Promise<Map<string, Seen>> {
   const found = new Map<string, Seen>()
   for (const key of keys)
@@ -116,10 +116,10 @@ function judge(
   { keepsTime, hasPositions }: { readonly keepsTime: boolean; readonly hasPositions: boolean },
 ): Violation[] {
   const totals = new Map([...finalReads].map(([key, seen]) => [key, countIn(seen)]))
-  // An evicted counter has lost what it counted; `judgeHistory` knows when, and judges it.
+  // An evicted counter loses its total, so skip it. `judgeHistory` checks it instead, using the time of the eviction.
   const evicted = new Set(history.filter(({ f }) => f === 'evict').map(({ key }) => key))
   const counters = checkCounters(totalCounters(history, totals).filter(({ key }) => !evicted.has(key)))
-  // A store that gives no positions is judged by what clients saw alone.
+  // If the store reports no positions, only the clients' observations can be checked.
   if (!hasPositions && history.every(({ position }) => position === null))
     return [...counters, ...checkLinearizable(operationsByKey(history))]
   return [
@@ -130,5 +130,5 @@ function judge(
   ]
 }
 
-/** Returns 0 for an absent counter, which was never incremented, and null for what is no counter. */
+/** Returns a counter's value: 0 if the key is absent (never incremented), or null if it holds a string. */
 const countIn = ({ value }: Seen): number | null => (typeof value === 'string' ? null : (value ?? 0))

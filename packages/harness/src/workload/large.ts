@@ -1,4 +1,4 @@
-// Values of 1 MB among small ones.
+// A workload that mixes 1 MB values with small values.
 import { findElections, spreadLeaders } from './elections.ts'
 import { partOfCombined, startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
@@ -17,7 +17,7 @@ const shape: WorkloadShape = {
 export const large: Workload = {
   name: 'large',
   about: '1 MB values mixed with small ones, which must not trigger an election',
-  // The limit of a simulated cluster that evicts is less than one such value.
+  // With eviction enabled, a simulated cluster's size limit is smaller than one large value.
   simulated: { ...partOfCombined, judgesEvictions: false },
   start: async (context) => {
     const leading = await spreadLeaders(context)

@@ -1,4 +1,4 @@
-// One turn of a client of the workload `locks`: it requests a lock, writes while it holds the lock, and gives the lock back.
+// One cycle of a client in the `locks` workload: acquire a lock, write while holding it, and release it.
 import { QuorateError } from '@quorate/protocol'
 import type { ClientHost } from '../lab/client-host.ts'
 import { cacheOf } from './cache-of.ts'
@@ -7,9 +7,9 @@ import type { LockPlan } from './lock-plan.ts'
 import type { Worker } from './worker.ts'
 
 const WRITE_EVERY_MS = 150
-/** A write times out after this long, so that a holder whose write hangs checks its lock again. */
+/** Short, so that a holder whose write hangs still reaches the next check of its abort signal. */
 const WRITE_TIMEOUT_MS = 1_000
-/** A leader is elected once more, unless the workload ends. */
+/** A client that calls `lead` is elected twice, unless the workload ends first. */
 const TERMS = 2
 
 /** Returns the key that the holders of a lock write, in the lock's slot. */
@@ -51,7 +51,7 @@ export class LockCycle {
     }
   }
 
-  /** Lets the client give the lock back as soon as it has the lock. It still waits for its turn. */
+  /** Makes the client release the lock as soon as it acquires it. The client stays in the wait queue until then. */
   releaseEarly(): void {
     this.#releasesEarly = true
   }
@@ -86,7 +86,7 @@ export class LockCycle {
     if (crashAfterMs !== undefined) crashAfter(crashAfterMs)
     let isLost = history.isAborted(hold)
     for (let leftMs = holdMs; leftMs > 0 && !isLost && !this.#releasesEarly; leftMs -= WRITE_EVERY_MS) {
-      // The program may stand still here, between its look and its write.
+      // The client may be paused during this sleep, between checking its signal and writing.
       await clock.sleep(Math.min(leftMs, WRITE_EVERY_MS))
       await this.#write(hold)
       isLost = isCareful && history.isAborted(hold)
@@ -112,7 +112,7 @@ export class LockCycle {
     if (answer !== undefined) history.transacted(hold, answer, since)
   }
 
-  /** The run's counts, trace and page show a grant as a conditional set of the lock's key. */
+  /** Records a grant as a conditional set of the lock's key, so that it appears in the run's totals, trace and report page. */
   #record({ lock, name, token }: Hold): void {
     const { name: process, clock, record } = this.#worker
     const call = {

@@ -1,4 +1,4 @@
-// Records what the holders of locks do and see, and plays the resource outside the cluster to which they write.
+// Records the actions and observations of lock holders, and simulates the external resource to which they write.
 import type { LockEvent, LockEventData } from '../check/locks.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Tally } from './workload.ts'
@@ -14,7 +14,7 @@ export interface Hold extends Grant {
   /** Unique in the run. */
   readonly name: string
   readonly host: ClientHost
-  /** Returns whether the signal owes its event: the event has not come, and no pause has kept the program's timers from firing. */
+  /** Returns true if the signal's `abort` event has not fired, although no pause has blocked the client's timers. */
   readonly isAbortEventOverdue: () => boolean
 }
 
@@ -22,7 +22,7 @@ export interface LockRequest {
   readonly lock: string
   readonly client: string
   readonly host: ClientHost
-  /** Returns whether the program has run without a pause since it asked. */
+  /** Returns whether the client has run without a pause since it requested the lock. */
   readonly hasRun: () => boolean
 }
 
@@ -30,20 +30,23 @@ export class LockHistory {
   readonly events: LockEvent[] = []
   readonly #clock: Pick<WorkerClock, 'nowMs'>
   readonly #hasExactTimers: boolean
-  /** The holds that have not left. A hold of a program that has crashed stays until the next hold begins. */
+  /** The holds that have not been released. A crashed client's hold stays in the set until the next hold begins. */
   readonly #open = new Set<Hold>()
-  /** By lock: the highest token that the resource outside has seen, and the client that began last. */
+  /** Per lock: the highest fencing token that the external resource has seen. `#lastClient` has the most recent holder. */
   readonly #highest = new Map<string, number>()
   readonly #lastClient = new Map<string, string>()
   readonly #counts = { holds: 0, 'hand-overs': 0, 'take-overs': 0, 'checked writes': 0, 'fenced writes': 0 }
 
-  /** Real timers may be late, so only a world with exact timers can demand the `abort` event in time. */
+  /** Real timers can fire late, so a timely `abort` event is required only if `hasExactTimers` is true. */
   constructor(clock: Pick<WorkerClock, 'nowMs'>, hasExactTimers: boolean) {
     this.#clock = clock
     this.#hasExactTimers = hasExactTimers
   }
 
-  /** A *take-over* is a hold that began while an earlier holder had not given the lock back. A *fenced* write was refused for its token. */
+  /**
+   * A *take-over* is a hold that began before an earlier holder had released the lock. A *fenced* write was rejected because its token was
+   * outdated.
+   */
   get counts(): Tally {
     return this.#counts
   }
@@ -52,7 +55,10 @@ export class LockHistory {
     return [...this.#open].map(({ host }) => host)
   }
 
-  /** To be called in the turn in which the program gets the lock. Examines the signal of every other holder, as its program could now. */
+  /**
+   * Must be called in the same event loop turn in which the client acquires the lock. Checks the abort signal of every other holder, as
+   * those holders could at this moment.
+   */
   begin({ lock, client, host, hasRun }: LockRequest, { token, signal }: Grant): Hold {
     this.#counts.holds += 1
     if ((this.#lastClient.get(lock) ?? client) !== client) this.#counts['hand-overs'] += 1
@@ -62,7 +68,7 @@ export class LockHistory {
     const others = [...this.#open].filter((other) => other.lock === lock)
     if (others.length > 0) this.#counts['take-overs'] += 1
     for (const other of others) {
-      // Check this first, because inspecting the signal may itself fire the event.
+      // Check this first, because reading `signal.aborted` may itself fire the event.
       if (this.#hasExactTimers && other.isAbortEventOverdue())
         this.#note(lock, { type: 'abort-missed', hold: other.name })
       if (this.isAborted(other) && other.host.isKilled) this.leave(other)
@@ -80,7 +86,7 @@ export class LockHistory {
     return isAborted
   }
 
-  /** To be called before the program gives the lock back. */
+  /** Must be called before the client releases the lock. */
   leave(hold: Hold): void {
     this.#open.delete(hold)
     this.#note(hold.lock, { type: 'left', hold: hold.name })
@@ -93,7 +99,7 @@ export class LockHistory {
     this.#note(lock, { type: 'offered', hold: name, isAccepted })
   }
 
-  /** Records the answer to a transaction that checked the token, and was called when the history had `since` events. */
+  /** Records the result of a transaction that checked the token. `since` is the length of `events` when the transaction started. */
   transacted(
     { lock, token }: Hold,
     { applied, version }: { applied: boolean; version: number },

@@ -1,31 +1,34 @@
-// What a client of the workload `locks` does in one turn.
+// The random plan for one cycle of a client in the `locks` workload.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 
 export interface LockPlan {
   readonly lock: string
-  /** `handle`: `lock` and `release`. `callback`: `lock` with a function. */
+  /** The API to use: `handle` calls `lock` and `release`, and `callback` passes a function to `lock`. */
   readonly form: 'handle' | 'callback' | 'lead'
   readonly ttl: number
-  /** Missing: the client waits as long as it takes. `lead` has no timeout. */
+  /** If absent, the client waits indefinitely. `lead` has no timeout. */
   readonly timeout?: number
-  /** The client aborts the call after this time, whether it waits or holds. */
+  /** The client aborts the call after this time, whether it is still waiting or already holds the lock. */
   readonly abortAfterMs?: number
   readonly holdMs: number
-  /** A careful holder examines its signal before each write, and stops. Any other holder writes on, and looks only at the end. */
+  /**
+   * If true, the holder checks its abort signal before each write and stops once aborted. Otherwise it keeps writing and checks only at the
+   * end.
+   */
   readonly isCareful: boolean
   /** The client crashes this long after it got the lock. */
   readonly crashAfterMs?: number
 }
 
-/** The shortest ttl loses its lock in every election, and the longest in only a few. */
+/** With the shortest TTL, a holder loses its lock in every leader election. With the longest, it rarely does. */
 const TTLS_MS = [1_000, 1_000, 1_000, 2_000, 4_000]
 const FORMS = ['handle', 'handle', 'callback', 'callback', 'lead'] as const
-/** Times of this range end before a grant, while it is in flight, and after it. */
+/** Timeouts in this range can fire before, during or after the grant of the lock. */
 const TIMEOUT_MS = [1, 1_000] as const
 const TIMEOUT_PROBABILITY = 0.25
 const ABORT_PROBABILITY = 0.15
 const SHORT_HOLD_MS = [1, 300] as const
-/** These holds need their renewals. */
+/** Long holds exercise lock renewal. */
 const LONG_HOLD_PROBABILITY = 0.06
 const LONG_HOLD_MS = [300, 1_500] as const
 const CRASH_PROBABILITY = 0.02

@@ -1,4 +1,5 @@
-// Clients take turns at few locks, while they stand still, sleep, crash, are cut off and have wrong clocks. check/locks.ts has the rules.
+// Clients contend for a few locks while they are paused, suspended, crashed, partitioned or given wrong clocks. The rules are in
+// check/locks.ts.
 import { checkLocks } from '../check/locks.ts'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
@@ -9,15 +10,15 @@ import { guardedKey, LockCycle, unlessFailed } from './lock-cycle.ts'
 import type { Worker } from './worker.ts'
 import { requireCoverage, type Load, type Tally, type Workload, type WorkloadContext } from './workload.ts'
 
-/** The tags put the locks into slots that the simulator's operators move. */
+/** The hash tags put the locks into slots that the simulated operators move. */
 const LOCKS = ['{key-0}lock', '{key-1}lock', '{key-2}lock']
-/** The concurrent callers in one client, which share a connection and may wait for the same lock. */
+/** Concurrent callers per client. They share a connection and may wait for the same lock. */
 const CALLERS = 2
 const THINK_MS = 3
 const READERS = 2
-/** After healing, every waiter has had its turn within this time, although some locks have to run out first. */
+/** After healing, every waiter must get its lock within this time, even if some locks have to expire first. */
 const DRAIN_MS = 30_000
-/** A lock that nobody renews is gone within this time: the longest `ttl`, counted anew after a change of leader or two. */
+/** A lock that is not renewed must expire within this time. It allows for the longest `ttl`, restarted by one or two leader changes. */
 const EXPIRY_TIMEOUT_MS = 15_000
 const POLL_MS = 100
 
@@ -58,7 +59,7 @@ class LockLoad {
     ])
     let drained: Promise<unknown> = Promise.resolve()
     return {
-      // Waiters keep their places, and `judge` waits for them: that may take longer than a run allows for `stop`.
+      // Waiters stay queued and `judge` waits for them, because draining may take longer than a run allows for `stop`.
       stop: async () => {
         this.#faults.stop()
         for (const cycle of this.#cycles) cycle.releaseEarly()
@@ -90,7 +91,10 @@ class LockLoad {
     this.#cycles.delete(cycle)
   }
 
-  /** Reads the lock's entry and what its holders wrote, which also shows writes whose answer was lost. Resolves with whether the lock is free. */
+  /**
+   * Reads the lock's entry and the key that its holders write, which also reveals writes whose response was lost. Resolves with whether the
+   * lock is free.
+   */
   async #read({ client, run }: Worker, lock: string): Promise<boolean> {
     const history = this.#history
     const { seen } = await run({ f: 'get', key: guardedKey(lock) })
@@ -102,7 +106,7 @@ class LockLoad {
     return version === 0
   }
 
-  /** Waits until every living client has had its turn. Reports and aborts the turns that do not end. */
+  /** Waits until every live client has finished its lock cycle. Reports and aborts the cycles that do not finish. */
   async #drain(): Promise<Violation[]> {
     const living = (): LockCycle[] => [...this.#cycles].filter(({ request }) => !request.host.isKilled)
     await this.#until(DRAIN_MS, async () => living().length === 0)

@@ -1,26 +1,26 @@
-// Lets clients write long values, of which the history has only the short names.
+// Lets clients write long values while the history records only a short name for each value.
 import { crc16 } from '@quorate/protocol'
 import type { Outcome, WorkloadClient } from './worker.ts'
 
 const SEPARATOR = '|'
-/** Made once: the clients share the machine with the store, which has to be the one that is busy. */
+/** Allocated once to keep the clients cheap. They run on the same machine as the store, which should be the bottleneck. */
 const PADDING = '.'.repeat(1_000_000)
 const LONG_ONE_IN = 12
 
 export class LongValues {
   readonly #lengthOf: (name: string) => number
 
-  /** `lengthOf` tells how long the value of a name is; 0: the name itself is the value. */
+  /** `lengthOf` returns the length of the value for a name, or 0 to use the name itself as the value. */
   constructor(lengthOf: (name: string) => number) {
     this.#lengthOf = lengthOf
   }
 
-  /** Makes one value in twelve this long. The name alone decides, so that a read knows what it has to find. */
+  /** Gives one value in twelve this length. The choice depends only on the name, so that a read knows which value to expect. */
   static amongShortOnes(length: number): LongValues {
     return new LongValues((name) => (crc16(Buffer.from(name)) % LONG_ONE_IN === 0 ? length : 0))
   }
 
-  /** Returns a client that takes names and shows names, while the store has the values. */
+  /** Returns a client that expands names to long values on writes, and shortens them again in results. */
   wrap(client: WorkloadClient): WorkloadClient {
     return {
       ...client,
@@ -33,7 +33,7 @@ export class LongValues {
     }
   }
 
-  /** Replaces a long value with its short name. A corrupted value gets a name that no write used. */
+  /** Replaces the value in an answer with its name. A corrupted value gets a name that no client wrote. */
   shortened<Answer extends Pick<Outcome, 'seen'>>(answer: Answer): Answer {
     const { seen } = answer
     if (typeof seen?.value !== 'string') return answer
@@ -46,7 +46,7 @@ export class LongValues {
   #valueOf(name: string): string {
     const length = this.#lengthOf(name)
     if (length === 0) return name
-    // The name is at both ends, so that a mix of two values is detected.
+    // The name appears at both ends, so that a value spliced from two different values is detected.
     return `${name}${SEPARATOR}${PADDING.slice(0, length - 2 * (name.length + SEPARATOR.length))}${SEPARATOR}${name}`
   }
 }

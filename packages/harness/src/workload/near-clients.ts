@@ -1,18 +1,18 @@
-// The clients of a run that have a near cache, of all its workloads.
+// Tracks the clients that have a near cache, across all workloads of a run.
 import type { ConnectOptions } from '@quorate/client'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Bursts } from './bursts.ts'
 import type { Operation } from './history.ts'
 import type { WorkerClock } from './worker.ts'
 
-/** Room for every key of a workload, or for so few that the client drops copies which the leader still knows of. */
+/** Near cache sizes. `ample` fits every key of a workload. `scarce` makes the client evict entries that the leader still tracks. */
 const CACHE_BYTES = { ample: 16_777_216, scarce: 4_096 }
 const SMALL_CACHE_PROBABILITY = 0.2
 
 export class NearCacheHosts {
-  /** The hosts of the clients that are at work. Faults choose among them. */
+  /** The hosts of the running clients. Faults choose their targets from this set. */
   readonly hosts: Set<ClientHost> = new Set()
-  /** Mean pause between two reads of a key in a burst, ms. A key has to be read several times between two writes. */
+  /** Mean pause between two reads of a key in a burst, in ms. It must be short enough for several reads between two writes. */
   readonly gapMs: number
   readonly #bursts = new Map<ClientHost, Bursts>()
 
@@ -32,7 +32,7 @@ export class NearCacheHosts {
     this.#bursts.delete(host)
   }
 
-  /** Hears of every operation that has ended. */
+  /** Called for every completed operation. */
   ended(operation: Operation): void {
     for (const bursts of this.#bursts.values()) bursts.ended(operation)
   }
@@ -45,7 +45,10 @@ export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOpti
   return { runtime, nearCacheBytes, consistency: 'lease' }
 }
 
-/** Returns the workload's clock on a host. The history uses true time, while sleeps use the host's timers and stall with its process. */
+/**
+ * Returns the workload's clock for a client on a host. History timestamps use the true time. Sleeps use the host's timers, and do not end
+ * while the client is paused.
+ */
 export function clockOn(host: ClientHost, trueClock: WorkerClock): WorkerClock {
   const { clock, timers } = host.runtime
   return {

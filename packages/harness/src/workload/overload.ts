@@ -1,4 +1,4 @@
-// More clients than the store can serve at once: it has to refuse some or hold them back, and to stay as it is otherwise.
+// Runs more clients than the store can serve at once. The store must refuse or throttle some of them and otherwise remain stable.
 import type { NodeStatus } from '@quorate/node'
 import { timeUntilServed } from '../trial/probe.ts'
 import { isQuorate } from './cache-of.ts'
@@ -11,18 +11,19 @@ import { requireCoverage, type Workload, type WorkloadContext } from './workload
 
 const CLIENT_MULTIPLIER = 32
 /**
- * All clients together write 28 MiB at once, more than the 20 MiB that a shard of Quorate lets wait. V8 gives longer strings pages of their
- * own, which takes the clients more time than the store needs for a write: the probe, in their process, would measure that.
+ * With this value length, the clients together have 28 MiB in flight, more than the 20 MiB that a Quorate shard queues. Longer strings
+ * would get their own V8 heap pages, which costs the clients more time than a write costs the store. That would distort the probe, which
+ * runs in the clients' process.
  */
 const LENGTH = 114_688
-/** An operation may take this long. Until then the client tries again what is refused. */
+/** The timeout of each operation. The client retries refused attempts until it expires. */
 const TIMEOUT_MS = 2_000
-/** After the load. */
+/** All keys must be available again within this time after the load stops. */
 const SERVED_MS_MAX = 5_000
 
 const shape: WorkloadShape = {
   registerKeys: 64,
-  // One shard has all keys, as a queue is full sooner than four.
+  // The hash tag puts all keys on one shard, because one queue fills up sooner than four.
   suffix: '.{overload}',
   counterKeys: 0,
   thinkMsMean: 1,
@@ -67,7 +68,10 @@ export const overload: Workload = {
   },
 }
 
-/** Returns true if a node has throttled a client for a long time. With fair queuing, overload need not cause any refusal. */
+/**
+ * Returns true if a node has throttled a client for a long time. With fair queuing, an overloaded node may still serve every request in
+ * time and refuse none.
+ */
 async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   if (context.leaders === undefined) return false
   const client = await context.connect()
@@ -76,7 +80,7 @@ async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   return reports.some(({ status }) => ((status as NodeStatus | null)?.heldClients?.length ?? 0) > 0)
 }
 
-/** The error codes of an overloaded store. A write that reaches the log after its deadline is LATE. */
+/** The error codes of an overloaded store. LATE means that a write reached the log after its deadline. */
 const refusals: ReadonlySet<string | null> = new Set(['OVERLOADED', 'LATE', 'TIMEOUT'])
 
 const isRefusal = ({ type, error }: Operation): boolean => type === 'fail' && refusals.has(error)

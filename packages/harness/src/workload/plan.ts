@@ -1,45 +1,45 @@
-// Plans what a client does next: gets, sets of unique values, conditional sets, deletes on a few keys, increments on counters.
+// Generates a client's next operation: gets, sets of unique values, conditional sets and deletes on a few keys, and increments of counters.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { ClientOperationKind, Operation, Seen } from './history.ts'
 
-/** An operation before it was tried. */
+/** An operation that has not been sent yet. */
 export interface PlannedOperation extends Pick<
   Operation,
   'key' | 'argument' | 'expectedVersion' | 'ttl' | 'how' | 'maxAge'
 > {
   readonly f: ClientOperationKind
-  /** ms; missing = the client's own. */
+  /** In ms. Default: the client's timeout. */
   readonly timeout?: number
 }
 
-/** Shares of the gets; the others are linearizable. */
+/** The fractions of gets that are lease reads and stale reads. The remaining gets are linearizable. */
 export interface ReadMix {
   readonly lease: number
   readonly stale: number
-  /** The fraction of stale reads that have a limit of age. */
+  /** The fraction of stale reads that set `maxAge`. */
   readonly limited: number
   readonly maxAgeMs: number
 }
 
 export interface WorkloadShape {
-  /** The number of register keys, for get, set, cas and del. There are few, so that clients contend. */
+  /** The number of keys for get, set, cas and del. It is kept small so that clients contend. */
   readonly registerKeys: number
   readonly counterKeys: number
-  /** Keys that expire: get, set with and without a ttl, touch, persist. Default none. */
+  /** The number of expiring keys, used for get, set (with and without a ttl), touch and persist. Default: none. */
   readonly briefKeys?: number
-  /** The fraction of all operations that go to brief keys, if there are any. Default 0.2. */
+  /** The fraction of all operations that use the expiring keys, if there are any. Default 0.2. */
   readonly briefShare?: number
-  /** Ends the name of each key, so that two workloads on one store do not meet. Default: nothing. */
+  /** Appended to every key, so that two workloads on one store do not collide. Default: none. */
   readonly suffix?: string
   /** Default: all gets are linearizable. */
   readonly reads?: ReadMix
-  /** Pause of a client between two operations, mean in ms. */
+  /** Mean pause between two operations of a client, in ms. */
   readonly thinkMsMean: number
-  /** How often each kind is drawn, relative to the others; missing = never. */
+  /** The relative frequency of each kind of operation. Omitted kinds are never generated. */
   readonly weights: Readonly<Partial<Record<Exclude<ClientOperationKind, 'touch' | 'persist'>, number>>>
 }
 
-/** This shape has few keys, so that clients contend constantly. The simulator's faults move the slots of these keys. */
+/** Few keys, so that clients contend constantly. The simulator's faults move the slots of these keys. */
 export const registerShape: WorkloadShape = {
   registerKeys: 12,
   counterKeys: 4,
@@ -49,7 +49,7 @@ export const registerShape: WorkloadShape = {
   weights: { get: 5, set: 4, cas: 3, incr: 3, del: 1 },
 }
 
-/** Steady work on many keys, half of it writes, for steps whose cost clients should not notice. */
+/** A steady load on many keys, half of it writes. Used to test script steps that should not affect clients. */
 export const steadyShape: WorkloadShape = {
   registerKeys: 256,
   counterKeys: 32,
@@ -57,7 +57,7 @@ export const steadyShape: WorkloadShape = {
   weights: { get: 5, set: 4, cas: 2, incr: 4, del: 1 },
 }
 
-/** The shape for real processes has so many keys that clients seldom contend. */
+/** For real processes. It has enough keys that clients rarely contend. */
 export const mixedShape: WorkloadShape = {
   registerKeys: 64,
   counterKeys: 16,
@@ -69,12 +69,12 @@ const TTL_KEY_PREFIX = 'brief-'
 const TTL_KEY_FRACTION = 0.2
 const TTL_MS_MAX = 3_000
 
-/** Returns whether a key of the workload expires, so that what holds of it depends on time. */
+/** Returns whether this is one of the workload's expiring keys, whose expected state depends on time. */
 export function isTtlKey(key: string): boolean {
   return key.startsWith(TTL_KEY_PREFIX)
 }
 
-/** Returns whether a key is one that a `OperationGenerator` uses, so that a model of `quorate-check` fits its history. */
+/** Returns whether the key comes from an `OperationGenerator`, in which case a `quorate-check` model can check its history. */
 export function isGeneratedKey(key: string): boolean {
   return isTtlKey(key) || key.startsWith('key-') || key.startsWith('counter-')
 }
@@ -83,7 +83,7 @@ export class OperationGenerator {
   readonly #process: string
   readonly #shape: WorkloadShape
   readonly #random: SeededRandom
-  /** The newest version this client saw of each key: what a conditional set expects. */
+  /** The latest version of each key that this client saw, used as the expected version of conditional sets. */
   readonly #versions = new Map<string, number>()
   #count = 0
 
@@ -121,7 +121,7 @@ export class OperationGenerator {
       return { f, key: this.#counter(), argument: null, expectedVersion: null }
     const key = this.#oneOf('key-', registerKeys)
     if (f === 'get' || f === 'del') return { f, key, argument: null, expectedVersion: null }
-    // The value is unique, so that a read of it tells which operation wrote it.
+    // The value is unique, so that a read identifies the operation that wrote it.
     const argument = `${this.#process}.${this.#count++}`
     return { f, key, argument, expectedVersion: f === 'cas' ? (this.#versions.get(key) ?? 0) : null }
   }
@@ -139,7 +139,7 @@ export class OperationGenerator {
     return kind < 0.75 ? { f: 'set', ...planned, argument } : { f: 'set', ...planned, argument, ttl }
   }
 
-  /** Remembers what an answer showed of a key. */
+  /** Records the version of a key observed in a response. */
   saw(key: string, seen: Seen): void {
     this.#versions.set(key, seen.version ?? 0)
   }

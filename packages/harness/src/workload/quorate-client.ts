@@ -1,4 +1,5 @@
-// Runs the operations of a workload on a Quorate client. Each call becomes one outcome, with the position that the client's observer got.
+// Runs workload operations on a Quorate client. Each call yields one outcome, which includes the position reported to the client's
+// observer.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { noEntry } from './history.ts'
@@ -26,17 +27,17 @@ async function execute(cache: Cache, operation: PlannedOperation): Promise<Outco
     const source = { ...(age === undefined ? {} : { age }), ...sourceOf(attempts) }
     return { type: 'ok', ...answer, position, shard, error: null, ...source }
   } catch (error) {
-    // Any other error is a bug of the client, not an outcome: it must not pass for "did not happen".
+    // Any other error is a bug in the client, and must not be recorded as an operation that did not happen.
     if (!(error instanceof QuorateError)) throw error
     return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
   }
 }
 
-/** Marks an answer that needed no attempt at a node. */
+/** Marks a result as served by the near cache if no attempt was sent to a node. */
 export const sourceOf = (attempts: number | undefined): Pick<Outcome, 'isFromMemory'> =>
   attempts === 0 ? { isFromMemory: true } : {}
 
-/** Adds what the client's observer hears to `events`. */
+/** Executes the operation and appends the client's observer events to `events`. */
 async function call(
   cache: Cache,
   { f, key, argument, expectedVersion, ttl, how, maxAge, timeout }: PlannedOperation,
@@ -64,7 +65,7 @@ async function call(
       const result = await cache.set<string | number | null>(key, argument, { ...common, ...condition })
       if (result.applied) return { seen: { value: argument, version: result.version }, applied: true }
       if (result.version === 0) return { seen: noEntry, applied: false }
-      // A repeated answer may come without the value. Only the version was seen then, which proves less.
+      // The response to a retried write may omit the value. The version alone proves less, so record no observation.
       if (result.valueOmitted === true) return { seen: null, applied: false }
       return { seen: { value: plain(result.value), version: result.version }, applied: false }
     }
@@ -84,7 +85,7 @@ async function call(
   }
 }
 
-/** Returns the version that `touch`, `persist` or `incr` left. Only their observer hears it. */
+/** Returns the key's version after `touch`, `persist` or `incr`. These methods report it only to the observer. */
 function versionIn(events: readonly OperationEvent[]): number | null {
   for (const { result } of events)
     if (result?.type === 'touched' || result?.type === 'counted') return result.version

@@ -1,10 +1,11 @@
-// Read-only clients stay with the leader that answers them, so they expose a deposed leader that serves stale data.
+// A workload with read-only clients, which stay with a leader for as long as it responds. This exposes stale reads from a leader that does
+// not know it was deposed.
 import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from './plan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
 
-/** Few keys, so that what is read was written a moment ago. */
+/** Few keys, so that reads hit recently written values. */
 const shape: WorkloadShape = { registerKeys: 8, counterKeys: 0, thinkMsMean: 10, weights: { set: 1 } }
 
 export const readers: Workload = {

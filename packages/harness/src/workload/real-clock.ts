@@ -1,9 +1,9 @@
-// The time of workloads that run on real processes.
+// The clock for workloads that run on real processes.
 import type { WorkerClock } from './worker.ts'
 
 export const realClock: WorkerClock = {
   nowMs: () => performance.now(),
-  // The shortest timer takes a whole millisecond, so a load without pauses uses none.
+  // `setTimeout` takes at least 1 ms, so shorter delays use `setImmediate`.
   sleep: (delayMs) =>
     new Promise((resolve) => {
       if (delayMs < 1) setImmediate(resolve)

@@ -1,4 +1,4 @@
-// Whole scans beside writes. Each key that a scan shows, or shows to be absent, counts as a read of it.
+// Runs full scans concurrently with writes. Each key that a scan returns, or proves absent, is recorded as a read of that key.
 import type { OperationEvent, Scanned } from '@quorate/client'
 import { QuorateError, type ScanCursor, slotOf } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
@@ -54,8 +54,8 @@ interface ShownPage {
 }
 
 /**
- * Scans all entries. Each page is linearizable, so each key that it covers was read at its position. If the scan fails, the
- * pages before count.
+ * Scans all entries. Each page is linearizable, so every key that it covers is recorded as a read at the page's position. If the scan
+ * fails, the pages received so far are still used.
  */
 async function scanKeys(
   { name: process, client, clock }: Worker,
@@ -87,7 +87,7 @@ async function scanKeys(
   return pages.flatMap((page) => page.keys.map(({ name }) => readOf(process, name, shown.get(name), page)))
 }
 
-/** Takes the keys out of `left` that a page has covered: those of the slots that it was requested, up to where the next one begins. */
+/** Removes from `left` and returns the keys that a page covers: the keys in the requested slots, up to the cursor of the next page. */
 function takeCovered(left: Set<Key>, slots: Uint8Array, next: ScanCursor | null): Key[] {
   const isCovered = ({ slot, bytes }: Key): boolean =>
     ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&

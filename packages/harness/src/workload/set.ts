@@ -1,4 +1,4 @@
-// Elements are only added, while others read the whole set again and again.
+// Some clients add elements to a grow-only set, while others repeatedly read the whole set.
 import { QuorateError } from '@quorate/protocol'
 import { checkElements, type FullRead } from '../check/elements.ts'
 import { judgeHistory } from '../check/judge.ts'
@@ -8,7 +8,7 @@ import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
-/** A set with this many elements is full, and the next one begins: reads would take ever longer. */
+/** At this size a new set is started. Otherwise reads would keep getting slower. */
 const ELEMENTS_MAX = 10_000
 const READERS = 2
 const READ_EVERY_MS = 500
@@ -55,18 +55,18 @@ class ElementSet {
     this.#prefix = `set-${number}.`
   }
 
-  /** Returns the key of an element that nobody has added. */
+  /** Returns the key for a new element. */
   next(): string {
     this.size += 1
     return `${this.#prefix}${this.size}`
   }
 
-  /** Returns the keys of the next elements. A near cache remembers that they are missing. */
+  /** Returns the keys that will be added next. Reading them makes a near cache store their absence. */
   upcoming(): string[] {
     return Array.from({ length: UPCOMING }, (_, at) => `${this.#prefix}${this.size + at + 1}`)
   }
 
-  /** Resolves with false if the scan failed on its way. */
+  /** Scans the whole set and records the result. Resolves with false if the scan failed. */
   async read({ name: process, client, clock }: Worker): Promise<boolean> {
     const callMs = clock.nowMs()
     const elements: string[] = []

@@ -1,4 +1,5 @@
-// Several keys change together: what one account loses another one gains, so that the sum stays whatever fails.
+// Bank transfers that change several keys atomically. One account gains the amount that another loses, so the total must stay constant
+// under any fault.
 import type { Cache, Change } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { checkBank, type Transfer } from '../check/transfers.ts'
@@ -15,7 +16,7 @@ const AMOUNT_MAX = 100
 interface Balance {
   readonly key: string
   readonly value: number
-  /** 0 for an account that nobody has used. */
+  /** 0 for an account that has never been written. */
   readonly version: number
 }
 
@@ -40,7 +41,7 @@ export const transfers: Workload = {
       try {
         const changes = balances.map((balance, at) => changeOf(balance, gains[at] ?? 0))
         const result = await cacheOf(client).transact(changes)
-        // All versions were still the same: what was read one by one was true at one moment.
+        // Only an applied transaction proves that no version changed, and thus that the separate reads form a consistent snapshot.
         if (!result.applied) return
         proved += 1
         const keys = balances.filter((_, at) => gains[at] !== 0).map(({ key }) => key)
@@ -78,7 +79,7 @@ export const transfers: Workload = {
 const keysOf = (bank: number): string[] =>
   Array.from({ length: ACCOUNTS }, (_, account) => `{bank-${bank}}${account}`)
 
-/** Reads until nothing has changed between the reads: a transfer with an unknown outcome may still come. */
+/** Rereads the balances until they form a consistent snapshot, because a transfer with an unknown outcome may still be applied. */
 async function finalBalances(cache: Cache, bank: number): Promise<Balance[]> {
   for (;;) {
     const entries = await Promise.all(keysOf(bank).map((key) => cache.getEntry<number>(key)))

@@ -1,4 +1,4 @@
-// The keys of the workload `watch`, and what its writers do with them. check/watch/ledger.ts relies on the values and times chosen here.
+// The keys and writers of the `watch` workload. check/watch/ledger.ts relies on the values and TTLs chosen in this file.
 import { QuorateError } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
 import type { Operation } from './history.ts'
@@ -12,7 +12,10 @@ const TOUCH_TTL_MS = 1_500
 
 export const WATCH_PREFIX = 'watch:'
 
-/** Each family of keys shares the slot of a key of `combined`, because the simulator's operators prefer to move those slots. */
+/**
+ * Each family of keys hashes to the same slot as a key of the `combined` workload, because the simulated operators prefer to move those
+ * slots.
+ */
 export const families: readonly string[] = keysOf(registerShape)
   .slice(0, SLOTS)
   .map((tag, index) => `${WATCH_PREFIX}${index % 2}:{${tag}}`)
@@ -24,7 +27,7 @@ export const watchedKeys: readonly string[] = families.flatMap((family) =>
 )
 
 export class WatchWriter {
-  /** A `set` for each key of each transaction. It is entered as unknown before the call, because the client may crash. */
+  /** One `set` record per key of each transaction. Each is recorded as unknown before the call, because the client may crash. */
   readonly transacted: Operation[] = []
   #written = 0
 
@@ -49,7 +52,7 @@ export class WatchWriter {
   }
 
   async #transact({ name, client, clock, random }: Worker, family: string, value: string): Promise<void> {
-    // A transaction gives its versions in the order of its keys.
+    // Sort the keys, because a transaction assigns versions in key order.
     const keys = random
       .shuffle(REGISTERS)
       .slice(0, random.wholeBetween(2, REGISTERS.length))

@@ -1,4 +1,4 @@
-// Clients write keys of several slots while others watch them. check/watch/ judges what the watchers were told.
+// Clients write keys in several slots while others watch them. check/watch/ checks the events that the watchers received.
 import { violationsOf, type Violation } from '../check/violation.ts'
 import { BEHIND } from '../check/watch/completeness.ts'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../check/watch/gaps.ts'
@@ -12,15 +12,19 @@ import type { Worker } from './worker.ts'
 import { requireCoverage, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
 
 /**
- * `resumers` of the watchers go from client to client. On real processes all clients share the harness's process, so few writers keep it
- * busy enough. A run has to tell `changesMin` changes; all watchers of a short seed may have drawn single keys.
+ * `resumers` is the number of watchers that keep resuming on a new client. Real runs use few writers, because all clients run in the
+ * harness's process and keep it busy. A run must deliver at least `changesMin` changes. That minimum is low in the simulator, where all
+ * watchers of a short run may watch only single keys.
  */
 const SIZES = {
   real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readFraction: 0.02, changesMin: 500 },
   simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readFraction: 0.1, changesMin: 1 },
 } as const
 
-/** After the last write, entries have to expire and slow watchers to catch up. The judge looks so often, with this pause before each look. */
+/**
+ * After the last write, entries still have to expire and slow watchers have to catch up. The check is therefore tried up to `POLLS_MAX`
+ * times, with a pause of `POLL_MS` before each try.
+ */
 const POLLS_MAX = 10
 const POLL_MS = 2_000
 
@@ -43,13 +47,13 @@ export const watch: Workload = {
     })
     const watching = await context.repeat('watcher', watchers.step, {
       count: size.watchers - size.resumers,
-      // Bursts of twenty more near caches would leave no CPU for the watchers.
+      // In a real run, burst reads from twenty more near caches would starve the watchers of CPU.
       bursts: isReal ? null : bursts,
     })
     const resuming = Promise.all(
       Array.from({ length: size.resumers }, (_, index) => watchers.resumeRepeatedly(`resumer-${index + 1}`)),
     )
-    // `judge` awaits it.
+    // Avoid an unhandled rejection. `judge` awaits this promise later.
     resuming.catch(() => {})
     const count = (...types: StreamEvent['type'][]): number => countEvents(watchers.streams, types)
     const gaps = (): number => watchers.streams.reduce((sum, stream) => sum + countGaps(stream), 0)
@@ -70,7 +74,8 @@ export const watch: Workload = {
       lacks: (during) => {
         leaderChanges = countLeaderChanges(during.leaders)
         const changes = count('set', 'gone')
-        // The simulator does not tell its faults, and many of them are meant to lose the window of changes.
+        // Gaps are limited only in real runs. The simulator does not report its faults, and many of them deliberately destroy the window of
+        // recent changes.
         const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
         return [
           ...requireCoverage(
@@ -100,7 +105,7 @@ export const watch: Workload = {
   },
 }
 
-/** Reads all keys and judges, again and again while the only fault is that a watcher has not arrived at these reads yet. */
+/** Reads all keys and checks the watches. Retries as long as the only violations are watchers that have not caught up with those reads. */
 function judgeWhenCaughtUp(
   context: WorkloadContext,
   clients: Clients,

@@ -1,4 +1,4 @@
-// The watchers of the workload `watch`. Each draws what it watches and how it behaves, and records all that it is told.
+// The watchers of the `watch` workload. Each chooses its target and behaviour at random, and records every event it receives.
 import type { Cache, WatchEvent, WatchTarget } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { setMaxListeners } from 'node:events'
@@ -11,14 +11,14 @@ import type { WorkloadContext } from './workload.ts'
 
 /** Half of the watches last until the end. The others end after about this time, so that new watches begin under faults. */
 const WATCH_MS_MEAN = 8_000
-/** A watcher that resumes stops after about this time, and stays away for up to `AWAY_MS_MAX`. */
+/** A resuming watcher disconnects after about this time, and reconnects after at most `AWAY_MS_MAX`. */
 const RESUME_MS_MEAN = 4_000
 const AWAY_MS_MAX = 1_500
 const SLOW_FRACTION = 0.25
-/** A slow watcher stands still for up to this time, about once in as much time. */
+/** The longest stall of a slow watcher, and also the mean time between its stalls. */
 const STALL_MS = 3_000
 const RECONNECT_MS = 500
-/** Long enough that the history shows a read as called after the event. */
+/** A delay just long enough that, in the history, a read starts after the event that triggered it. */
 const EPSILON_MS = 0.001
 
 interface Watched extends Stream {
@@ -26,11 +26,11 @@ interface Watched extends Stream {
   readonly received: ReceivedEvent[]
   readyMs: number
   isOpen: boolean
-  /** The clock of the process that listens. Null while nobody does. */
+  /** The clock of the process that consumes the stream, or null while there is no consumer. */
   listener: WorkerClock | null
 }
 
-/** A process that listens. */
+/** A process that consumes a watch. */
 interface Listener extends Pick<Worker, 'clock' | 'random'> {
   readonly cache: Cache
   readonly run?: Worker['run']
@@ -43,7 +43,7 @@ export class Watchers {
   readonly #context: WorkloadContext
   /** The fraction of events after which a watcher reads the key. */
   readonly #readFraction: number
-  /** Events are interned, because all watchers receive the same ones and a long run could not keep a copy for each. */
+  /** Deduplicates events. All watchers receive the same events, and a copy per watcher would use too much memory in a long run. */
   readonly #interned = new Map<string, StreamEvent>()
   readonly #ending = new AbortController()
   #isDraining = false
@@ -55,7 +55,7 @@ export class Watchers {
     this.#readFraction = readFraction
   }
 
-  /** Watches in the worker's client, until the watch's time is over or the workload ends. */
+  /** Runs one watch on the worker's client, for a random duration or until the workload ends. */
   readonly step = async (worker: Worker): Promise<void> => {
     const { name, client, clock, random, run } = worker
     if (this.#isDraining) return clock.sleep(RECONNECT_MS)
@@ -63,7 +63,7 @@ export class Watchers {
     await this.#listen(this.#draw(name, random), { cache: cacheOf(client), clock, random, run }, untilMs)
   }
 
-  /** Follows one stream through many clients: each stops after a while, and the next one goes on from the last cursor. */
+  /** Consumes one stream through a series of clients. Each client stops after a while, and the next resumes from the last cursor. */
   async resumeRepeatedly(name: string): Promise<void> {
     const { clock, random } = this.#context
     let stream: Watched | undefined
@@ -73,7 +73,7 @@ export class Watchers {
       if (client === null) continue
       stream ??= this.#draw(name, random)
       if (cursor !== undefined) stream.received.push({ event: { type: 'resumed' }, atMs: clock.nowMs() })
-      // One client in four stops at once, which is often within the scan of `current`, or within what it has to catch up.
+      // One client in four stops immediately, which often interrupts the initial scan for `current` or the replay of missed changes.
       const untilMs = clock.nowMs() + (random.chance(0.25) ? 0 : random.exponential(RESUME_MS_MEAN))
       cursor = await this.#listen(stream, { cache: cacheOf(client), clock, random }, untilMs, cursor)
       await client.close()
@@ -82,12 +82,15 @@ export class Watchers {
     }
   }
 
-  /** From now on watchers only listen: they neither stall, nor read, nor stop. */
+  /** After this call, watchers only consume events. They no longer stall, read keys or stop. */
   drain(): void {
     this.#isDraining = true
   }
 
-  /** Finds out which streams somebody still listens to. The clock of a client that has crashed wakes nobody. */
+  /**
+   * Sets `isOpen` on the streams that still have a live consumer. Crashed clients are excluded because a sleep on their clock never
+   * resolves.
+   */
   async markOpen(waitMs: number): Promise<void> {
     for (const stream of this.streams)
       void stream.listener?.sleep(EPSILON_MS).then(() => (stream.isOpen = stream.listener !== null))
@@ -122,7 +125,10 @@ export class Watchers {
     return stream
   }
 
-  /** Records events until the first change after `untilMs`, and resolves with its cursor. Without a cursor the watch is over for good. */
+  /**
+   * Records events up to the first change after `untilMs`, and resolves with that change's cursor. Resolves with undefined if the watch has
+   * ended permanently.
+   */
   async #listen(
     stream: Watched,
     { cache, clock, random, run }: Listener,
@@ -133,7 +139,7 @@ export class Watchers {
     const { target, hasCurrent: current, hasRenewals: renewals } = stream
     const watch = cache.watch(target, { current, renewals, cursor, signal })
     const noteReady = (): void => void (stream.readyMs = Math.min(stream.readyMs, clock.nowMs()))
-    // The loop below gets the same error.
+    // Ignore a rejection, because the loop below throws the same error.
     watch.ready.then(noteReady, () => {})
     const nextStall = (): number => clock.nowMs() + random.exponential(STALL_MS)
     let stallAtMs = random.chance(SLOW_FRACTION) ? nextStall() : Infinity

@@ -1,12 +1,12 @@
-// Clients count within time windows, as a limit of requests does.
+// Clients increment counters in fixed time windows, like a rate limiter.
 import { checkWindows } from '../check/windows.ts'
 import type { Step } from './worker.ts'
 import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
-/** As long as an election takes, so that many windows end while there is no leader. */
+/** About the duration of an election, so that many windows end while there is no leader. */
 const WINDOW_MS = 1_500
 const KEYS = ['window-0', 'window-1']
-/** The fraction of reads; all other operations count. */
+/** The fraction of operations that are reads. The rest are increments. */
 const GET_FRACTION = 0.3
 
 const step: Step = ({ run, random }) => {

@@ -1,4 +1,4 @@
-// One client of a workload, as its steps see it.
+// The interface through which a workload's steps use their client.
 import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Operation } from './history.ts'
@@ -15,16 +15,16 @@ export function unanswered(type: 'fail' | 'info', error: string): Outcome {
   return { type, applied: false, seen: null, position: null, shard: null, error }
 }
 
-/** The system under test as the workload sees it. Never rejects: a failure is an outcome. */
+/** The workload's interface to the system under test. Never rejects, because failures are returned as outcomes. */
 export interface WorkloadClient {
   execute(operation: PlannedOperation): Promise<Outcome>
   close(): Promise<void>
 }
 
-/** Time and waiting, virtual or real. */
+/** A clock with a sleep function, either simulated or real. */
 export interface WorkerClock {
   nowMs(): number
-  /** The monotonic clock of the client, where faults can make it differ from `nowMs`. */
+  /** The client's own monotonic clock. Present if faults can make it differ from `nowMs`. */
   readonly ownMs?: () => number
   sleep(delayMs: number): Promise<void>
 }
@@ -32,28 +32,28 @@ export interface WorkerClock {
 /** Returns the time by which a client measures its own deadlines. */
 export const ownMs = (clock: WorkerClock): number => clock.ownMs?.() ?? clock.nowMs()
 
-/** What is left out is null: `{ f: 'get', key: 'a' }`. */
+/** An operation in short form, such as `{ f: 'get', key: 'a' }`. `argument` and `expectedVersion` default to null. */
 export type OperationSpec = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
 
 export interface Worker {
   /** Unique in the run. */
   readonly name: string
-  /** A client of Quorate also has its own interface: see `cacheOf`. */
+  /** For a Quorate client, `cacheOf` gives access to the full API. */
   readonly client: WorkloadClient
-  /** The client has a near cache, and reads by lease unless a call says otherwise. */
+  /** True if the client has a near cache. Its reads are then lease reads by default. */
   readonly isNear: boolean
-  /** Null unless the client has a near cache, or the workload has requested hosts. */
+  /** Null unless the client has a near cache or the workload requested hosts. */
   readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock
   readonly random: SeededRandom
-  /** Runs an operation and records it. Never rejects: its `type` tells how it ended. */
+  /** Runs an operation and records it. Never rejects; the result's `type` gives the outcome. */
   readonly run: (operation: OperationSpec) => Promise<Operation>
   /** Records an operation that did not go through `run`. */
   readonly record: (operation: Operation) => void
-  /** Lets the client crash after this time, and another one take its place. Only the simulator can: elsewhere nothing happens. */
+  /** Crashes the client after the delay and starts a replacement. Has no effect outside the simulator. */
   readonly crashAfter: (delayMs: number) => void
 }
 
-/** What a client does again and again. If the client crashes, its step never goes on. */
+/** The action that a client repeats in a loop. If the client crashes, the step in progress never resumes. */
 export type Step = (worker: Worker) => Promise<unknown>

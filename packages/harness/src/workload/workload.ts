@@ -1,5 +1,6 @@
-// A workload: what clients do with a store, and how their answers are judged. The same workload runs on real processes and in the
-// simulator, so it takes time and chance from its context (docs/contributing/harness.md, "A workload for both worlds").
+// A workload defines the operations that clients run against a store, and how the results are checked. The same workload runs on real
+// processes and in the simulator, so it must take time and randomness from its context (docs/contributing/harness.md, "A workload for both
+// worlds").
 import type { Violation } from '../check/violation.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Feature, GroupLeader } from '../store/store.ts'
@@ -11,11 +12,14 @@ import type { Step, WorkerClock, WorkloadClient } from './worker.ts'
 export interface Workload {
   readonly name: string
   readonly about: string
-  /** Default: get, set and del are enough. */
+  /** The store features that the workload requires. Default: none beyond get, set and del. */
   readonly needs?: readonly Feature[]
-  /** It requests so much that operations run into their deadline, also without a fault. Only real processes can be overloaded. */
+  /** Set if the load is so high that operations time out even without a fault. Only real processes can be overloaded. */
   readonly overloads?: true
-  /** Its operations give up sooner than an election ends, so their outcome may be unknown though a majority is always there. */
+  /**
+   * Set if operations time out faster than an election completes, so that outcomes may be unknown even though a majority is always
+   * available.
+   */
   readonly hasShortTimeouts?: true
   readonly simulated?: SimulatedLoad
   start(context: WorkloadContext): Promise<Load>
@@ -23,59 +27,61 @@ export interface Workload {
 
 /** How the simulator uses a workload. */
 export interface SimulatedLoad {
-  /** The fraction of the seeds that draw it. Default 0.1. */
+  /** The fraction of seeds that run this workload. Default 0.1. */
   readonly share?: number
-  /** Default 2. */
+  /** The number of clients. Default 2. */
   readonly clients?: number
-  /** Its judge takes `context.evictions` into account. Otherwise it never runs on a cluster that evicts. */
+  /** True if `judge` takes `context.evictions` into account. Otherwise the workload never runs with eviction enabled. */
   readonly judgesEvictions?: boolean
 }
 
-/** What a workload works with. */
+/** The environment that a run provides to a workload. */
 export interface WorkloadContext {
-  /** How many clients the run requests. */
+  /** The number of clients configured for the run. */
   readonly clients: number
   readonly clock: WorkerClock
   readonly random: SeededRandom
-  /** Pauses between steps last this many times as long as the workload says: 1 on real processes. */
+  /** The factor by which the workload's pauses between steps are stretched. It is 1 on real processes. */
   readonly slowdown: number
-  /** Whether keys have to expire on time by `clock`. Not in the simulator, whose faults change the rate of many clocks at once. */
+  /** Whether keys must expire on time according to `clock`. False in the simulator, whose faults change the rate of many clocks at once. */
   readonly keepsTime: boolean
-  /** What the store has evicted so far, of all workloads. Missing if the store has no limit. */
+  /** The store's evictions so far, across all workloads. Absent if the store has no size limit. */
   readonly evictions?: readonly Operation[] | undefined
   /** Connects clients, and lets each of them repeat `step` until they are stopped. */
   repeat(name: string, step: Step, options?: ClientsOptions): Promise<Clients>
-  /** Connects a client whose operations nobody records. The caller closes it. */
+  /** Connects a client whose operations are not recorded. The caller must close it. */
   connect(): Promise<WorkloadClient>
-  /** Resolves with who leads what. Missing in the simulator, and if the store does not tell. */
+  /** Resolves with the leader of each group. Absent in the simulator and for stores that do not report leaders. */
   readonly leaders?: (() => Promise<readonly GroupLeader[]>) | undefined
 }
 
 /** A workload that has been started. */
 export interface Load {
-  /** Ends the operations in flight, and closes the clients. */
+  /** Finishes the operations in flight and closes the clients. */
   stop(): Promise<void>
-  /** Reads what is left in the store, after all faults are healed, and judges everything that was seen. */
+  /** Reads the store's final state and checks the whole history. Called after all faults are healed. */
   judge(): Promise<readonly Violation[]>
-  /** Returns the coverage requirements that the run missed, which make it inconclusive. Called after `judge`. Default: none. */
+  /**
+   * Returns the coverage requirements that the run missed. If there are any, the run proves nothing. Called after `judge`. Default: none.
+   */
   lacks?(during: RunEvents): readonly Finding[]
-  /** Returns counts that say how much the run has shown, for its summary. Called after `judge`. */
+  /** Returns coverage counters for the run's summary. Called after `judge`. */
   tally?(): Tally
 }
 
 export type Tally = Readonly<Record<string, number>>
 
-/** Returns the counts of all loads. Each name has to say which workload it belongs to. */
+/** Merges the counters of all loads, so each counter's name must identify its workload. */
 export const tallyOf = (loads: Iterable<Load>): Tally =>
   Object.fromEntries([...loads].flatMap((load) => Object.entries(load.tally?.() ?? {})))
 
-/** What went on while the workload ran on real processes; empty in the simulator. Times are ms since the workloads began. */
+/** The faults and leader changes of a run on real processes; empty in the simulator. Times are in ms since the workloads started. */
 export interface RunEvents {
   readonly faults: readonly FaultRecord[]
   readonly leaders: readonly LeadersSample[]
 }
 
-/** Returns the finding for `lacks`, unless the run has shown what it had to. */
+/** Returns a finding for `lacks` if `isShown` is false, meaning that the run did not cover a required case. */
 export const requireCoverage = (isShown: boolean, by: string, message: string): Finding[] =>
   isShown ? [] : [{ by, message, operations: [] }]
 

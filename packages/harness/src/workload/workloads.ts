@@ -1,4 +1,4 @@
-// The workloads that have a name. Each runs on real processes, and in its share of the simulator's seeds.
+// The workloads that can be selected by name. Each runs on real processes, and in a configured fraction of the simulator's seeds.
 import { mixedShape } from './plan.ts'
 import { combined } from './combined.ts'
 import { fills } from './fills.ts'

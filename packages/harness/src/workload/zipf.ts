@@ -1,6 +1,6 @@
-// Draws keys of which a few are wanted often: rank r has the weight 1 / r^s.
+// A Zipf distribution, for loads with a few hot keys. Rank r has the weight 1 / r^s.
 
-/** Returns a function that draws ranks from 0 on; `draw` is uniform in [0, 1). */
+/** Returns a function that samples zero-based ranks. `draw` must be uniform in [0, 1). */
 export function zipf(count: number, s: number, draw: () => number): () => number {
   const upTo = new Float64Array(count)
   let sum = 0

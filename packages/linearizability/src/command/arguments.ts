@@ -36,7 +36,7 @@ ${known}
 exit codes: 0 ok, 1 illegal, 2 wrong usage or input, 3 unknown`
 }
 
-/** Parses the command line. Returns null if the usage was requested. Throws `CheckUsageError`. */
+/** Parses the command line. Returns null for `--help`. Throws `CheckUsageError` for invalid arguments. */
 export function parseCheckArguments(args: readonly string[]): CheckArguments | null {
   const { values, positionals } = parse(args)
   if (values.help) return null

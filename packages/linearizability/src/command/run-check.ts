@@ -1,4 +1,4 @@
-// `quorate-check`: from arguments to an exit code.
+// Runs `quorate-check` with the given arguments and returns its exit code.
 import { writeFileSync } from 'node:fs'
 import { readFaults } from '../history/fault.ts'
 import { HistoryError } from '../history/history-error.ts'
@@ -37,7 +37,7 @@ function check(parsed: CheckArguments, output: Output): number {
   const faults = parsed.faults === null ? [] : read(parsed.faults, readFaults)
   const history = read(parsed.history, (path) => readHistory(path, parsed.model))
   if (history.counts.ok === 0) {
-    // An empty history would pass for any system. The client may never have connected, or the file was never written.
+    // Any system would pass such a history. The client may never have connected, or the file was never written.
     output.error(`${parsed.history}: the history has no ok operations, so there is nothing to check`)
     return EXIT_USAGE
   }
@@ -48,7 +48,7 @@ function check(parsed: CheckArguments, output: Output): number {
   return exitCodes[verdict.verdict]
 }
 
-/** Puts the name of the file in front of the line number in an error. */
+/** Calls `readFile`, and prefixes the message of any `HistoryError` with the file's path. */
 function read<T>(path: string, readFile: (path: string) => T): T {
   try {
     return readFile(path)

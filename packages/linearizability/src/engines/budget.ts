@@ -1,12 +1,12 @@
-// Limits a search by steps, which are reproducible, and by seconds, which bound the wait.
+// Limits a search by steps, which are reproducible across machines, and by seconds, which bound the user's wait.
 import { SEARCH_SECONDS, SEARCH_STEPS, STEPS_PER_CLOCK_CHECK } from '../limits.ts'
 
 export interface BudgetOptions {
-  /** Default 200,000,000. */
+  /** The maximum number of search steps. Default 200,000,000. */
   readonly steps?: number
-  /** For one key. Default 60. */
+  /** The time limit per key. Default 60. */
   readonly seconds?: number
-  /** Milliseconds of any monotonic clock. Default `performance.now`. */
+  /** A monotonic clock in ms. Default `performance.now`. */
   readonly now?: () => number
 }
 
@@ -15,7 +15,7 @@ export class Budget {
   readonly #now: () => number
   readonly #deadlineMs: number
   #nextClockCheck: number
-  /** Why the budget is used up; null while it is not. */
+  /** The reason why the budget ran out, or null if some remains. */
   exhausted: string | null = null
 
   constructor({

@@ -1,5 +1,5 @@
-// Runs the engines that follow the witness check: it drops unobserved operations, decides unique values by their zones, and searches the
-// rest.
+// Runs the engines that follow the witness engine. It first drops uncertain operations whose effect was never observed, then checks unique
+// values with the zone algorithm, and finally falls back to a search.
 import type { KeyHistory } from '../history/key-history.ts'
 import type { Budget } from './budget.ts'
 import { placeRejecting } from './place-rejecting.ts'
@@ -12,16 +12,16 @@ import { asProblem, type ValueOperation, type ValueProblem, valueProblemOf } fro
 
 export type Engine = 'witness' | 'unique-values' | 'search'
 
-/** An order consists of indexes of the subject's operations. Some of those that may have happened can be missing. */
+/** An engine's result. An order lists indexes into the key's history, and may omit operations with an unknown outcome. */
 export type Decision = Finding & {
   readonly engine: Engine
-  /** If the values show that there is no order: the operations that prove it, by their index in the subject. */
+  /** The operations that prove that no legal order exists, by index in the key's history. Set only by the unique-values engine. */
   readonly conflict?: readonly ConflictOperation[]
 }
 
 export interface ConflictOperation {
   readonly index: number
-  /** The conflict does not depend on what this operation needs. */
+  /** True if the conflict holds regardless of which value this operation expects to find. */
   readonly loose: boolean
 }
 
@@ -47,7 +47,8 @@ export function decideValues(problem: ValueProblem, budget: Budget): Decision {
 
 function searchValues(problem: ValueProblem, budget: Budget): Decision {
   const reduced = reduce(problem)
-  // An operation that was observed before it was called has no valid order, and the event list could not represent it.
+  // An operation whose effect was observed before its call rules out any legal order. Check this first, because `EventList` cannot
+  // represent it.
   if (reduced.operations.some((operation) => operation.return < operation.call))
     return { kind: 'illegal', engine: 'search' }
   const merged = mergeUnobserved(reduced)
@@ -61,7 +62,7 @@ function indexes(order: readonly ValueOperation[]): Int32Array {
   return Int32Array.from(order, ({ index }) => index)
 }
 
-/** Returns the conflict, plus the observers that prove how early its operations must have taken effect. */
+/** Returns the conflicting operations, plus the observers that prove how early those operations must have taken effect. */
 function explain(problem: ValueProblem, rest: ValueProblem, conflict: Conflict): ConflictOperation[] {
   const endedBy = new Map<number, number>()
   for (const operation of rest.operations)

@@ -1,5 +1,5 @@
-// The calls and returns that are still to be explained, as a linked list. Taking an operation out and putting it back where it
-// was cost the same few writes (Wing and Gong 1993).
+// A linked list of the calls and returns that are not linearized yet. Removing an operation and reinserting it both take constant time
+// (Wing and Gong 1993).
 import { type Interval, OPEN } from '../history/key-history.ts'
 
 /** Node 0 is the head. Node 1 + 2i is the call of the i-th operation of the list, node 2 + 2i its return. */
@@ -8,7 +8,7 @@ export class EventList {
   readonly #previous: Int32Array
   readonly end: number
 
-  /** `operations` are sorted by call, and none of them is open. */
+  /** `operations` must be sorted by call time, and all of them must have returned. */
   constructor(operations: readonly Interval[]) {
     const nodes = 2 * operations.length
     this.end = nodes + 1
@@ -57,7 +57,7 @@ export class EventList {
     this.#unlink(2 + 2 * operation)
   }
 
-  /** Puts an operation back. The order has to be the opposite of that of lifting. */
+  /** Reinserts an operation. Calls must come in the reverse order of the `lift` calls. */
   unlift(operation: number): void {
     this.#link(2 + 2 * operation)
     this.#link(1 + 2 * operation)

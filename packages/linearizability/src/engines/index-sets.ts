@@ -1,5 +1,5 @@
-// Persistent sets of small numbers, stored as hash-consed binary trees. Equal sets have the same id, and adding a member costs a few nodes
-// instead of a copy.
+// Persistent sets of small integers with structural sharing. A set is a binary trie in which equal subtrees are a single node. Equal sets
+// therefore have the same id, however they were built, and adding a member costs a few nodes instead of a copy.
 import { IDS_MAX } from '../limits.ts'
 
 export const EMPTY_SET = 0
@@ -7,12 +7,12 @@ const MEMBER = 1
 
 export class IndexSets {
   readonly #depth: number
-  /** Node 0 is an empty part and node 1 a member; neither has halves. */
+  /** The children of each node. Node 0 (an empty subtree) and node 1 (a member) are leaves. */
   readonly #left: number[] = [0, 0]
   readonly #right: number[] = [0, 0]
   readonly #ids = new Map<number, number>()
 
-  /** For members 0..size-1. */
+  /** The sets can hold the members 0..size-1. */
   constructor(size: number) {
     this.#depth = Math.max(1, Math.ceil(Math.log2(Math.max(size, 2))))
   }

@@ -1,11 +1,15 @@
-// Remembers which situations a search has been in: tuples of whole numbers in one growing array, found by an open-addressing table.
+// The set of configurations that a search has visited. They are stored as integer tuples in one growing array, indexed by an
+// open-addressing hash table.
 import { MEMO_WORDS_MAX } from '../limits.ts'
 
 const FIRST_WORDS = 1 << 14
 const FIRST_SLOTS = 1 << 11
 
 export class Memo {
-  /** Entries one behind the other: their length, then their numbers. No entry begins at word 0, as 0 means "free" in the table. */
+  /**
+   * The tuples, stored consecutively, each prefixed with its length. Word 0 is unused, because offset 0 marks a free slot in the hash
+   * table.
+   */
   #words = new Int32Array(FIRST_WORDS)
   #used = 1
   #slots = new Int32Array(FIRST_SLOTS)
@@ -15,7 +19,7 @@ export class Memo {
     return this.#used >= MEMO_WORDS_MAX
   }
 
-  /** Keeps the first `length` numbers of the tuple. Returns false if they were kept already. */
+  /** Adds the first `length` numbers of `tuple` as an entry. Returns false if that entry already exists. */
   add(tuple: Int32Array, length: number): boolean {
     const mask = this.#slots.length - 1
     let slot = hash(tuple, 0, length) & mask
@@ -58,7 +62,7 @@ export class Memo {
   }
 }
 
-/** Hashes by multiply and shift, as in the finish of MurmurHash3. */
+/** Hashes by multiplying and shifting, like the MurmurHash3 finalizer. */
 function hash(words: Int32Array, from: number, length: number): number {
   let sum = length
   for (let index = from; index < from + length; index += 1) {

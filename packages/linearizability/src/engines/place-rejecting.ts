@@ -1,8 +1,9 @@
-// Inserts failed compare-and-sets into an order of all other operations, each at the earliest position in its interval where the value
-// differs from the expected one. This is optimal for the given order, but another order may succeed where this one fails.
+// Inserts failed compare-and-sets into an order of all other operations. Each is placed at the earliest position within its interval where
+// the register does not hold its expected value. That choice is optimal for the given order, but if it fails, a different order may still
+// succeed.
 import { stepValue, type ValueOperation } from './value-problem.ts'
 
-/** Returns null if an operation finds no place. `rejecting` is sorted by call. */
+/** Returns the combined order, or null if some operation has no valid position. `rejecting` must be sorted by call time. */
 export function placeRejecting(
   order: readonly ValueOperation[],
   rejecting: readonly ValueOperation[],
@@ -35,14 +36,14 @@ export function placeRejecting(
   return all
 }
 
-/** Place p is behind the first p operations. */
+/** The insertion points of an order. Position p lies after the first p operations. */
 class InsertionPoints {
   readonly #states: Int32Array
-  /** For each place p, the first place behind it with another state. */
+  /** For each position p, the first later position with a different state. */
   readonly #nextChange: Int32Array
-  /** For each place p, the earliest end of the operations from p on. */
+  /** For each position p, the earliest return among the operations from p on. */
   readonly #earliestEnd: Float64Array
-  /** For each place p, the latest call of the operations before p. */
+  /** For each position p, the latest call among the operations before p. */
   readonly #latestCall: Float64Array
 
   constructor(order: readonly ValueOperation[]) {
@@ -69,7 +70,7 @@ class InsertionPoints {
     return (this.#latestCall[place] ?? 0) > operation.return ? null : place
   }
 
-  /** Returns the first place behind everything that ended before the moment. */
+  /** Returns the first position after all operations that returned before `moment`. */
   #firstAfter(moment: number): number {
     let [low, high] = [0, this.#earliestEnd.length - 1]
     while (low < high) {

@@ -1,20 +1,20 @@
-// What the engines work on: operations as intervals, in the order of their calls, and a step from state to state.
+// The input of the engines: operations as time intervals, sorted by call time, and a state transition function.
 import { type Interval, OPEN, type KeyHistory } from '../history/key-history.ts'
 import type { ValueEffect } from '../models/model.ts'
 
 export interface Problem {
-  /** Sorted by call. */
+  /** Sorted by call time. */
   readonly operations: readonly Interval[]
   readonly initial: number
   /** Returns the state after the operation with this index, or REFUSED. */
   step(state: number, index: number): number
-  /** Returns a text. Two operations with equal texts have the same step function. Called for open operations only. */
+  /** Returns a key such that operations with equal keys have the same step function. Called only for operations with an unknown outcome. */
   equivalenceKey(index: number): string
-  /** Present if every state is a value 0..values-1: what each operation needs, rejects and leads to. */
+  /** The value that each operation requires, rejects and writes. Present only if every state is a value in 0..values-1. */
   readonly effects?: { readonly of: readonly ValueEffect[]; readonly values: number }
 }
 
-/** An order that explains the history, as indexes of the operations; a proof that there is none; or neither. */
+/** The result of an engine: a linearization (as operation indexes), proof that none exists, or no decision. */
 export type Finding =
   | { readonly kind: 'order'; readonly order: Int32Array }
   | { readonly kind: 'illegal' }

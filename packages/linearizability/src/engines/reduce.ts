@@ -1,5 +1,5 @@
-// Simplifies a value problem before any order is tried. Each step keeps the answer: the reduced problem has an order exactly when
-// the given one has.
+// Simplifies a `ValueProblem` before the search. Each step preserves the verdict: the reduced problem is linearizable if and only if the
+// original is.
 import { isOpen } from './problem.ts'
 import {
   countNeeding,
@@ -11,15 +11,15 @@ import {
 import { OPEN } from '../history/key-history.ts'
 import { UNKNOWN } from '../models/model.ts'
 
-/** Gives a return time to open operations whose effect was observed, and drops those that were never observed. */
+/** Tightens the return times of observed writes, and drops uncertain writes that were never observed. */
 export function reduce(problem: ValueProblem): ValueProblem {
   return dropUnobserved(endObserved(problem))
 }
 
 /**
- * Gives an end to operations whose effect was seen. If a single operation writes a value, an observer of that value saw the
- * operation's effect. So the operation certainly happened, and took effect before the observer returned. The same then holds for
- * what the operation itself had to see.
+ * Tightens the return times of operations whose effect was observed. If a value has only one writer, any operation that saw the value
+ * proves that the write happened, and that it took effect before that observer returned. The same argument then applies to the value that
+ * the writer itself required.
  */
 export function endObserved(problem: ValueProblem): ValueProblem {
   const { operations, values } = problem
@@ -31,7 +31,7 @@ export function endObserved(problem: ValueProblem): ValueProblem {
   const pending = Array.from(operations.keys()).filter((at) => ends[at] !== OPEN)
   for (let at = pending.pop(); at !== undefined; at = pending.pop()) {
     const { needs = UNKNOWN } = operations[at] ?? {}
-    // The value that is there at the beginning may need no writer.
+    // Skip the initial value (0), which can be observed without any writer.
     if (needs <= 0 || writers[needs] !== 1) continue
     const writer = writerOf[needs] ?? 0
     if ((ends[writer] ?? 0) <= (ends[at] ?? 0)) continue
@@ -49,8 +49,9 @@ export function endObserved(problem: ValueProblem): ValueProblem {
 }
 
 /**
- * Drops uncertain operations whose value no other operation reads. An operation that rejects a value may have observed such a write, so the
- * write stays if a rejecting operation returns after its call.
+ * Drops writes with an unknown outcome whose value no operation requires, because nothing observed the register between such a write and
+ * the next. However, an operation that *rejects* a value may have seen that value replaced, so a write is kept if a rejecting operation
+ * returns after the write's call.
  */
 function dropUnobserved(problem: ValueProblem): ValueProblem {
   const rejected = lastRejection(problem)
@@ -77,15 +78,15 @@ function dropUnobserved(problem: ValueProblem): ValueProblem {
   return { ...problem, operations: problem.operations.filter((_, at) => !dropped.has(at)) }
 }
 
-/** Leaves out operations that reject a value and change nothing. If the rest has no order, the whole has none. */
+/** Removes operations that reject a value without writing. If the remainder is not linearizable, neither is the full problem. */
 export function withoutRejecting(problem: ValueProblem): ValueProblem {
   const operations = problem.operations.filter(({ rejects, leadsTo }) => rejects < 0 || leadsTo >= 0)
   return operations.length === problem.operations.length ? problem : { ...problem, operations }
 }
 
 /**
- * Merges the values that nobody needs and nobody rejects into one, as no operation can tell them apart. Operations that may have
- * happened and differ only by such a value are then alike, and a search tries one instead of all.
+ * Merges all values that no operation requires or rejects into one value, since they are indistinguishable. Uncertain operations that
+ * differ only in such a value become equivalent, so the search tries just one of them.
  */
 export function mergeUnobserved(problem: ValueProblem): ValueProblem {
   const needing = countNeeding(problem)

@@ -1,10 +1,10 @@
-// The search for any model (Wing and Gong 1993): it tries every operation that may come first, and turns back if none fits.
-// Lowe's memo (2017, section 3) remembers the situations that have been tried.
+// A backtracking search that works for any model (Wing and Gong 1993). It tries every operation that can come next, and backtracks if none
+// fits. Lowe's memoization (2017, section 3) records the configurations already visited.
 //
-// A situation is the state and the set of explained operations. Take those that certainly happened: everything called before the
-// latest explained one is explained too, except for a few, which were all open when that one was called. So the latest one and
-// the short list of exceptions stand for the set, no matter how long the history is. Operations that may have happened are a set
-// of their own.
+// A configuration is the state plus the set of linearized operations. Among completed operations, all that were called before the latest
+// linearized operation are linearized too, except for a few that were still pending at its call. The latest operation and that short list
+// of exceptions therefore identify the set, however long the history is. Open operations, whose outcome is unknown, are tracked in a
+// separate set.
 import { REFUSED } from '../models/model.ts'
 import type { Budget } from './budget.ts'
 import { EventList } from './event-list.ts'
@@ -17,11 +17,11 @@ export function search(problem: Problem, budget: Budget): Finding {
   return new Search(problem).run(budget)
 }
 
-/** The search's place in the list of candidates of one situation. */
+/** The search's position among the candidate operations of one configuration. */
 interface Cursor {
-  /** The next call to try, or the return behind which no certain candidate is left. */
+  /** The next call event to try. A return event means that all completed candidates have been tried. */
   node: number
-  /** The next open operation to try. Open operations come after the certain ones. */
+  /** The next operation with an unknown outcome to try. These are tried after the completed operations. */
   open: number
 }
 
@@ -29,7 +29,7 @@ class Search {
   readonly #problem: Problem
   readonly #certain: Int32Array
   readonly #open: Int32Array
-  /** For each open operation, the previous equivalent one. The search must take the earlier of the two first. */
+  /** For each open operation, the previous open operation with the same effect, or -1. The search must take that earlier twin first. */
   readonly #twin: Int32Array
   readonly #openTaken: Uint8Array
   readonly #events: EventList
@@ -37,7 +37,10 @@ class Search {
   readonly #memo = new Memo()
   readonly #counts: ValueCounts | null
   readonly #tuple: Int32Array
-  /** The operations taken, and the situation before each. Those of `#certain` are kept as their number, those of `#open` as `~number`. */
+  /**
+   * The stack of linearized operations: an index into `#certain`, or `~index` for `#open`. The next three arrays hold the configuration
+   * before each operation.
+   */
   readonly #taken: Int32Array
   readonly #states: Int32Array
   readonly #latests: Int32Array
@@ -84,7 +87,7 @@ class Search {
     return { kind: 'order', order: this.#order() }
   }
 
-  /** Tries one candidate and moves the cursor behind it. */
+  /** Tries one candidate and advances the cursor past it. */
   #tryNext(cursor: Cursor): boolean {
     const events = this.#events
     if (events.isCall(cursor.node)) {
@@ -92,7 +95,7 @@ class Search {
       cursor.node = events.after(cursor.node)
       return this.#take(operation, this.#certain[operation] ?? 0)
     }
-    // The operation that returns first must come before all that are called behind its return, so these are no candidates.
+    // The operation that returns first must precede every operation called after that return, so those operations are not candidates.
     const ends = this.#problem.operations[this.#certain[events.operationOf(cursor.node)] ?? 0]?.return ?? 0
     const operation = cursor.open
     const index = this.#open[operation]
@@ -112,7 +115,7 @@ class Search {
     const before = this.#state
     const next = this.#problem.step(before, index)
     if (next === REFUSED) return false
-    // An operation that need not have happened and changes nothing can be left out.
+    // An operation with an unknown outcome that does not change the state can be skipped.
     if (taken < 0 && next === before) return false
     const depth = this.#depth
     this.#taken[depth] = taken
@@ -150,7 +153,7 @@ class Search {
     return this.#memo.add(tuple, length)
   }
 
-  /** Takes back the last operation, and returns it. */
+  /** Undoes the most recently linearized operation and returns it. */
   #undo(): number {
     this.#depth -= 1
     const depth = this.#depth

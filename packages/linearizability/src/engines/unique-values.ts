@@ -1,11 +1,11 @@
-// Decides registers whose values are each written once, in O(n log n), by the zones of Gibbons and Korach ("Testing Shared
-// Memories", SIAM J. Comput. 1997, section 4), extended to compare-and-set.
+// Checks registers whose values are each written once, in O(n log n), using the zones of Gibbons and Korach ("Testing Shared Memories",
+// SIAM J. Comput. 1997, section 4), extended to compare-and-set.
 //
-// The operations that write or see one value stand together in every order: they are a cluster. A won compare-and-set from e to w
-// puts the cluster of w directly behind that of e. Clusters that are joined like this are a block. Block A must come before B if
-// some operation of A ends before one of B begins, that is, if A's earliest end is before B's latest call. If no two blocks
-// demand this of each other there is an order, by the left ends of their zones: if A.end < B.call and not B.end < A.call, A's
-// left end is the smaller one.
+// The operations that write or read one value are contiguous in every legal order, and form a cluster. A successful compare-and-set from e
+// to w puts the cluster of w directly after the cluster of e. Clusters joined in this way form a block. Block A must precede block B if
+// some operation of A ends before some operation of B begins, that is, if A's earliest end is before B's latest call. If no two blocks must
+// each precede the other, sorting by the left ends of their zones gives a legal order: if A.end < B.call and not B.end < A.call, then A has
+// the smaller left end.
 import { isOpen } from './problem.ts'
 import { countWriters, type ValueOperation, type ValueProblem } from './value-problem.ts'
 import { chainBlocks } from './value-blocks.ts'

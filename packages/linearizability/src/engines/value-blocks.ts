@@ -1,28 +1,31 @@
-// Clusters (a value with the operations that wrote or saw it) and blocks (clusters that compare-and-sets join).
+// Groups operations into clusters (all writes and reads of one value) and blocks (clusters chained by compare-and-sets).
 import { UNKNOWN } from '../models/model.ts'
 import type { ValueProblem } from './value-problem.ts'
 
-/** A part of the problem that has no order by itself. `loose`: the conflict does not depend on what this operation needs. */
+/**
+ * A subset of the operations that is not linearizable by itself. `loose` means that the conflict holds regardless of which value that
+ * operation expects.
+ */
 export interface Conflict {
   readonly operations: readonly { readonly at: number; readonly loose: boolean }[]
 }
 
-/** Columns by value; -1 means none. */
+/** Arrays indexed by value, in which -1 means none. */
 export interface Blocks {
-  /** The operation that writes the value; the value of the beginning has none. */
+  /** The operation that writes the value. The initial value has no writer. */
   readonly writer: Int32Array
-  /** The value by which a compare-and-set replaced this one. */
+  /** The value that replaced this value through a compare-and-set. */
   readonly next: Int32Array
-  /** The value that a compare-and-set replaced by this one. */
+  /** The value that this value replaced through a compare-and-set. */
   readonly previous: Int32Array
-  /** The operation of the cluster that ends first, and the one that is called last. */
+  /** The operation on this value that returns first. `lastCall` is the operation that is called last. */
   readonly firstEnd: Int32Array
   readonly lastCall: Int32Array
-  /** The first value of every block that has operations or contains the value of the beginning. */
+  /** The first value of every block that has operations or contains the initial value. */
   readonly heads: readonly number[]
 }
 
-/** The value of the beginning was written before every other moment. */
+/** The time at which the initial value is considered written, before all other events. */
 const BEGINNING = -1
 
 export function endOf(problem: ValueProblem, blocks: Blocks, value: number): number {
@@ -42,7 +45,7 @@ export function chainBlocks(problem: ValueProblem): Blocks | { readonly conflict
     if (leadsTo === UNKNOWN) continue
     writer[leadsTo] = at
     if (needs === UNKNOWN) continue
-    // No other operation writes this value, so this one cannot have found it.
+    // This operation is the value's only writer, so it cannot also have read that value.
     if (needs === leadsTo) return conflictOf([at])
     if ((next[needs] ?? -1) >= 0) return conflictOf([writer[next[needs] ?? -1], at], writer[needs])
     next[needs] = leadsTo
@@ -71,7 +74,7 @@ export function* valuesOf(blocks: Blocks, head: number): Generator<number> {
   for (let value = head; value !== -1; value = blocks.next[value] ?? -1) yield value
 }
 
-/** Returns the writers of a block from one value to another. What the first of them needs does not matter. */
+/** Returns the writers of a block's values from `from` to `to`. The first is marked `loose`, because its expected value is irrelevant. */
 export function chainBetween(blocks: Blocks, from: number, to: number): Conflict['operations'] {
   const chain: { at: number; loose: boolean }[] = []
   for (let value = from; value !== -1; value = blocks.next[value] ?? -1) {
@@ -82,7 +85,7 @@ export function chainBetween(blocks: Blocks, from: number, to: number): Conflict
   return chain
 }
 
-/** Finds compare-and-sets that each replace what another one of them wrote, so that none can be the first. */
+/** Finds a cycle of compare-and-sets, each replacing the value of another, so that none of them can come first. */
 function findCycle(blocks: Blocks): Conflict | null {
   const reached = new Uint8Array(blocks.writer.length)
   for (const head of blocks.heads) for (const value of valuesOf(blocks, head)) reached[value] = 1
@@ -114,7 +117,7 @@ function findBackwardChain(problem: ValueProblem, blocks: Blocks): Conflict | nu
   return null
 }
 
-/** Returns the chain and further operations, each once. */
+/** Appends `more` to the chain, skipping duplicates. */
 export function joined(chain: Conflict['operations'], more: readonly number[]): Conflict['operations'] {
   const known = new Set(chain.map(({ at }) => at))
   const others = [...new Set(more)].filter((at) => at >= 0 && !known.has(at))

@@ -1,12 +1,15 @@
-// Counts that prune the search: a value that cannot be written again must not be overwritten while one of its certain readers is still
-// unplaced.
+// Counters that let a search over values backtrack early. A value that cannot be written again must not be overwritten until all completed
+// operations that saw it are linearized.
 import type { ValueEffect } from '../models/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 
 export class ValueCounts {
   readonly #effects: readonly ValueEffect[]
   readonly #open: Uint8Array
-  /** How many operations that are left lead to a value, certainly need it, and need it if they happen; by value. */
+  /**
+   * Per value, the number of remaining operations that write it (`#writers`), that certainly require it (`#certain`), and that require it
+   * if they happen (`#possible`).
+   */
   readonly #writers: Int32Array
   readonly #certain: Int32Array
   readonly #possible: Int32Array
@@ -21,7 +24,7 @@ export class ValueCounts {
     for (let index = 0; index < effects.length; index += 1) this.#count(index, 1)
   }
 
-  /** Counts an operation as taken into the order. */
+  /** Removes an operation from the counters when it is linearized. */
   take(index: number): void {
     this.#count(index, -1)
   }
@@ -30,12 +33,12 @@ export class ValueCounts {
     this.#count(index, 1)
   }
 
-  /** Returns whether the one value may be left for the other. Called after the operation that does so has been taken. */
+  /** Returns whether the state may change from `from` to `to`. Call it after `take` for the operation that makes the change. */
   mayLeave(from: number, to: number): boolean {
     return from === to || this.#certain[from] === 0 || (this.#writers[from] ?? 0) > 0
   }
 
-  /** Returns whether an operation that may have happened can help to explain what is left. */
+  /** Returns whether an operation with an unknown outcome could help to linearize the remaining operations. */
   isUseful(index: number): boolean {
     if (this.#rejecting > 0) return true
     const { leadsTo = -1 } = this.#effects[index] ?? {}

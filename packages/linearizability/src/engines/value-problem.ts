@@ -1,25 +1,26 @@
-// The problem of a register: a state is one value, and an operation needs a value, rejects one, or leads to one.
+// The linearizability problem for a register. The state is a single value, and each operation may require a value (`needs`), reject a value
+// (`rejects`) or write a value (`leadsTo`).
 import { OPEN, type KeyHistory } from '../history/key-history.ts'
 import { REFUSED, UNKNOWN, type ValueEffect } from '../models/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 
 export interface ValueOperation extends ValueEffect {
-  /** Its index in the subject. */
+  /** The operation's index in the key's history. */
   readonly index: number
   readonly call: number
   readonly return: number
-  /** If `return` was copied from an operation that observed this one's effect, the index of that observer. */
+  /** The index of the operation that observed this operation's effect, if `return` was tightened to that observer's return. */
   readonly endedBy?: number
 }
 
 export interface ValueProblem {
-  /** Sorted by call. */
+  /** Sorted by call time. */
   readonly operations: readonly ValueOperation[]
-  /** Values are 0..values-1; 0 is there at the beginning. */
+  /** Values are numbered 0..values-1, and 0 is the initial value. */
   readonly values: number
 }
 
-/** Returns null if the model's states are more than one value. Gives the values small numbers of their own. */
+/** Converts a key's history, renumbering its values from 0. Returns null if the model's state is more than a single value. */
 export function valueProblemOf({ machine, operations }: KeyHistory): ValueProblem | null {
   const { effectOf } = machine
   if (effectOf === undefined) return null
@@ -71,14 +72,14 @@ export function asProblem({ operations, values }: ValueProblem): Problem {
   }
 }
 
-/** Counts, for each value, the operations that lead to it. */
+/** Returns the number of operations that write each value. */
 export function countWriters({ operations, values }: ValueProblem): Int32Array {
   const writers = new Int32Array(values)
   for (const { leadsTo } of operations) if (leadsTo >= 0) writers[leadsTo] = (writers[leadsTo] ?? 0) + 1
   return writers
 }
 
-/** Counts, for each value, the operations that need it, whether they are certain or not. */
+/** Returns the number of operations that require each value, including operations with an unknown outcome. */
 export function countNeeding({ operations, values }: ValueProblem): Int32Array {
   const needing = new Int32Array(values)
   for (const { needs } of operations) if (needs >= 0) needing[needs] = (needing[needs] ?? 0) + 1

@@ -1,19 +1,18 @@
-// The first engine. The system says where in its own order each operation stands (epoch, version). This order is the witness,
-// which is checked against the model and real time. A witness that fails proves nothing against the history: the other engines
-// decide.
+// The first engine to run. The system under test reports each operation's position (epoch, version). The resulting order is the witness,
+// which is verified against the model and real time. A failed witness does not prove the history illegal, so the other engines then decide.
 import type { History } from '../history/history.ts'
 import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
 import { REFUSED } from '../models/model.ts'
 import { isOpen } from './problem.ts'
 
-/** Tries per operation to fill gaps with operations of unknown outcome. The bound keeps the engine at O(n log n). */
+/** The budget, per operation, of attempts to fill gaps with operations of unknown outcome. It keeps the engine at O(n log n). */
 const TRIES_PER_OPERATION = 32
 
 export type WitnessFinding =
   | { readonly kind: 'order'; readonly order: Int32Array }
-  /** Some operation has no place in the order. */
+  /** A completed operation has no reported position, so there is no witness. */
   | { readonly kind: 'absent' }
-  /** The order does not explain the operation at this index. */
+  /** The operation at `index` is not legal in the reported order. */
   | { readonly kind: 'refuted'; readonly index: number; readonly reason: string }
 
 export function followWitness(history: History, keyHistory: KeyHistory): WitnessFinding {
@@ -21,7 +20,7 @@ export function followWitness(history: History, keyHistory: KeyHistory): Witness
   const proposed: number[] = []
   const open: number[] = []
   for (const [index, operation] of operations.entries()) {
-    // An operation of unknown outcome has a position if somebody saw what it did.
+    // An operation of unknown outcome can also have a position, if its effect was observed.
     if (!Number.isNaN(history.versionOf(operation.row))) proposed.push(index)
     else if (isOpen(operation)) open.push(index)
     else return { kind: 'absent' }
@@ -56,13 +55,13 @@ export function followWitness(history: History, keyHistory: KeyHistory): Witness
   return { kind: 'order', order: Int32Array.from(order) }
 }
 
-/** The operations that fill a gap, in order, and the state behind the operation that they make possible. */
+/** The operations that fill a gap, in order, and the state after the operation that they make legal. */
 interface Filled {
   readonly indexes: readonly number[]
   readonly state: number
 }
 
-/** Puts operations of unknown outcome where an answer shows that something is missing. */
+/** Inserts operations of unknown outcome where a response shows that the order is missing a write. */
 class GapFiller {
   readonly #keyHistory: KeyHistory
   readonly #open: readonly number[]
@@ -77,14 +76,15 @@ class GapFiller {
   }
 
   /**
-   * Returns operations that were called before the moment and make the operation possible: the latest one that can do it alone, if any can.
+   * Finds operations of unknown outcome, called earlier than `before`, that make `operation` legal. Prefers the latest one that suffices
+   * alone.
    */
   fill(state: number, operation: Operation, before: number): Filled | null {
     const end = this.#calledBefore(before)
     return this.#fill(state, operation, end, false) ?? this.#fill(state, operation, end, true)
   }
 
-  /** `cumulative`: takes several, one after another, as increments of a counter add up. */
+  /** If `cumulative`, applies several operations in sequence, as is needed when increments of a counter add up. */
   #fill(state: number, operation: Operation, end: number, cumulative: boolean): Filled | null {
     const { machine, operations } = this.#keyHistory
     const taken: number[] = []
@@ -130,7 +130,7 @@ function compare(history: History, operations: readonly Operation[], a: number, 
   )
 }
 
-/** Returns, for each place in the order, the earliest end of its operation and of all that follow. */
+/** Returns, for each position in the order, the earliest return among the operations from that position on. */
 function earliestReturns(operations: readonly Operation[], order: readonly number[]): Int32Array {
   const earliest = new Int32Array(order.length)
   let min: number = OPEN

@@ -1,4 +1,4 @@
-// Turns blocks into zones on the line of time, and orders the blocks by them.
+// Computes the zone of each block, the time span between its earliest return and its latest call, and orders the blocks by zone.
 import { type Blocks, callOf, chainBetween, type Conflict, endOf, joined, valuesOf } from './value-blocks.ts'
 import type { ValueProblem } from './value-problem.ts'
 
@@ -8,10 +8,10 @@ export type UniqueFinding =
 
 interface Zone {
   readonly head: number
-  /** The earliest end of an operation of the block, and the value it is on. */
+  /** The earliest return among the block's operations. `endValue` is that operation's value. */
   readonly end: number
   readonly endValue: number
-  /** The latest call, and the value it is on. */
+  /** The latest call among the block's operations. `callValue` is that operation's value. */
   readonly call: number
   readonly callValue: number
 }
@@ -28,8 +28,8 @@ export function orderBlocks(problem: ValueProblem, blocks: Blocks): UniqueFindin
 }
 
 /**
- * Returns whether the zone runs from an end to a later call, so that the block was there all the time between. Any other block
- * needs only some moment of its zone.
+ * Returns whether the zone's earliest return precedes its latest call. The block then occupies the register for the whole zone, whereas any
+ * other block needs only one instant of its zone.
  */
 function isForward({ end, call }: Zone): boolean {
   return end < call
@@ -52,7 +52,7 @@ function zoneOf(problem: ValueProblem, blocks: Blocks, head: number): Zone {
 
 /** Finds two zones each of which must come before the other. `zones` are sorted by their left ends. */
 function findContradiction(zones: readonly Zone[]): readonly [Zone, Zone] | null {
-  // Forward zones do not overlap here, as this function would have returned. So the last one reaches furthest.
+  // The forward zones seen so far are disjoint, or the loop would have returned. The last of them therefore extends furthest.
   let forward: Zone | null = null
   for (const zone of zones) {
     if (forward !== null && forward.end < zone.call && zone.end < forward.call) return [forward, zone]
@@ -61,7 +61,7 @@ function findContradiction(zones: readonly Zone[]): readonly [Zone, Zone] | null
   return null
 }
 
-/** Returns the operations of a block that fix its zone, and the writers between them. */
+/** Returns the operations that define a block's zone, and the writers between them. */
 function partOf(blocks: Blocks, { head, endValue, callValue }: Zone): Conflict['operations'] {
   const ends = [blocks.firstEnd[endValue] ?? -1, blocks.lastCall[callValue] ?? -1]
   for (const value of valuesOf(blocks, head)) {
@@ -73,7 +73,7 @@ function partOf(blocks: Blocks, { head, endValue, callValue }: Zone): Conflict['
 
 function orderOperations(problem: ValueProblem, blocks: Blocks, zones: readonly Zone[]): Int32Array {
   const { operations, values } = problem
-  // The readers of each value by call, as a list threaded through the operations.
+  // A linked list of each value's readers, sorted by call time.
   const firstReader = new Int32Array(values).fill(-1)
   const nextReader = new Int32Array(operations.length).fill(-1)
   for (let at = operations.length - 1; at >= 0; at -= 1) {

@@ -1,17 +1,17 @@
-// Faults that were injected while a history was recorded. A report shows them as bands behind the operations.
+// Faults that were injected while a history was recorded. A report draws them as bands in the background of the timeline.
 import { readLines } from './read-history.ts'
 import { HistoryError } from './history-error.ts'
 import { parseObject, time } from './record.ts'
 
 export interface Fault {
-  /** Time of the history's clock. */
+  /** The start time, on the same clock as the history. */
   readonly from: number
   readonly to: number
   readonly label: string
   readonly node: string | null
 }
 
-/** Reads a file of faults. Throws `HistoryError`, and the errors of the file system. */
+/** Reads a file of faults. Throws `HistoryError` or a file system error. */
 export function readFaults(path: string): Fault[] {
   const faults: Fault[] = []
   readLines(path, (text, line) => faults.push(parseFault(text, line)))

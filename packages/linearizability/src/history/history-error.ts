@@ -1,11 +1,11 @@
-// The error for a history that cannot be read: what is wrong with it, and where.
+// The error for a malformed history, with the problem and its location.
 
 export class HistoryError extends Error {
   override readonly name = 'HistoryError'
   readonly code = 'BAD_HISTORY'
-  /** Counts from 1. */
+  /** The 1-based line number. */
   readonly line: number
-  /** The member of the line's object that is wrong; null if the line is no such object. */
+  /** The invalid field, or null if the whole line is invalid. */
   readonly field: string | null
 
   constructor(line: number, field: string | null, problem: string) {

@@ -1,18 +1,18 @@
-// Keeps a history in columns: a few bytes per operation, so that a million of them fit beside a search.
+// Stores a history in columns, at a few bytes per operation, so that a million operations leave enough memory for a search.
 import type { Coded, Machine, Model } from '../models/model.ts'
 import { HistoryFieldError, HistoryError } from './history-error.ts'
 import type { HistoryRecord } from './record.ts'
 import { Values } from './values.ts'
 
-/** The return of an operation that may still happen. */
+/** The return time of an operation with an unknown outcome. */
 export const OPEN_RETURN: number = Infinity
 
 const FIRST_ROWS = 1_024
-/** How many columns there are of each kind. */
+/** The number of columns in `#times` and in `#numbers`. */
 const TIMES = 5
 const NUMBERS = 8
 
-/** An operation as reports need it. */
+/** An operation in the form that reports use. */
 export interface Row {
   readonly line: number
   readonly process: string
@@ -34,12 +34,12 @@ export class History {
   readonly keys: string[] = []
   /** Lines read, by type. */
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 }
-  /** How many rows are kept; a row is a number below this. */
+  /** The number of stored rows. Rows are numbered from 0. */
   size = 0
   #capacity = FIRST_ROWS
-  /** call, return, epoch, version, clock of a row. */
+  /** Per row: call, return, epoch, version, clock. */
   #times = new Float64Array(FIRST_ROWS * TIMES)
-  /** line, process, key, kind, changes, argument, extra, result of a row. */
+  /** Per row: line, process, key, kind, changes, argument, extra, result. */
   #numbers = new Int32Array(FIRST_ROWS * NUMBERS)
   readonly #keyIds = new Map<string, number>()
   readonly #processes: string[] = []
@@ -99,7 +99,7 @@ export class History {
     return this.#times[row * TIMES + 1] ?? NaN
   }
 
-  /** Returns NaN if the system does not say. */
+  /** Returns NaN if the system under test reported no epoch. */
   epochOf(row: number): number {
     return this.#times[row * TIMES + 2] ?? NaN
   }

@@ -1,4 +1,4 @@
-// A value of JSON; the values of operations are never anything else.
+// JSON values, the only kind of value that operations can have.
 
 export type JsonValue =
   | null
@@ -8,7 +8,7 @@ export type JsonValue =
   | readonly JsonValue[]
   | { readonly [name: string]: JsonValue }
 
-/** Returns one text for equal values, whatever the order of their members. */
+/** Serializes a value with sorted object keys, so that equal values give the same string. */
 export function canonicalJson(value: JsonValue): string {
   if (value === null || typeof value !== 'object') return JSON.stringify(value)
   if (isList(value)) return `[${value.map(canonicalJson).join(',')}]`

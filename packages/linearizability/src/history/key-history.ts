@@ -1,13 +1,13 @@
-// The operations on one key, in the order of their calls, with moments as ranks. This is what the engines check.
+// The operations on one key, sorted by call time, with timestamps replaced by ranks. This is the input of the engines.
 import type { Coded, Machine } from '../models/model.ts'
 import { type History, OPEN_RETURN } from './history.ts'
 
-/** The return rank of an operation that may still happen: behind every other moment. */
+/** The return rank of an operation with an unknown outcome. It sorts after every other rank. */
 export const OPEN: number = 2 ** 31 - 1
 
 /**
- * Calls and returns of a key, numbered in the order of time. Of equal moments the calls come first, so that operations which only
- * touch count as concurrent. `a` ended before `b` began exactly when `a.return < b.call`.
+ * The ranks of an operation's call and return among all events of its key. At equal timestamps calls rank first, so operations whose
+ * intervals only touch are concurrent. `a` ended before `b` began if and only if `a.return < b.call`.
  */
 export interface Interval {
   readonly call: number
@@ -15,13 +15,13 @@ export interface Interval {
 }
 
 export interface Operation extends Interval, Coded {
-  /** Its row in the history. */
+  /** The operation's row in the `History`. */
   readonly row: number
 }
 
 export interface KeyHistory {
   readonly machine: Machine
-  /** Sorted by call. */
+  /** Sorted by call time. */
   readonly operations: readonly Operation[]
 }
 

@@ -8,7 +8,7 @@ import { parseRecord } from './record.ts'
 
 const NEWLINE = 0x0a
 
-/** Reads a history. Throws `HistoryError` at the first wrong line, and the errors of the file system. */
+/** Reads a history. Throws `HistoryError` at the first invalid line, or a file system error. */
 export function readHistory(path: string, model: Model): History {
   const history = new History(model)
   readLines(path, (text, line) => history.append(parseRecord(text, line), line))
@@ -32,7 +32,7 @@ export function readLines(path: string, visit: (text: string, line: number) => v
   }
 }
 
-/** Cuts bytes into lines. A line may lie in many chunks; a chunk may be used again once `push` returns. */
+/** Splits bytes into lines. A line may span several chunks. The caller may reuse a chunk once `push` returns. */
 export class LineSplitter {
   readonly #visit: (text: string, line: number) => void
   #line = 0

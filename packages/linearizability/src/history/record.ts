@@ -1,4 +1,4 @@
-// One line of a history: its form, and its validation.
+// The format and validation of one line of a history.
 import { HistoryError } from './history-error.ts'
 import type { JsonValue } from './json-value.ts'
 
@@ -9,7 +9,7 @@ import type { JsonValue } from './json-value.ts'
 export type Outcome = 'ok' | 'fail' | 'info'
 
 export interface HistoryRecord {
-  /** The caller; `system` for what the system did by itself (evictions, expiries). */
+  /** The caller, or `system` for the system's own actions (evictions, expiries). */
   readonly process: string
   readonly type: Outcome
   readonly f: string
@@ -18,16 +18,16 @@ export interface HistoryRecord {
   readonly value: JsonValue | undefined
   /** Answer; undefined if the line has none. */
   readonly result: JsonValue | undefined
-  /** Time of one monotonic clock, in any unit; the report takes it for nanoseconds. */
+  /** The start time on one monotonic clock, in any unit; the report assumes nanoseconds. */
   readonly call: number
   /** Null for `info`. */
   readonly return: number | null
-  /** The operation's place in the system's own order, if the system gives it: both or neither. */
+  /** `epoch` and `version` give the operation's position in the system's order. Set both or neither. */
   readonly epoch: number | undefined
   readonly version: number | undefined
-  /** The system's time at which the operation was evaluated, whole ms. */
+  /** The system's clock when it evaluated the operation, in whole ms. */
   readonly clock: number | undefined
-  /** Time to live, whole ms. */
+  /** Time to live, in whole ms. */
   readonly ttl: number | undefined
 }
 
@@ -91,7 +91,7 @@ function string(fields: Fields, field: string, line: number): string {
 
 export function time(fields: Fields, field: string, line: number): number {
   const value = fields[field]
-  // Above the safe integers, distinct timestamps would round to the same number and their order would be lost.
+  // Larger timestamps lose precision, which could hide or invent an ordering between events.
   if (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
   throw new HistoryError(line, field, `expected a number of at most 2^53, got ${show(value)}`)
 }

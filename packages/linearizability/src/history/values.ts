@@ -1,8 +1,8 @@
-// Gives every value of a history a small number. Equal values get the same number, so that they are compared with `===`.
+// Interns the values of a history as small integer ids, so that they can be compared with `===`.
 import { IDS_MAX } from '../limits.ts'
 import { canonicalJson, type JsonValue } from './json-value.ts'
 
-/** The number of `null`, which stands for "there is nothing". */
+/** The id of `null`, which represents a missing value. */
 export const ABSENT = 0
 
 export class Values {
@@ -10,7 +10,7 @@ export class Values {
   readonly #simple = new Map<JsonValue, number>([[null, ABSENT]])
   readonly #composed = new Map<string, number>()
 
-  /** Returns the number of a value, and gives a new value a new number. */
+  /** Returns the id of a value, assigning a new id on first use. */
   id(value: JsonValue): number {
     if (value !== null && typeof value === 'object')
       return this.#idIn(this.#composed, canonicalJson(value), value)

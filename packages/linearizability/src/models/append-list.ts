@@ -1,4 +1,5 @@
-// A list that only grows. A state is a node in a tree of all lists seen: the last element, and the list before it.
+// The model of an append-only list. Each state is a node in a tree of all lists seen so far, and holds the last element and the preceding
+// list.
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { IDS_MAX } from '../limits.ts'

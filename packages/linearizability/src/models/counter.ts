@@ -1,4 +1,4 @@
-// A counter, which counts as 0 while it is absent. A state is the number of its value.
+// The model of a counter. An absent counter is treated as 0. The state is the id of the counter's value.
 import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'

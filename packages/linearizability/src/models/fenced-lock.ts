@@ -1,4 +1,4 @@
-// A lock with increasing fencing tokens. For a token that no client received, only a lower bound is known.
+// The model of a lock with strictly increasing fencing tokens. If no response revealed a token, only a lower bound is known for it.
 import type { JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
@@ -11,12 +11,12 @@ const RELEASE = 1
 const HOLDER = 2
 const EXPIRE = 3
 const functions = ['acquire', 'release', 'holder', 'expire']
-/** As a result: nobody holds the lock. */
+/** The result code for `null`: `holder` found the lock free, or `acquire` failed. */
 const NOBODY = -2
 
 interface State {
   readonly held: boolean
-  /** The last token given; if it was not reported, the least that it can be. */
+  /** The last token issued, or its lower bound if `isTokenKnown` is false. */
   readonly token: number
   readonly isTokenKnown: boolean
 }
@@ -65,7 +65,7 @@ function acquire(state: State, token: number): State | undefined {
 
 function release(state: State, token: number, result: number): State | undefined {
   if (result === FALSE) return state.held && state.isTokenKnown && state.token === token ? undefined : state
-  // An expiry that does not name its token: afterwards nobody holds the lock, and perhaps nobody did before.
+  // An expiry without a token is always legal. It frees the lock, which may have been free already.
   if (token === UNKNOWN) return state.held ? { ...state, held: false } : state
   if (!state.held) return undefined
   return mayBe(state, token) ? { held: false, token, isTokenKnown: true } : undefined

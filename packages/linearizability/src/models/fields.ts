@@ -1,17 +1,17 @@
-// Reads the fields of a record that several models have in common.
+// Parsers for the record fields that several models use.
 import { HistoryFieldError } from '../history/history-error.ts'
 import { isList, type JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { FALSE, TRUE, UNKNOWN } from './model.ts'
 
-/** Returns the argument as a value to store. `null` means "nothing there" and cannot be stored. */
+/** Returns the record's argument as a value to store. Rejects `null`, which represents a missing value. */
 export function storedValue(record: HistoryRecord): JsonValue {
   const { value } = record
   if (value === undefined || value === null) throw new HistoryFieldError('value', 'expected a non-null value')
   return value
 }
 
-/** Returns the answer of an operation that must have one. */
+/** Returns the record's result, and throws if it is missing. */
 export function requiredResult(record: HistoryRecord): JsonValue {
   if (record.result === undefined)
     throw new HistoryFieldError('result', `an ok ${record.f} must have a result`)
@@ -38,7 +38,7 @@ export function requiredInteger(value: JsonValue | undefined, field: string): nu
   throw new HistoryFieldError(field, 'expected an integer')
 }
 
-/** Returns a list; `null` is the empty one. */
+/** Returns the value as a list, treating `null` as an empty list. */
 export function list(value: JsonValue, field: string): readonly JsonValue[] {
   if (value === null) return []
   if (!isList(value)) throw new HistoryFieldError(field, 'expected a list')

@@ -1,30 +1,32 @@
-// A model gives the operations on one key their meaning, as a pure step from state to state.
+// A model defines the semantics of the operations on one key, as a pure state transition function.
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 
-/** Stands for no state: the operation cannot have happened here. */
+/** Returned instead of a state when the operation is illegal in the given state. */
 export const REFUSED = -1
 /** Means "not known" in `result` and `clock`, and "there is none" in `argument` and `extra`. */
 export const UNKNOWN = -1
 export const FALSE = 0
 export const TRUE = 1
 
-/** An operation in numbers. Each model decides what `argument`, `extra` and `result` mean. */
+/** An operation encoded as numbers. Each model defines the meaning of `argument`, `extra` and `result`. */
 export interface Coded {
   readonly kind: number
   readonly argument: number
   readonly extra: number
   readonly result: number
-  /** The system's time, ms; UNKNOWN if the history does not say. */
+  /** The system's clock in ms, or UNKNOWN if the history does not record it. */
   readonly clock: number
-  /** False if the operation has no effect: every legal order of the others then stays legal without it. */
+  /** False if the operation has no effect, so that removing it from a legal order keeps the order legal. */
   readonly changes: boolean
 }
 
 /**
- * An instance of a model for one history. States are interned as numbers, so equal states have the same number. `step` is a pure function.
+ * An instance of a model for one history. States are numbers, and equal states have the same number; the machine interns compound states in
+ * a table. `step` is a pure function.
  *
- * For an operation with an unknown outcome, `step` assumes that it took effect. Otherwise it needs no step at all.
+ * For an operation of unknown outcome, `step` returns the state that results *if the operation took effect*. An operation that had no
+ * effect needs no step.
  */
 export interface Machine {
   readonly initial: number
@@ -34,23 +36,23 @@ export interface Machine {
   step(state: number, operation: Coded): number
   showOperation(operation: Coded): string
   showState(state: number): string
-  /** Describes how an operation compares and replaces the value. Present only if a state is a single value. */
+  /** Returns how an operation compares and replaces the value. Present only if the state is a single value. */
   readonly effectOf?: (operation: Coded) => ValueEffect
 }
 
-/** A member that does not apply is UNKNOWN. */
+/** An operation's effect on a register. Fields that do not apply are UNKNOWN. */
 export interface ValueEffect {
-  /** The value that must be there. */
+  /** The value that the register must hold. */
   readonly needs: number
-  /** The value that must not be there. */
+  /** The value that the register must not hold. */
   readonly rejects: number
-  /** The value that is there afterwards. */
+  /** The value that the operation writes. */
   readonly leadsTo: number
 }
 
 export interface Model {
   readonly name: string
-  /** One line for people who choose a model. */
+  /** A one-line description for the usage text. */
   readonly summary: string
   start(values: Values): Machine
 }

@@ -1,4 +1,5 @@
-// Registers: a key holds one value or nothing. `register` knows get, set, del and evict; `cas-register` also cas by value.
+// Register models, in which a key holds at most one value. `register` supports get, set, del and evict. `cas-register` adds compare-and-set
+// by value.
 import { HistoryFieldError } from '../history/history-error.ts'
 import { isList } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'

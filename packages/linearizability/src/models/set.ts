@@ -1,4 +1,4 @@
-// A set. A state is the number of its sorted members; what adding and removing lead to is remembered for each state.
+// The model of a set. A state is the id of the sorted member list. The transitions for add and remove are cached per state.
 import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
@@ -24,7 +24,7 @@ export const set: Model = {
 function startSet(values: Values): Machine {
   const sets = new StateTable<Members>((members) => members.join())
   const toggled = new Map<number, number>()
-  /** Returns the set with the member added or, if it is in, taken out. */
+  /** Returns the state with `member` added, or removed if it is already present. */
   const toggle = (state: number, member: number): number => {
     const key = state * IDS_MAX + member
     let next = toggled.get(key)

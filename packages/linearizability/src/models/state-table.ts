@@ -1,4 +1,4 @@
-// Keeps states that are more than a number, each once: equal states get the same number.
+// Interns compound states, so that equal states get the same numeric id.
 import { IDS_MAX } from '../limits.ts'
 
 export class StateTable<State> {
@@ -6,7 +6,7 @@ export class StateTable<State> {
   readonly #ids = new Map<string, number>()
   readonly #keyOf: (state: State) => string
 
-  /** `keyOf` must return equal texts for equal states only. */
+  /** `keyOf` must return different strings for different states. */
   constructor(keyOf: (state: State) => string) {
     this.#keyOf = keyOf
   }

@@ -1,6 +1,6 @@
-// A key that may expire. Time is the system's own clock, which each answer carries and which never goes back on a key: an entry
-// is there before its deadline and gone from it on. An operation of unknown outcome took effect at an unknown time. The deadline
-// is then known only within bounds, which every answer that follows narrows.
+// The model of a key that may expire. Time is the system's own clock, which every response carries and which never decreases for a key. An
+// entry exists until just before its deadline. An operation of unknown outcome takes effect at an unknown time, so only bounds are known
+// for the deadline it sets, and each later response narrows them.
 import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
@@ -18,19 +18,19 @@ const EVICT = 6
 const functions = ['get', 'set', 'del', 'touch', 'persist', 'expire', 'evict']
 
 interface Entry {
-  /** ABSENT: there is no entry, and the bounds are 0. */
+  /** ABSENT if there is no entry, in which case both deadline bounds are 0. */
   readonly value: number
-  /** The deadline is one of earliest..latest, ms; Infinity = none. */
+  /** The deadline lies in `earliest`..`latest`, in ms. Infinity means no deadline. */
   readonly earliest: number
   readonly latest: number
   /**
-   * The deadline was set before the next known clock reading, so it is at most this far after that reading. 0 if the bounds are already
-   * complete.
+   * The TTL of a write made at an unknown time. The deadline is at most this long after the next known clock value. 0 if the bounds need no
+   * such narrowing.
    */
   readonly openTtl: number
 }
 interface State extends Entry {
-  /** The latest clock seen, ms. */
+  /** The latest clock value seen, in ms. */
   readonly clock: number
 }
 
@@ -59,26 +59,27 @@ export const ttlKey: Model = {
   },
 }
 
-/** Narrows the bounds: a deadline that was set at an unknown time was set before this clock. */
+/** Tightens the upper bound of a deadline that was set at an unknown time, given that it was set before `clock`. */
 function narrow(entry: Entry, clock: number): Entry {
   if (entry.openTtl === 0 || clock === UNKNOWN) return entry
   return { ...entry, latest: Math.min(entry.latest, clock + entry.openTtl), openTtl: 0 }
 }
 
-/** Returns the entry with the bounds that it must have to be there at that time; undefined if it cannot be there. */
+/** Returns the entry with its deadline bounds narrowed so that it still exists at `now`, or undefined if that is impossible. */
 function alive(entry: Entry, now: number): Entry | undefined {
   if (entry.value === ABSENT || now >= entry.latest) return undefined
   return { ...entry, earliest: Math.max(entry.earliest, now + 1) }
 }
 
-/** Returns whether there may be no entry at that time. An unknown time may be any later one. */
+/** Returns whether the key may be absent at `now`, or at any later time if the operation's clock is unknown. */
 function mayBeGone(entry: Entry, operation: Coded, now: number): boolean {
   if (entry.value === ABSENT || now >= entry.earliest) return true
   return operation.clock === UNKNOWN && entry.earliest !== Infinity
 }
 
 /**
- * Returns the entry after the operation; undefined if the answer is impossible. `now` is the earliest time at which it may have happened.
+ * Returns the entry after the operation, or undefined if its result is impossible. `now` is the earliest time at which the operation may
+ * have happened.
  */
 function apply(entry: Entry, operation: Coded, now: number): Entry | undefined {
   const { kind, argument, extra, result } = operation
@@ -104,7 +105,7 @@ function apply(entry: Entry, operation: Coded, now: number): Entry | undefined {
   }
 }
 
-/** Returns the bounds of a new deadline. `before`: the operation itself happened before this time. */
+/** Returns the bounds of a new deadline. `before` is an exclusive upper bound on the time of the operation. */
 function deadline(ttl: number, { clock }: Coded, now: number, before = Infinity): Omit<Entry, 'value'> {
   if (ttl === UNKNOWN) return { earliest: Infinity, latest: Infinity, openTtl: 0 }
   if (clock !== UNKNOWN) return { earliest: now + ttl, latest: now + ttl, openTtl: 0 }
@@ -148,7 +149,7 @@ function encode(record: HistoryRecord, values: Values): Coded {
   }
 }
 
-/** The columns of a history hold 31 bits, which is 24 days. */
+/** A history stores TTLs in 31 bits, which is about 24 days in ms. */
 const TTL_MAX = 2 ** 31 - 1
 
 function ttlOf({ ttl }: HistoryRecord): number {

@@ -1,4 +1,4 @@
-// Makes a legal history suspicious by replacing answers. A checker must find out whether it is still legal.
+// Corrupts the results in a legal history. The checker must then determine whether the history is still legal.
 import type { JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Random } from './random.ts'
@@ -9,7 +9,10 @@ export interface Damaged {
   readonly at: number
 }
 
-/** Gives one read of a register another value, which some operation writes sooner or later. Returns null if there is none. */
+/**
+ * Changes the result of one register read to a different value written elsewhere in the history. Returns null if there are too few reads or
+ * writes.
+ */
 export function flipRead(records: readonly HistoryRecord[], random: Random): Damaged | null {
   const reads = [...records.keys()].filter((at) => records[at]?.type === 'ok' && records[at]?.f === 'get')
   const written = records.flatMap(({ f, value, type }) =>
@@ -22,7 +25,7 @@ export function flipRead(records: readonly HistoryRecord[], random: Random): Dam
   return { at, records: records.with(at, { ...read, result: random.pick(others) }) }
 }
 
-/** Replaces some of the answers, for histories that may be legal or not. */
+/** Randomly alters some results. The new history may or may not be legal. */
 export function scramble(records: readonly HistoryRecord[], random: Random): HistoryRecord[] {
   return records.map((record) => {
     if (record.type !== 'ok' || record.result === undefined || !random.chance(0.15)) return record

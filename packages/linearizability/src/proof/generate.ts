@@ -1,5 +1,5 @@
-// Generates legal histories: clients call a correct object, and each operation takes effect somewhere between its call and its
-// return. If its outcome is unknown, it may take effect later or never.
+// Generates legal histories. Clients call a reference implementation, and each operation takes effect between its call and its return. An
+// operation of unknown outcome may take effect later or never.
 import type { HistoryRecord } from '../history/record.ts'
 import type { Random } from './random.ts'
 import { type Reference, type Request, referenceFor, type OperationMix } from './reference.ts'
@@ -11,13 +11,13 @@ export interface HistoryShape extends OperationMix {
   readonly keys: number
   /** The fraction of operations whose outcome is unknown. */
   readonly unknown: number
-  /** The fraction of operations that certainly do not happen. */
+  /** The fraction of operations that fail without any effect. */
   readonly failed: number
-  /** Whether answers carry their place in the object's own order. */
+  /** Whether responses include their position (epoch and version). */
   readonly positions: boolean
 }
 
-/** Nanoseconds that an operation takes at most, and that a client waits at most. The object's own clock counts milliseconds. */
+/** The maximum duration of an operation and of a client's pause, in ns. The reference implementation's clock is in ms. */
 const OPERATION_NS = 2_000_000
 const PAUSE_NS = 500_000
 /** An operation of unknown outcome takes effect within this many times its duration. */
@@ -32,7 +32,7 @@ interface Planned {
   readonly type: 'ok' | 'fail' | 'info'
 }
 
-/** Returns the records in the order of their returns. A record without a return stands where the operation took effect. */
+/** Returns the records sorted by return time. Records without a return are sorted by a planned effect time instead. */
 export function generateHistory(shape: HistoryShape, random: Random): HistoryRecord[] {
   const planned = plan(shape, random)
   const objects = Array.from({ length: shape.keys }, () => referenceFor(shape.model, shape))
@@ -49,7 +49,7 @@ export function generateHistory(shape: HistoryShape, random: Random): HistoryRec
 function plan(shape: HistoryShape, random: Random): Planned[] {
   const planned: Planned[] = []
   const free = Array.from({ length: shape.clients }, () => random.below(PAUSE_NS))
-  /** The name of each client. A client whose outcome is unknown is retired, and another one takes its place. */
+  /** The process name of each client. After an unknown outcome, the client is replaced by a process with a new name. */
   const names = free.map((_, client) => client)
   let processes = shape.clients
   for (let index = 0; index < shape.operations; index += 1) {

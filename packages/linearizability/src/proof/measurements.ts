@@ -1,4 +1,4 @@
-// Measures the figures that the checker promises.
+// The measurements that back the checker's correctness and performance claims.
 import { spawnSync } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,11 +20,11 @@ import { randomHistory } from './random-history.ts'
 export interface Agreement {
   readonly checked: number
   readonly illegal: number
-  /** Seeds on which engines and brute force differ, or a recorded history was found illegal. */
+  /** Seeds for which the engines and brute force disagree, or for which a history that is legal by construction was found illegal. */
   readonly differing: readonly number[]
 }
 
-/** Compares the engines with brute force on this many histories of at most 8 operations, from seed 1 on. */
+/** Compares the engines with brute force on random histories of at most 8 operations, starting at seed 1. */
 export function compareWithBruteForce(model: Model, histories: number): Agreement {
   const differing: number[] = []
   let [checked, illegal] = [0, 0]
@@ -62,7 +62,7 @@ export interface WrongRead {
   readonly confirmed: boolean
 }
 
-/** Checks 2,000 operations with unique values, 8 % of unknown outcome, of which one read was answered wrongly. */
+/** Checks a history with one corrupted read. It has 2,000 operations with unique values, 8 % of them with an unknown outcome. */
 export function checkWrongRead(model: Model, seed: number, operations: number = plain.operations): WrongRead {
   const random = new Random(seed)
   const damaged = flipRead(generateHistory({ ...plain, model: model.name, operations }, random), random)
@@ -87,7 +87,7 @@ export interface LongRun {
   readonly rssMiB: number
 }
 
-/** Checks a register of one key from a file, each time in a process of its own. */
+/** Writes a single-key register history to a file and checks it `runs` times, each time in a new process. */
 export function checkLongHistory(operations: number, positions: boolean, runs: number): LongRun[] {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-check-'))
   const file = path.join(directory, 'history.jsonl')

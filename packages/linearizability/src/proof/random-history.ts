@@ -1,4 +1,4 @@
-// Makes small histories of every kind, legal or not, from a seed.
+// Generates small, varied histories from a seed. They may be legal or illegal.
 import { HistoryError } from '../history/history-error.ts'
 import { History } from '../history/history.ts'
 import type { HistoryRecord } from '../history/record.ts'
@@ -10,12 +10,13 @@ import { Random } from './random.ts'
 export interface RandomHistory {
   readonly history: History
   readonly records: readonly HistoryRecord[]
-  /** Whether the history was recorded from a correct object. */
+  /** True if the history is the unmodified output of a reference implementation, and therefore legal. */
   readonly madeLegal: boolean
 }
 
 /**
- * Makes a history of at most `operationsMax` operations. Returns null if the model does not know a scrambled answer, or nothing happened.
+ * Generates a history of at most `operationsMax` operations. Returns null if the model cannot parse a corrupted result, or if the history
+ * is empty.
  */
 export function randomHistory(model: Model, seed: number, operationsMax: number): RandomHistory | null {
   const random = new Random(seed)

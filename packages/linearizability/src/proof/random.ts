@@ -5,7 +5,7 @@ export class Random {
 
   constructor(seed: number) {
     this.#state = seed >>> 0
-    // Neighbouring seeds begin alike, so their first numbers are skipped.
+    // Adjacent seeds produce similar first outputs, so discard those outputs.
     for (let index = 0; index < 4; index += 1) this.fraction()
   }
 

@@ -1,15 +1,14 @@
-// Correct objects, one per model, written without the models: their answers make a legal history.
+// A reference implementation for each model, written independently of the models. Their responses form legal histories.
 import type { JsonValue } from '../history/json-value.ts'
 import type { Random } from './random.ts'
 
-/** What a client requests. */
 export interface Request {
   readonly f: string
   readonly value?: JsonValue
   readonly ttl?: number
 }
 
-/** `changed`: the answer has a version of its own. `result` is missing if nothing is answered. */
+/** `changed` is true if the operation creates a new version. `result` is absent if the operation returns nothing. */
 export interface Answer {
   readonly result?: JsonValue
   readonly changed: boolean
@@ -17,14 +16,14 @@ export interface Answer {
 
 export interface Reference {
   draw(random: Random): Request
-  /** `clock` is the object's own time, ms; it never goes back. */
+  /** `clock` is the implementation's own time in ms, and never decreases. */
   apply(request: Request, clock: number): Answer
 }
 
 export interface OperationMix {
-  /** Values are 1..values, drawn again and again; 0: each value is written once. */
+  /** Values are drawn from 1..values and may repeat. 0 makes every written value unique. */
   readonly values: number
-  /** The fraction of operations that only read. */
+  /** The fraction of operations that are reads. */
   readonly reads: number
   /** Whether operations that remove a value (del, evict) occur too. */
   readonly removals: boolean
@@ -77,7 +76,7 @@ class Register implements Reference {
     if (random.chance(this.#mix.reads)) return { f: 'get' }
     if (this.#mix.removals && random.chance(0.2)) return { f: random.pick(['del', 'evict']) }
     if (!this.#cas || random.chance(0.3)) return { f: 'set', value: this.#fresh.draw(random) }
-    // Expects a recent value, like a client that looked a moment ago.
+    // Expect a recent value, like a client that has just read the key.
     return { f: 'cas', value: [random.pick(this.#recent), this.#fresh.draw(random)] }
   }
 

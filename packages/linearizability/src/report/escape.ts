@@ -1,4 +1,4 @@
-// Makes foreign text safe inside a page.
+// Escapes untrusted text for use in HTML.
 
 const entities: Readonly<Record<string, string>> = {
   '&': '&amp;',

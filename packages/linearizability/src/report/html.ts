@@ -1,4 +1,4 @@
-// The verdict as a page: for each key what shows its verdict.
+// Renders the verdict as an HTML page, with the evidence for each key.
 import type { Fault } from '../history/fault.ts'
 import type { History } from '../history/history.ts'
 import { DRAWN_KEYS_MAX, DRAWN_OPERATIONS_MAX } from '../limits.ts'
@@ -50,8 +50,8 @@ function keyBlocks(history: History, key: KeyVerdict, rows: Int32Array, faults: 
 }
 
 /**
- * Chooses the operations of a key that are drawn, as a million bars explain nothing: those nearest in time to the suspect or the
- * minimised history; without evidence the first ones. Returns them sorted by call.
+ * Selects which of a key's operations to draw, since there may be millions. Takes those closest in time to the suspect or the minimised
+ * history, or the earliest if there is no evidence. Returns them sorted by call time.
  */
 function nearbyOperations(history: History, rows: Int32Array, evidence: Evidence | null): DrawnOperation[] {
   const parts = evidence?.parts.map(({ row }) => row) ?? []

@@ -1,4 +1,4 @@
-// The verdict for programs: one JSON document. Members are only added.
+// Formats the verdict as one JSON document. Fields may be added, but never removed.
 import type { History } from '../history/history.ts'
 import type { HistoryVerdict, KeyVerdict } from '../verdict/verdict.ts'
 import { reportEvidence, reportOperation, summarise } from './key-report.ts'

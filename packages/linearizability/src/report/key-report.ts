@@ -1,4 +1,4 @@
-// Puts a key's verdict into words, for text, JSON and page alike.
+// Describes a key's verdict, for the text, JSON and HTML reports.
 import type { History } from '../history/history.ts'
 import type { EvidencePart, KeyVerdict } from '../verdict/verdict.ts'
 
@@ -9,7 +9,7 @@ export interface ReportedOperation {
   readonly call: number
   /** Null if the outcome is unknown. */
   readonly return: number | null
-  /** Which part of the operation does not count in a minimised history. */
+  /** Which aspect of the operation the minimised history ignores, if any. */
   readonly note: string | null
   readonly suspect: boolean
 }

@@ -1,12 +1,12 @@
-// Where a moment is on a drawing of lanes.
+// Maps timestamps to horizontal positions in a timeline drawing.
 
 const NS_PER_MS = 1_000_000
 const TICKS_MAX = 10
-/** The least room of a tick's label, as a fraction of the width. */
+/** The minimum space for a tick label, as a fraction of the width. */
 const LABEL_WIDTH_FRACTION = 0.065
 
 export interface Tick {
-  /** 0 to 1. */
+  /** The horizontal position, from 0 to 1. */
   readonly at: number
   readonly label: string
 }
@@ -14,13 +14,13 @@ export interface Tick {
 export interface LaneScale {
   readonly from: number
   readonly to: number
-  /** Returns where a moment is, 0 to 1; moments outside of the drawing are at its edges. */
+  /** Returns the position of a timestamp, clamped to the range 0 to 1. */
   readonly at: (moment: number) => number
   /** Labelled with the time since `from`. */
   readonly ticks: readonly Tick[]
 }
 
-/** Returns a scale on which the distance of two moments is the time between them. */
+/** Returns a scale on which distance is proportional to time. */
 export function linearScale(from: number, to: number): LaneScale {
   const at = (moment: number): number => (Math.min(Math.max(moment, from), to) - from) / (to - from)
   const step = stepOf((to - from) / TICKS_MAX)
@@ -31,7 +31,7 @@ export function linearScale(from: number, to: number): LaneScale {
   return { from, to, at, ticks }
 }
 
-/** Returns a scale with the same room between any two of the moments that follow each other: it shows the order of few operations. */
+/** Returns a scale that spaces the given timestamps evenly, which makes the order of a few operations easy to see. */
 export function ordinalScale(moments: readonly number[], from: number, to: number): LaneScale {
   const known = [...new Set([from, ...moments, to])].toSorted((left, right) => left - right)
   const at = (moment: number): number => {
@@ -47,13 +47,13 @@ export function ordinalScale(moments: readonly number[], from: number, to: numbe
   return { from, to, at, ticks }
 }
 
-/** Returns the next of 1, 2, 5, 10, 20, 50 and so on that is not below. */
+/** Rounds `min` up to the series 1, 2, 5, 10, 20, 50, ... */
 function stepOf(min: number): number {
   const power = 10 ** Math.floor(Math.log10(min))
   return ([1, 2, 5].find((digit) => digit * power >= min) ?? 10) * power
 }
 
-/** Formats nanoseconds as ms or seconds, with the digits that matter. */
+/** Formats nanoseconds as ms or seconds, with up to five significant digits. */
 function formatOffset(ns: number): string {
   const ms = Number((ns / NS_PER_MS).toPrecision(5))
   return ms < 1_000 ? `+${ms} ms` : `+${Number((ms / 1_000).toPrecision(5))} s`

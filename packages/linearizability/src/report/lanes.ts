@@ -1,4 +1,4 @@
-// Draws spans of time, such as operations, as bars in lanes, with the faults as bands behind them.
+// Draws time spans, such as operations, as bars in horizontal lanes, with faults as background bands.
 import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
 import type { ReportedOperation } from './key-report.ts'
@@ -11,12 +11,12 @@ export interface DrawnOperation extends ReportedOperation {
 
 export interface Bar {
   readonly lane: string
-  /** Nanoseconds, as the times of faults. */
+  /** In nanoseconds, like the times of faults. */
   readonly from: number
   readonly to: number
   /** The text inside the bar, truncated to fit. */
   readonly label: string
-  /** Shown when the pointer rests on the bar. */
+  /** The bar's tooltip. */
   readonly title: string
   readonly marks?: readonly string[]
 }
@@ -30,25 +30,25 @@ const NS_PER_SECOND = 1_000_000_000
 const PX_PER_CHARACTER = 6.8
 
 export interface LaneOptions {
-  /** If true, all timestamps are spaced evenly, which makes the order of a few operations easy to read. */
+  /** If true, timestamps are spaced evenly instead of to scale, which makes the order of a few operations easy to read. */
   readonly isEven?: boolean
 }
 
-/** Draws operations in a lane for each process. Returns an SVG element; empty if there is nothing to draw. */
+/** Draws operations with one lane per process. Returns an SVG element, or an empty string if there are no operations. */
 export function drawLanes(
   operations: readonly DrawnOperation[],
   faults: readonly Fault[],
   { isEven = false }: LaneOptions = {},
 ): string {
   if (operations.length === 0) return ''
-  // An operation that returns at the maximum time is drawn to the edge. Including that time in the scale would squeeze all others into a
-  // line.
+  // A return time of `MAX_SAFE_INTEGER` means "unbounded". Such a bar is drawn to the edge and left out of the scale, where it would
+  // squeeze all other bars into a line.
   const moments = operations.flatMap(({ call, return: end }) =>
     end === null || end >= Number.MAX_SAFE_INTEGER ? [call] : [call, end],
   )
   const from = moments.reduce((min, moment) => Math.min(min, moment))
   const last = moments.reduce((max, moment) => Math.max(max, moment))
-  // Open operations reach to the edge, a little behind the last moment.
+  // Operations without a return extend to the right edge, slightly past the last timestamp.
   const to = last + Math.max((last - from) * 0.04, 1)
   const bars = operations.map(
     ({ line, process, operation, note, call, return: end, evidence, suspect }): Bar => ({
@@ -81,7 +81,7 @@ export function drawBars(bars: readonly Bar[], faults: readonly Fault[], scale: 
   ].join('\n')
 }
 
-/** Returns the x of a fraction of the chart's width, 0 to 1. */
+/** Converts a fraction of the chart's width (0 to 1) to an x coordinate. */
 const xOf = (fraction: number): number => Math.round((LABEL_WIDTH + fraction * CHART_WIDTH) * 10) / 10
 
 function drawTimes({ from, ticks }: LaneScale, height: number): string {
@@ -92,7 +92,7 @@ function drawTimes({ from, ticks }: LaneScale, height: number): string {
   return `<text x="4" y="12" class="time">from ${(from / NS_PER_SECOND).toFixed(3)} s</text>${drawn.join('')}`
 }
 
-/** Band labels use two rows. A label that fits in neither is shown only on hover. */
+/** Draws the fault bands, with their labels in two rows. A label that fits in neither row appears only as a tooltip. */
 function drawBands(faults: readonly Fault[], scale: LaneScale, height: number): string[] {
   const rowEnds = [0, 0]
   return faults

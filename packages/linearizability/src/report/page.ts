@@ -1,19 +1,19 @@
-// A result as one self-contained page: no network, no script. A page is given as plain text in blocks, and is escaped only here
-// and in the drawings, so text that looks like markup stays text.
+// Renders a result as one self-contained HTML page, without scripts or network access. Callers pass blocks of plain text, and all escaping
+// happens in this file and in the drawings, so text is never interpreted as markup.
 import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
 import { linearScale } from './lane-scale.ts'
 import { type Bar, drawBars, drawLanes, type DrawnOperation } from './lanes.ts'
 import { style } from './style.ts'
 
-/** Text, or a word that stands out: a verdict, or `suspect`. With `href` the word is a link. */
+/** Plain text, or a highlighted word such as a verdict or `suspect`. `href` makes the word a link. */
 export type Cell = string | { readonly text: string; readonly mark: string; readonly href?: string }
 
 export type Block =
   | { readonly kind: 'heading'; readonly text: string; readonly verdict?: string }
   | { readonly kind: 'paragraph' | 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: Readonly<Record<string, string>> }
-  /** Left out if it has no rows. */
+  /** A table without rows is not rendered. */
   | {
       readonly kind: 'table'
       readonly caption: string
@@ -27,7 +27,7 @@ export type Block =
       readonly faults: readonly Fault[]
       readonly until: number
     }
-  /** The operations that prove a verdict, as a table and in their order; then `nearby` in true time. */
+  /** Renders `evidence` as a table and as an evenly spaced timeline, followed by `nearby` drawn to scale. */
   | {
       readonly kind: 'operations'
       readonly evidence: readonly DrawnOperation[]
@@ -105,7 +105,7 @@ function renderOperations(
   ].join('\n')
 }
 
-/** Formats nanoseconds as seconds, without zeros behind the third digit. */
+/** Formats nanoseconds as seconds, dropping trailing zeros after the third decimal. */
 const formatSeconds = (ns: number): string => (ns / NS_PER_SECOND).toFixed(9).replace(/0{1,6}$/, '')
 
 function renderTable(caption: string, heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
@@ -118,7 +118,7 @@ function renderTable(caption: string, heads: readonly string[], rows: readonly (
   )
 }
 
-/** Puts HTML below a caption, into a region that scrolls by itself where the screen is too small for it. */
+/** Wraps HTML in a captioned region that scrolls if the screen is too small. */
 function renderRegion(caption: string, html: string): string {
   const name = escapeHtml(caption)
   return `<h3>${name}</h3><div class="scroll" role="region" aria-label="${name}" tabindex="0">${html}</div>`

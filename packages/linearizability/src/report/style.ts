@@ -1,4 +1,4 @@
-// How the page looks, in light and dark. Programs that draw lanes into pages of their own use `palette` and `laneStyle`.
+// The report's CSS, for light and dark mode. Programs that embed timelines in their own pages use `palette` and `laneStyle`.
 
 /** The colours that the styles use, as variables. */
 export const palette = `

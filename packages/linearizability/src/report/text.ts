@@ -1,4 +1,4 @@
-// The verdict for people at a terminal.
+// Formats the verdict as plain text for a terminal.
 import type { History } from '../history/history.ts'
 import type { HistoryVerdict } from '../verdict/verdict.ts'
 import { reportEvidence, reportOperation, summarise } from './key-report.ts'
@@ -39,7 +39,9 @@ export function formatText(history: History, { verdict, keys }: HistoryVerdict):
   return lines.join('\n')
 }
 
-/** Makes foreign text safe on a terminal: a request mark replaces what could move the cursor or break the line. */
+/**
+ * Makes untrusted text safe for a terminal by replacing control characters with `?`, since they could move the cursor or break the line.
+ */
 function oneLine(text: string): string {
   return text.replaceAll(/\p{C}/gu, '?')
 }

@@ -1,11 +1,11 @@
-// Tries every order that real time allows. It is slow and short, and shares nothing with the engines. It remembers only which
-// sets of operations have led to which states.
+// A brute-force checker that tries every order consistent with real time. It is slow but short, and independent of the engines. It memoizes
+// only which sets of operations led to which states.
 import type { Problem } from '../engines/problem.ts'
 import { OPEN } from '../history/key-history.ts'
 
 export type BruteForceVerdict = 'ok' | 'illegal' | 'unknown'
 
-/** Returns `unknown` after examining `stepsMax` operations. */
+/** Returns `unknown` after `stepsMax` steps, where a step examines one operation. */
 export function bruteForce(problem: Problem, stepsMax: number = Infinity): BruteForceVerdict {
   const { operations, initial } = problem
   const tried = new Set<string>()
@@ -16,7 +16,7 @@ export function bruteForce(problem: Problem, stepsMax: number = Infinity): Brute
     if (steps > stepsMax) throw new OutOfSteps()
     const left = operations.flatMap((_, index) => (((done >> BigInt(index)) & 1n) === 0n ? [index] : []))
     const firstEnd = left.reduce((least, index) => Math.min(least, operations[index]?.return ?? OPEN), OPEN)
-    // All operations that certainly happened are explained.
+    // All completed operations have been linearized.
     if (firstEnd === OPEN) return true
     const situation = `${state} ${done}`
     if (tried.has(situation)) return false
@@ -31,7 +31,7 @@ export function bruteForce(problem: Problem, stepsMax: number = Infinity): Brute
   try {
     return explains(0n, initial) ? 'ok' : 'illegal'
   } catch (error) {
-    // A RangeError is a stack overflow, which is treated like an exhausted step budget.
+    // A RangeError is a stack overflow from deep recursion. Treat it like running out of steps.
     if (error instanceof OutOfSteps || error instanceof RangeError) return 'unknown'
     throw error
   }

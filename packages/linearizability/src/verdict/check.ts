@@ -1,4 +1,4 @@
-// Checks a history: key by key, because a history is linearizable exactly when it is so on every key (Herlihy and Wing 1990,
+// Checks a history one key at a time, because a history is linearizable if and only if each key's history is (Herlihy and Wing 1990,
 // theorem 1).
 import { Budget, type BudgetOptions } from '../engines/budget.ts'
 import { type Decision, decide } from '../engines/decide.ts'
@@ -10,7 +10,7 @@ import type { HistoryVerdict, KeyVerdict } from './verdict.ts'
 import { verifyOrder } from './verify-order.ts'
 
 export interface CheckOptions extends BudgetOptions {
-  /** False: ignores the positions that a history carries. Default true. */
+  /** Set to false to ignore the positions in the history. Default true. */
   readonly witness?: boolean
 }
 

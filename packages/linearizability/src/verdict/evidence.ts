@@ -1,4 +1,4 @@
-// Goes from "illegal" to a small history that shows it, and to the operation to blame.
+// Explains an "illegal" verdict by finding a small counterexample and the operation to blame.
 import type { Budget } from '../engines/budget.ts'
 import { decide, type Decision } from '../engines/decide.ts'
 import { isOpen } from '../engines/problem.ts'
@@ -30,8 +30,8 @@ export function gatherEvidence(keyHistory: KeyHistory, decision: Decision, now: 
 }
 
 /**
- * Returns the operations to blame: without any one of them the whole history is legal. Tries operations without effect first; if
- * none of them is to blame, writes whose acknowledgement may have been wrong.
+ * Returns the suspects: operations such that discounting any one of them makes the whole history legal. Tries read-only operations first.
+ * If none qualifies, tries writes, whose acknowledgement may have been wrong.
  */
 function findSuspects(
   histories: SubHistories,
@@ -62,8 +62,8 @@ function isLegalWithout(keyHistory: KeyHistory, index: number, budget: Budget): 
 }
 
 /**
- * Returns the operation at whose end the history first was illegal. That takes a check per doubling of the history, so it is looked
- * for only if no single operation is to blame.
+ * Returns the row of the operation whose return first made the history illegal. This takes O(log n) checks, so it runs only if no single
+ * operation is to blame.
  */
 function firstIllegal(
   histories: SubHistories,

@@ -1,12 +1,15 @@
-// Makes an illegal history small. Every step keeps legal histories legal, so what remains proves that the whole is illegal: (1)
-// the history ends earlier, and an operation that had not returned by then may not have happened; (2) an operation without effect
-// is left out; (3) in registers, a write is left out if no operation that is left needs its value and none rejects values; (4) in
-// registers, a compare-and-set or a removal counts as a plain write.
+// Minimises an illegal history. Each of these steps keeps a legal history legal, so an illegal remainder proves that the whole history is
+// illegal:
+//
+// - Truncate the history. Operations that had not returned by then get an unknown outcome.
+// - Remove an operation that has no effect.
+// - For registers, remove a write if no remaining operation requires its value and none rejects a value.
+// - For registers, treat a compare-and-set or a removal as an unconditional write.
 import { Budget } from '../engines/budget.ts'
 import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
 import type { OperationRef, SubHistories } from './sub-histories.ts'
 
-/** The remaining budget for minimising one history. */
+/** The remaining time and checks for minimising one history. */
 export class ShrinkBudget {
   readonly #now: () => number
   readonly #until: number
@@ -21,12 +24,12 @@ export class ShrinkBudget {
     return this.#checks <= 0 ? 0 : Math.max(0, this.#until - this.#now()) / 1_000
   }
 
-  /** Returns what one more search may take. */
+  /** Returns the budget for the next search. */
   budget(): Budget {
     return new Budget({ seconds: this.seconds, now: this.#now })
   }
 
-  /** Also returns false if the verdict is unknown. */
+  /** Returns false if the sub-history is legal or the budget does not suffice to decide. */
   isIllegal(histories: SubHistories, some: readonly OperationRef[]): boolean {
     if (this.seconds <= 0) return false
     const budget = this.budget()
@@ -35,7 +38,7 @@ export class ShrinkBudget {
   }
 }
 
-/** Returns the shortest beginning that is illegal. `all` together must be illegal. */
+/** Returns the shortest illegal prefix of `all`, which must itself be illegal. */
 export function shortestIllegalPrefix(
   histories: SubHistories,
   all: readonly OperationRef[],
@@ -71,7 +74,7 @@ export function shrink(
 ): OperationRef[] {
   let kept = [...illegal]
   for (let size = Math.ceil(kept.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    // Begins at the end: operations that are called last often only came after the failure.
+    // Start at the end, because the last operations often come after the violation and are irrelevant to it.
     for (let from = kept.length - 1; from >= 0; from -= size) {
       const chunk = new Set(kept.slice(Math.max(0, from - size + 1), from + 1))
       const smaller = leaveOut(histories, kept, chunk)
@@ -82,7 +85,7 @@ export function shrink(
   return looser === null ? kept : shrink(histories, looser, effort)
 }
 
-/** Removes the chunk's operations, except those that the remaining operations depend on. */
+/** Returns `kept` without the operations in `chunk` that can safely be removed. */
 export function leaveOut(
   histories: SubHistories,
   kept: readonly OperationRef[],
@@ -102,14 +105,18 @@ export function leaveOut(
     if (stays.has(ref)) continue
     stays.add(ref)
     const { needs = -1, rejects = -1 } = effects.get(ref) ?? {}
-    // An operation that reads a value keeps its possible writers. One that rejects a value may have seen any write.
+    // An operation that requires a value keeps all possible writers of that value. An operation that rejects a value keeps all writers,
+    // because it may have seen any of them.
     if (rejects >= 0) pending.push(...[...writersInChunk.values()].flat())
     else pending.push(...(writersInChunk.get(needs) ?? []))
   }
   return kept.filter((ref) => stays.has(ref))
 }
 
-/** Lets as many compare-and-sets and removals as possible count as plain writes. Returns null if none can. */
+/**
+ * Turns as many compare-and-sets and removals as possible into unconditional writes, while keeping the history illegal. Returns null if
+ * none can be turned.
+ */
 function loosen(
   histories: SubHistories,
   kept: readonly OperationRef[],

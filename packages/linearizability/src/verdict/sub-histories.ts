@@ -1,4 +1,4 @@
-// Builds subsets of one key's history, for minimising an illegal history.
+// Builds checkable histories from subsets of a key's operations, for minimising an illegal history.
 import type { Budget } from '../engines/budget.ts'
 import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'
@@ -7,7 +7,7 @@ import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts
 import { UNKNOWN, type ValueEffect } from '../models/model.ts'
 
 export interface OperationRef {
-  /** Index in the subject. */
+  /** The operation's index in the key's history. */
   readonly index: number
   readonly loose: boolean
   readonly cut: boolean
@@ -32,7 +32,7 @@ export class SubHistories {
     return operation
   }
 
-  /** Returns null if the model's states are more than a value. */
+  /** Returns null if the model's state is more than a single value. */
   effect(ref: OperationRef): ValueEffect | null {
     const effect = this.keyHistory.machine.effectOf?.(this.operation(ref))
     if (effect === undefined) return null

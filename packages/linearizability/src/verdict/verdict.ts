@@ -6,27 +6,27 @@ export type Verdict = 'ok' | 'illegal' | 'unknown'
 /** An operation of a minimised history. */
 export interface EvidencePart {
   readonly row: number
-  /** True if only the operation's write is considered, and its precondition is ignored. */
+  /** If true, the operation's precondition is ignored and only its write matters. */
   readonly loose: boolean
-  /** The operation had not ended yet where the minimised history ends, so it may or may not have happened. */
+  /** If true, the operation is still in flight at the end of the minimised history, so its outcome is unknown. */
   readonly cut: boolean
 }
 
 /**
- * A part of the history that no order explains. Every step that makes it keeps a legal history legal (leaving out what has no
- * effect, leaving out a value with everybody who saw it, ending early), so it proves that the whole is illegal.
+ * A subset of the history that is not linearizable. Every minimisation step keeps a legal history legal (removing operations without
+ * effect, removing a value and its readers, truncating), so this proves the whole history illegal.
  */
 export interface Evidence {
-  /** Sorted by call. */
+  /** Sorted by call time. */
   readonly parts: readonly EvidencePart[]
-  /** True: brute force has found no order either. False: it gave up. */
+  /** True if brute force also found no order, false if it gave up. */
   readonly confirmed: boolean
   /**
-   * The rows of operations that each make the history legal when retracted alone: a read-only operation is removed, and any other has its
-   * result ignored. Empty if there are none.
+   * The rows of the suspects: discounting any one of them makes the whole history legal. A read-only operation is discounted by removing
+   * it, and a write by ignoring its response. Empty if no single operation suffices.
    */
   readonly suspects: readonly number[]
-  /** The row of the operation at whose end the history first was illegal, if it was looked for. */
+  /** The row of the operation whose return first made the history illegal, if computed. */
   readonly firstIllegal: number | null
 }
 
@@ -39,14 +39,14 @@ interface OfKey {
   readonly key: string
   readonly operations: number
   readonly engine: Engine
-  /** Present if the system's own order does not explain its history, even if another order does. */
+  /** Set if the order that the system reported is invalid, even if another order is valid. */
   readonly refutedWitness: WitnessNote | null
 }
 
 export type KeyVerdict =
   | (OfKey & {
       readonly verdict: 'ok'
-      /** Rows, in an order that explains them; verified. */
+      /** The rows in a verified linearization order. */
       readonly order: Int32Array
     })
   | (OfKey & { readonly verdict: 'illegal'; readonly evidence: Evidence })

@@ -1,8 +1,11 @@
-// Checks an order that an engine found, and shares nothing with the engines: every operation that certainly happened is in it
-// once, no other more than once, none stands behind one that began after it had ended, and the model accepts each step.
+// Verifies an engine's order, independently of the engines. Every completed operation must appear exactly once and every other at most
+// once, the order must respect real time, and the model must accept each step.
 import type { History } from '../history/history.ts'
 
-/** Returns null, or what is wrong. `rows` are all rows of the key, ascending; `order` holds some of them. */
+/**
+ * Returns a description of the problem, or null if the order is valid. `rows` must hold all rows of the key in ascending order, and `order`
+ * a subset of them.
+ */
 export function verifyOrder(history: History, rows: Int32Array, order: Int32Array): string | null {
   const listed = order.toSorted()
   let at = 0

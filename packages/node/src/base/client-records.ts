@@ -1,19 +1,22 @@
-// Bounded records of what clients have done, for the status and the metrics.
+// Size-limited records of client activity, for the status and the metrics.
 
-/** The status names the last this many clients, for ten minutes. */
+/** The status lists at most this many recent clients, each for ten minutes. */
 const CLIENTS_MAX = 16
 const RETENTION_MS = 600_000
-/** Each token is a series of the metrics, and tokens can be created without end. Further tokens share one name, which no token can have. */
+/**
+ * Limits metric cardinality, because each token is a series and any number of tokens can be created. Further tokens are grouped under
+ * `OTHER_TOKENS`, which is not a valid token name.
+ */
 const TOKENS_MAX = 32
 const OTHER_TOKENS = '(other)'
 
 /** The newest record for each of the most recent clients. */
 export class RecentClients<Info extends { readonly address: string }> {
   readonly #now: () => number
-  /** By address, the most recent last. */
+  /** Keyed by client address, with the most recent client last. */
   readonly #records = new Map<string, { readonly info: Info; readonly at: number }>()
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic time in ms. */
   constructor(now: () => number) {
     this.#now = now
   }
@@ -38,7 +41,7 @@ export class RecentClients<Info extends { readonly address: string }> {
   }
 }
 
-/** Counts for each token. Nothing is ever removed, as the metrics show them as counters. */
+/** Per-token counters. Entries are never removed, because they are exported as monotonic counter metrics. */
 export class TokenCounts<Counts extends object> {
   readonly #zero: (token: string) => Counts
   readonly #counts = new Map<string, Counts>()
@@ -47,7 +50,7 @@ export class TokenCounts<Counts extends object> {
     this.#zero = zero
   }
 
-  /** Returns the token's mutable counters. Clients without a token have the empty name. */
+  /** Returns a token's counters, for the caller to increment. Clients without a token are counted under the empty name. */
   of(name: string | null): Counts {
     const own = name ?? ''
     const token = this.#counts.has(own) || this.#counts.size < TOKENS_MAX ? own : OTHER_TOKENS

@@ -1,4 +1,5 @@
-// The process-wide dependencies of a node. Each component picks the fields that it uses (docs/internals/node.md, "Dependencies").
+// The process-wide dependencies of a node's components. Each component picks the fields that it uses (docs/internals/node.md,
+// "Dependencies").
 import type { DirId } from '@quorate/protocol'
 import type { Clock, Disk, CpuLoad, Network, Random, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
@@ -7,23 +8,23 @@ import type { NodeSettings } from './settings.ts'
 import type { Turn } from './turn.ts'
 
 export interface NodeContext {
-  /** The data directory of this node, by which other nodes know it. */
+  /** The id of this node's data directory, which identifies the node to its peers. */
   readonly self: DirId
-  /** Number of this start of the process. */
+  /** The sequence number of this process start. */
   readonly boot: number
   readonly settings: NodeSettings
   readonly storage: Storage
   readonly turn: Turn
   readonly clock: Clock
-  /** Monotonic ms. */
+  /** Returns monotonic time in ms. */
   readonly now: () => number
   readonly timers: Timers
   readonly random: Random
   readonly disk: Disk
   readonly peerNetwork: Network
-  /** Undefined if the process cannot tell how busy it is. */
+  /** Undefined if the process cannot measure its CPU load. */
   readonly effort: CpuLoad | undefined
   readonly event: (event: NodeEvent) => void
-  /** Halts the node at once, as it can no longer keep a promise. */
+  /** Halts the node immediately. Used when the node can no longer uphold its guarantees. */
   readonly halt: (error: Error) => void
 }

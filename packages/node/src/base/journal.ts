@@ -1,4 +1,5 @@
-// The node's log, as its parts use it. Records that are appended in one turn are flushed together at its end.
+// The interface through which a node's components use the write-ahead log. Records appended in one event loop turn are flushed together at
+// its end.
 import type { GroupId } from '@quorate/protocol'
 import type { LogEntry, LogPosition, LogRecord, WriteAheadLog } from '@quorate/storage'
 import type { Turn } from './turn.ts'
@@ -23,14 +24,14 @@ export class Journal {
     this.#turn = turn
   }
 
-  /** Queues a record. Returns its ticket. */
+  /** Queues a record and returns its ticket, a sequence number for `whenSynced`. */
   append(record: LogRecord): number {
     this.#turn.at('log', this.#flush)
     this.#ticket = this.#log.append(record)
     return this.#ticket
   }
 
-  /** Resolves when the log is synced up to the ticket, by default that of the newest record. Rejects if the node ends before. */
+  /** Resolves when the log is synced up to `ticket`, which defaults to the newest record. Rejects if the node stops first. */
   whenSynced(ticket: number = this.#ticket): Promise<void> {
     if (ticket <= this.#synced) return Promise.resolve()
     if (this.#ended !== null) return Promise.reject(this.#ended)
@@ -45,7 +46,10 @@ export class Journal {
     for (const { resolve } of done) resolve()
   }
 
-  /** Rejects all pending waits when the node stops. No more syncs will be reported, so they would otherwise block the shutdown. */
+  /**
+   * Rejects all pending `whenSynced` calls. A stopping node gets no more sync notifications, so they would otherwise hang and block the
+   * shutdown.
+   */
   end(reason: Error): void {
     this.#ended = reason
     const waiters = this.#waiters
@@ -58,7 +62,7 @@ export class Journal {
     return this.#log.syncedPosition
   }
 
-  /** Bytes written since this start. */
+  /** Bytes written since the process started. */
   get bytesWritten(): number {
     return this.#log.stats.bytesWritten
   }

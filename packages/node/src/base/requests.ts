@@ -1,8 +1,8 @@
-// The requests of clients as a server hands them to a shard. Each is answered exactly once (rule 19).
+// Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
 import type { Answer, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
 
-/** Gets the outcome of a proposed section; exactly one method is called, once. */
+/** Receives the outcome of a proposed write section. Exactly one of the methods is called, once. */
 export interface Requester {
   answers(answers: readonly Answer[]): void
   refused(code: Rejection): void
@@ -12,9 +12,12 @@ export interface Requester {
 
 export interface ReadRequest {
   readonly keys: readonly Uint8Array[]
-  /** A page of a scan to read, in place of keys. */
+  /** If set, the request reads one page of a scan instead of `keys`. */
   readonly scan?: ScanSection | undefined
-  /** `age`, for stale reads only: ms, null if unknown. `grant`, only for a read that asked to remember: it must be queued for the client at once. */
+  /**
+   * Delivers the results. Stale reads pass `age`, in ms or null if unknown. Reads that requested near cache tracking pass `grant`, which
+   * must be queued for the client immediately.
+   */
   readonly answers: (answers: readonly Answer[], age?: number | null, grant?: NearGrant) => void
   readonly refused: (code: Rejection) => void
 }

@@ -1,4 +1,4 @@
-// Sends requests to other nodes and matches their answers. The network may lose, delay or repeat both.
+// Sends requests to other nodes and matches the responses to them. The network may lose, delay or duplicate both.
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import type { CancellableTimeouts } from './timeouts.ts'
 
@@ -25,14 +25,14 @@ export class RpcClient<Answer> {
   readonly #inFlight = new Map<number, PendingRpc<Answer>>()
   #lastId: number
 
-  /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no request of this one. */
+  /** Each `boot` uses its own range of request ids, so that a late response to an earlier process never matches a current request. */
   constructor(sender: FrameSender, waits: CancellableTimeouts, boot: number) {
     this.#sender = sender
     this.#waits = waits
     this.#lastId = boot * IDS_PER_BOOT
   }
 
-  /** Sends one request to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
+  /** Sends the same request to all `nodes` and resolves with the first reply. Resolves with null on timeout or if the node stops. */
   async request(
     nodes: readonly DirId[],
     timeoutMs: number,
@@ -49,7 +49,7 @@ export class RpcClient<Answer> {
     return first
   }
 
-  /** Handles an answer. It changes nothing if its request has ended, or if its sender was not asked. */
+  /** Handles a response. Ignores it if its request is no longer in flight or was not sent to `from`. */
   handleResponse(from: DirId, requestId: number, answer: Answer): void {
     const pending = this.#inFlight.get(requestId)
     if (pending?.nodes.includes(from) === true) pending.resolve({ from, answer })

@@ -1,15 +1,15 @@
-// Numbers that several parts of a node share, and settings that tests make small. Every other number stands in the file that uses it.
-// Relations between these numbers are asserted when a node is created.
+// Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
+// it. The relations between these values are asserted when a node is created.
 import { limits } from '@quorate/protocol'
 
 const MIB = 1_048_576
 const TIMER_MS_MAX = 2_147_483_647
 
-/** Numbers that tests make small: sizes of the log, pace of checkpoints and checks. */
+/** Settings that tests reduce: log sizes, and intervals of checkpoints and checks. */
 export interface NodeSettings {
   /** Size at which the log begins a new file. */
   readonly segmentBytes: number
-  /** Bytes of the log that are kept for followers that lag. Only what exceeds them is deleted. */
+  /** Bytes of log retained for lagging followers. Only the excess is deleted. */
   readonly retainBytes: number
   /** A checkpoint is due after this many bytes of log. */
   readonly checkpointLogBytes: number
@@ -21,15 +21,15 @@ export interface NodeSettings {
   readonly snapshotChunkBytes: number
   /** Entries between two comparisons of state hashes. */
   readonly stateHashEvery: number
-  /** How long one pass of the scrubber over everything in the state store takes, ms. */
+  /** The duration of one scrubber pass over the whole state store, in ms. */
   readonly scrubMs: number
-  /** Ms between two checks whether another node should lead some of this node's shards; 0 = leaders stay where they are. */
+  /** The interval in ms at which this node checks whether to rebalance its leaders. 0 disables balancing. */
   readonly balanceLeadersMs: number
-  /** A node that is silent for this long is replaced, and new nodes take their share; 0 = replicas stay where they are. */
+  /** A node unreachable for this long is replaced, and new nodes receive replicas. 0 disables both. */
   readonly replaceAfterMs: number
-  /** The minimum size limit of each shard. Below the default, large writes would not fit. */
+  /** Each shard's minimum quota of `maxBytes`. Below the default, large writes would not fit. */
   readonly shardBytesMin: number
-  /** A retiring shard is kept this long after losing its last slot, so that clients can still resolve their open writes. */
+  /** A removed shard is retired this long after losing its last slot. Until then, clients can settle in-flight writes. */
   readonly retireMs: number
 }
 
@@ -47,32 +47,38 @@ export const defaultSettings: NodeSettings = {
   balanceLeadersMs: 500,
   replaceAfterMs: 0,
   shardBytesMin: limits.shardBytesMin,
-  /** Twice the longest deadline. */
+  /** Twice the maximum operation timeout. */
   retireMs: 2 * limits.operationTimeoutMsMax,
 }
 
-/** Numbers that several files use, the same in tests. */
+/** Constants that several files use and that tests do not override. */
 export const fixed = {
-  /** A snapshot has failed if its receiver answers nothing for this long. */
+  /** A snapshot transfer fails if the receiver does not respond for this long. */
   snapshotSilentMs: 10_000,
-  /** Every connection to a peer is checked at each second tick, and probed while an answer is due. */
+  /** Every peer connection is checked on every second tick, and probed while a response is outstanding. */
   probeTicks: 2,
-  /** How often callers are checked. A caller that is silent on one of its connections for `callerSilentTicks` checks, 5 s, is gone. */
+  /**
+   * How often incoming peer connections are checked. A peer that is silent on one of them for `callerSilentTicks` checks (5 s) is
+   * considered dead.
+   */
   callerTickMs: 1_000,
   callerSilentTicks: 5,
-  /** Committed log entries that are applied before other work can run. */
+  /** The number of committed log entries to apply before yielding to other work. */
   applyEntriesPerTurn: 64,
-  /** A write or sync in flight for this long makes leaders hand over to healthy peers. */
+  /** If a disk write or sync takes this long, leaders transfer leadership to healthy peers. */
   diskHandOverMs: 1_000,
-  /** A write or sync in flight for this long makes leaders step down. */
+  /** If a disk write or sync takes this long, leaders step down. */
   diskStepDownMs: 3_000,
-  /** If the oldest uncommitted entry stays the same for this long, three election timeouts, another voter is asked to lead. */
+  /**
+   * If the oldest uncommitted entry stays the same for this long (three election timeouts), the leader transfers leadership to another
+   * voter.
+   */
   progressTransferMs: 1_800,
-  /** Entries that one eviction removes: about a millisecond of apply. */
+  /** The number of entries that one eviction removes. Applying it takes about 1 ms. */
   evictEntries: 256,
 } as const
 
-/** Fills in the defaults. Throws if settings contradict each other, which is a mistake in a program, never an operator's. */
+/** Fills in the defaults. Throws if the settings are inconsistent, which is always a programming error, never an operator's. */
 export function completeSettings(partial: Partial<NodeSettings> | undefined): NodeSettings {
   const settings = { ...defaultSettings, ...partial }
   if (settings.checkpointMsMin > settings.checkpointMsMax)
@@ -83,7 +89,7 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     throw new RangeError('progressTransferMs must equal three election timeouts')
   if (settings.segmentBytes < 64 * 1024) throw new RangeError('segmentBytes must be at least 64 KiB')
   if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery must be at least 1')
-  // A timer with a longer delay than it can hold would fire at once.
+  // A delay above `TIMER_MS_MAX` overflows the timer, which would then fire immediately.
   if (settings.scrubMs < 1 || settings.scrubMs > TIMER_MS_MAX)
     throw new RangeError(`scrubMs must be between 1 and ${TIMER_MS_MAX}`)
   if (settings.balanceLeadersMs < 0 || settings.balanceLeadersMs > TIMER_MS_MAX)

@@ -1,4 +1,4 @@
-// Pauses and time limits of work that spans many turns. All of them end at once when the node stops, and leave no timer behind.
+// Sleeps and timeouts for long-running asynchronous work. When the node stops, they all resolve immediately and their timers are cancelled.
 import type { Timers } from '@quorate/runtime'
 
 export class CancellableTimeouts {

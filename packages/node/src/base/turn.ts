@@ -1,16 +1,19 @@
-// One turn of the event loop: what arrived is handled at once, and what that caused leaves together at the end (docs/internals/node.md, "A
-// turn").
+// Batches work per turn of the event loop. Input is handled immediately, and the resulting output is flushed together at the end of the
+// turn (docs/internals/node.md, "A turn").
 import { asError, type Timers } from '@quorate/runtime'
 
 /**
- * The order of work at the end of a turn, so that everything leaves in one frame for each peer and one batch of the log. Committed entries
- * are applied while the disk syncs that batch and the peers write theirs. They are applied for all groups in a row, so that steps of the
- * core do not drive the state machine's code out of the processor's cache each time.
+ * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch. Committed entries are applied
+ * while the disk syncs that batch and the peers write theirs. All groups apply back to back, so that Raft steps in between do not evict the
+ * state machine's code from the CPU cache.
  */
 const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients'] as const
 type Phase = (typeof phases)[number]
 
-/** Collects work for the end of the turn. Work that is scheduled while a turn ends runs in a later phase of it, or in the next turn. */
+/**
+ * Collects work for the end of the event loop turn. Work scheduled while the phases are running executes in a later phase or in the next
+ * turn.
+ */
 export class Turn {
   readonly #timers: Timers
   readonly #work: Map<Phase, Set<() => void>> = new Map(phases.map((phase) => [phase, new Set()]))
@@ -20,13 +23,13 @@ export class Turn {
 
   readonly #failed: (error: Error) => void
 
-  /** `failed` is called with an exception in the work. It is a broken invariant, after which the node must not go on. */
+  /** `failed` is called if scheduled work throws. An exception means a broken invariant, so the node must not continue. */
   constructor(timers: Timers, failed: (error: Error) => void) {
     this.#timers = timers
     this.#failed = failed
   }
 
-  /** Runs `work` once at the end of this turn, however often it is requested. */
+  /** Runs `work` once at the end of this turn, even if it is scheduled several times. */
   at(phase: Phase, work: () => void): void {
     this.#work.get(phase)?.add(work)
     if (this.#scheduled || this.#stopped) return

@@ -1,4 +1,4 @@
-// Updates the map after a node has restarted at new addresses, by sending a join request.
+// Announces address changes. A node whose addresses differ from those in the map sends a join request to update its entry.
 import type { MapNode } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
 import type { PeerTransport } from '../replication/links/peer-transport.ts'

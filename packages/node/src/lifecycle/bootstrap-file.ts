@@ -1,5 +1,5 @@
-// The record of the cluster that a node is about to form. It is durable before the cluster exists, so that the node can resume after a
-// crash.
+// The bootstrap node's record of the cluster that it is about to form. The record is durable before the cluster exists, so that the
+// bootstrap can resume after a crash.
 import { BadFrameError } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
@@ -16,7 +16,7 @@ export async function writeBootstrapRecord(storage: Storage, record: BootstrapRe
   await storage.writeFile(BOOTSTRAP_FILE, packr.pack(fields))
 }
 
-/** Returns null if this node did not form a cluster. Throws a `BadFrameError` if the record is damaged. */
+/** Returns null if this node did not bootstrap a cluster. Throws a `BadFrameError` if the record is damaged. */
 export function readBootstrapRecord(storage: Storage): BootstrapRecord | null {
   const bytes = storage.readFile(BOOTSTRAP_FILE)
   if (bytes === null) return null

@@ -1,5 +1,5 @@
-// Bootstraps a node with an empty directory: it forms a cluster with the other listed nodes, or joins an existing one
-// (docs/internals/node.md, "How a cluster forms").
+// Finds a cluster for a blank node (one with an empty data directory). The node either forms a cluster with the other configured blank
+// nodes, or requests to join an existing cluster (docs/internals/node.md, "How a cluster forms").
 import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelFromFeatures, levels, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
@@ -19,7 +19,10 @@ export interface BootstrapDeps extends Pick<
   ownNode(): MapNode
 }
 
-/** Forms the cluster from the initial members, in the order of `--bootstrap`. Called on the first listed node if all are blank. */
+/**
+ * Forms the cluster from the initial members, in `--bootstrap` order. Called only on the first listed node, and only if all listed nodes
+ * are blank.
+ */
 type FormCluster = (nodes: readonly MapNode[]) => void
 
 interface Seed {
@@ -29,11 +32,11 @@ interface Seed {
   welcome: Welcome | null
 }
 
-/** Replicas of each group, if there are this many nodes. */
+/** The number of replicas per group, if the cluster has enough nodes. */
 export const REPLICAS = 3
-/** How often an existing cluster is asked again. */
+/** The retry interval for join requests. */
 const JOIN_RETRY_MS = 250
-/** How often the log says for which nodes this one waits, ms. */
+/** How often to log which nodes this node is waiting for, in ms. */
 const WAIT_LOG_INTERVAL_MS = 5_000
 
 export class Bootstrap {
@@ -61,21 +64,21 @@ export class Bootstrap {
     else this.#scheduleWaitLog()
   }
 
-  /** Records that a peer called, blank or not. */
+  /** Records an incoming peer connection, whether or not the peer belongs to a cluster yet. */
   arrived(hello: PeerHello): void {
     this.#inboundHellos.set(hello.dirId, hello)
     this.#formOrJoin()
   }
 
   /**
-   * Returns true if this node may join the cluster of a caller with that name. `--bootstrap` gives names, and only those count; `--join`
-   * gives addresses, and then any name does.
+   * Returns true if this node may join the cluster of a peer with this name. With `--bootstrap`, only the listed names are trusted.
+   * `--join` lists only addresses, so any name is trusted.
    */
   trusts(name: string): boolean {
     return this.#deps.options.join.length > 0 || this.#deps.options.bootstrap.some((one) => one.name === name)
   }
 
-  /** Called at every tick of the node; `now` in monotonic ms. */
+  /** Called on every tick of the node. `now` is monotonic time in ms. */
   tick(now: number): void {
     for (const { link } of this.#seeds) link.tick(now)
   }
@@ -124,7 +127,7 @@ export class Bootstrap {
         },
         refused: (code, message) => {
           event({ code: 'bootstrap_refused', address, reason: code, message })
-          // A copy that was made while the directory was blank looks new, so only a peer's refusal can reveal it.
+          // Even a blank directory can be refused permanently: it may be a copy made before the original joined the cluster.
           haltIfPermanent(halt, code, message)
         },
         lost: () => {
@@ -145,8 +148,8 @@ export class Bootstrap {
       const seed = this.#seeds.find((one) => one.address === address)
       const dirId = seed?.welcome?.dirId
       const caller = dirId === undefined ? undefined : this.#inboundHellos.get(dirId)
-      // The peer must have reported that it is blank, and must also have connected to this node, because only its hello carries its client
-      // address.
+      // Each node must have confirmed that it is blank, and must also have connected to this node, because only its own hello carries its
+      // client address.
       if (dirId === undefined || caller === undefined) return
       nodes.push({ dirId, name, peerAddress: address, clientAddress: caller.clientAddress })
     }
@@ -155,7 +158,7 @@ export class Bootstrap {
     this.#form(nodes.filter((node) => this.#isInitialMember(node)))
   }
 
-  /** A node of an older release assumes that it is an initial member, and would never send a join request. */
+  /** An older node is always included, because it assumes that it is an initial member and would never request to join. */
   #isInitialMember({ name, dirId }: MapNode): boolean {
     return (
       this.#initialMembers.has(name) ||
@@ -164,14 +167,14 @@ export class Bootstrap {
   }
 
   /**
-   * A peer reports whether it is blank only when a link opens. If this node is not an initial member, the others may have formed the
-   * cluster since; if not, they ignore the join request.
+   * Returns whether the seed may already belong to a cluster. A seed reports that only when the link opens, so if this node is not an
+   * initial member, the seeds may have formed the cluster since. Seeds that have not simply ignore the join request.
    */
   #mayBeMember({ welcome }: Seed): boolean {
     return welcome !== null && (welcome.clusterId !== null || !this.#initialMembers.has(this.#self.name))
   }
 
-  /** Sends a join request to every reachable member. The meta leader adds this node, which then receives the map. */
+  /** Sends a join request to every reachable member. Once the meta group's leader has added this node, peers send it the map. */
   #join(): void {
     const { dirId, name, peerAddress, clientAddress } = this.#self
     for (const seed of this.#seeds)

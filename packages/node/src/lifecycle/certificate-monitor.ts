@@ -1,11 +1,12 @@
-// Warns about a certificate that others will reject or that expires soon. After expiry, open connections continue but new ones fail.
+// Warns about certificates that others will reject or that expire soon. After expiry, open connections keep working but no new connection
+// can be opened.
 import type { Timer, Timers } from '@quorate/runtime'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS, type Credentials } from '@quorate/transport'
 import type { NodeEvent } from '../event.ts'
 import type { CertificateReport } from '../status.ts'
 
 export interface NodeCertificate {
-  /** Whom it is shown to. */
+  /** Whether the certificate is presented to other nodes or to clients. */
   readonly between: 'nodes' | 'clients'
   readonly credentials: Pick<
     Credentials,
@@ -22,7 +23,7 @@ export class CertificateMonitor {
   readonly #host: string
   #timer: Timer | null = null
 
-  /** `clientAddress`: at which clients are told to connect. */
+  /** `clientAddress` is the address advertised to clients. */
   constructor(
     certificates: readonly NodeCertificate[],
     clientAddress: string,
@@ -36,7 +37,7 @@ export class CertificateMonitor {
     if (certificates.length > 0) this.#check()
   }
 
-  /** Returns what is known of each certificate now. */
+  /** Returns the current status of each certificate. */
   report(): CertificateReport[] {
     return this.#certificates.map(({ between, credentials }) => {
       const { daysLeft, authorityDaysLeft } = credentials
@@ -54,7 +55,7 @@ export class CertificateMonitor {
   }
 
   #check(): void {
-    // The files may have been replaced since somebody last connected.
+    // Reading `context` reloads the files, which may have been replaced since the last connection.
     for (const { credentials } of this.#certificates) void credentials.context
     for (const { between, daysLeft, authorityDaysLeft = Infinity, objections } of this.report()) {
       for (const reason of objections) this.#event({ code: 'certificate_unfit', between, reason })

@@ -19,11 +19,11 @@ export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'sto
 }
 
 export interface JoinerOptions {
-  /** The record that an earlier process wrote when it formed the cluster; null if none did. */
+  /** The record that an earlier process wrote when it bootstrapped the cluster, or null. */
   readonly bootstrapRecord: BootstrapRecord | null
-  /** Size of the cluster that this node may form. */
+  /** The size of the cluster, in case this node bootstraps it. */
   readonly size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
-  /** Returns false once the node stops or has halted; then nothing new may be written. */
+  /** Returns false once the node has stopped or halted. No new writes may start after that. */
   readonly isRunning: () => boolean
 }
 
@@ -33,7 +33,7 @@ export class ClusterJoiner {
   #bootstrapRecord: BootstrapRecord | null
   #bootstrap: Bootstrap | null = null
   #isAdopting = false
-  /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
+  /** A map that arrived before this node was ready to join. It is kept because a peer sends its map only once. */
   #earlyMap: { readonly caller: InboundPeer; readonly map: ShardMap } | null = null
 
   constructor(deps: ClusterJoinerDeps, start: JoinerOptions) {
@@ -42,7 +42,7 @@ export class ClusterJoiner {
     this.#bootstrapRecord = start.bootstrapRecord
   }
 
-  /** The record that this node wrote when it formed its cluster; null if it formed none. */
+  /** The record that this node wrote when it bootstrapped its cluster, or null if it did not. */
   get bootstrapRecord(): BootstrapRecord | null {
     return this.#bootstrapRecord
   }
@@ -52,7 +52,7 @@ export class ClusterJoiner {
     return this.#deps.storage.identity.clusterId ?? this.#bootstrapRecord?.clusterId ?? null
   }
 
-  /** Called once the node has recovered and may contact peers. Returns null if it completes synchronously. */
+  /** Called after recovery, once the node may contact its peers. Returns null if it completes synchronously. */
   begin(): Promise<void> | null {
     if (this.#deps.storage.identity.clusterId !== null) this.#resume()
     else if (this.#bootstrapRecord !== null) return this.#finishForming(this.#bootstrapRecord)
@@ -64,18 +64,18 @@ export class ClusterJoiner {
     this.#bootstrap?.arrived(caller.hello)
   }
 
-  /** Handles a map from a peer. A blank node belongs to a cluster from the first map on that names its directory. */
+  /** Handles a map from a peer. A blank node joins the cluster of the first map that lists its directory. */
   mapOffered(caller: InboundPeer, map: ShardMap): void {
     const deps = this.#deps
     const { storage, event, halt } = deps
     const { clusterId, dirId } = storage.identity
     if (clusterId !== null) {
-      // A member that connected while blank sent no cluster id, so the map must identify it as a member. Maps from other peers are ignored.
+      // Accept maps only from members. A member that connected while still blank sent no cluster id, so also look it up in the current map.
       const isKnown = caller.hello.clusterId === clusterId || deps.map.node(caller.hello.dirId) !== null
       return isKnown && map.clusterId === clusterId ? deps.map.offer(map) : undefined
     }
     if (!deps.handshake.hasStarted) this.#earlyMap = { caller, map }
-    // A node that has begun to form a cluster stays with it, because peers may know that cluster already.
+    // A node that has bootstrapped a cluster keeps that cluster, because peers may already know of it.
     if (this.#bootstrapRecord !== null && this.#bootstrapRecord.clusterId !== map.clusterId) return
     if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return
     if (!map.nodes.some((one) => one.dirId === dirId)) return
@@ -92,7 +92,7 @@ export class ClusterJoiner {
       .catch((error: unknown) => halt(asError(error)))
   }
 
-  /** `now` in monotonic ms. */
+  /** `now` is monotonic time in ms. */
   tick(now: number): void {
     this.#bootstrap?.tick(now)
   }
@@ -102,7 +102,7 @@ export class ClusterJoiner {
     this.#bootstrap = null
   }
 
-  /** Goes on with the cluster to which the directory belongs. The map on disk is followed until peers have a newer one. */
+  /** Resumes as a member of the directory's cluster, using the map on disk until peers provide a newer one. */
   #resume(): void {
     const { map } = this.#deps.map
     if (map !== null) this.#deps.applyMap(map)
@@ -111,7 +111,7 @@ export class ClusterJoiner {
   /** Forms or finds a cluster for a blank node. */
   #discover(): void {
     this.#bootstrap = new Bootstrap(this.#deps, (nodes) => this.#form(nodes))
-    // Process the peers that connected before the bootstrap started.
+    // Replay the peer connections that arrived before discovery started.
     for (const caller of this.#deps.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
     if (this.#earlyMap !== null) this.mapOffered(this.#earlyMap.caller, this.#earlyMap.map)
   }
@@ -129,8 +129,8 @@ export class ClusterJoiner {
   }
 
   /**
-   * Forms the cluster once the bootstrap record is durable: creates the meta group's first replica, then binds the directory to the
-   * cluster. After a crash, the next start resumes here.
+   * Forms the cluster once the bootstrap record is durable: creates the meta group's first replica, then assigns the directory to the
+   * cluster. After a crash at any point, the next start calls this again.
    */
   async #finishForming({ clusterId, shards, bytesMax }: BootstrapRecord): Promise<void> {
     const { storage, replicas, event } = this.#deps
@@ -144,7 +144,7 @@ export class ClusterJoiner {
     await storage.adoptCluster(clusterId)
     event({ code: 'cluster_formed', clusterId, shards, maxBytes: bytesMax })
     this.close()
-    // After a crash, the map may already be stored, so no map change would occur to make this node apply it.
+    // After a crash during bootstrap, the map may already be loaded. No change event would fire for it, so apply it explicitly.
     this.#resume()
   }
 }

@@ -1,6 +1,6 @@
 import type { PeerRefusal } from '@quorate/protocol'
 
-/** A peer refuses this node's directory for good: it is an old copy, or was removed from the cluster. */
+/** A peer has permanently refused this node's data directory, because it is an old copy or was removed from the cluster. */
 export class DirectoryRefusedError extends Error {
   override readonly name = 'DirectoryRefusedError'
   readonly code: 'RESTORED' | 'REMOVED'
@@ -10,7 +10,7 @@ export class DirectoryRefusedError extends Error {
   }
 }
 
-/** Halts the node if a peer has refused its directory. Other refusals may be temporary. */
+/** Halts the node if a peer has permanently refused its data directory. Other refusals may be temporary. */
 export function haltIfPermanent(halt: (error: Error) => void, code: PeerRefusal, message: string): void {
   if (code === 'RESTORED' || code === 'REMOVED') halt(new DirectoryRefusedError(code, message))
 }

@@ -1,10 +1,10 @@
-// Wraps all timer and socket callbacks. An exception there means a broken invariant, so the node halts while the embedding program
-// continues.
+// Catches exceptions in all timer and socket callbacks. Such an exception means a broken invariant, so the node halts, but the embedding
+// program keeps running.
 import { asError, type ConnectionHandlers, type Network, type Timers } from '@quorate/runtime'
 
 export type Guard = (work: () => void) => void
 
-/** Returns a function that runs `work` and gives what it throws to `failed`. */
+/** Returns a function that runs `work` and passes any exception to `failed`. */
 export function guardWith(failed: (error: Error) => void): Guard {
   return (work) => {
     try {

@@ -1,26 +1,26 @@
-// Triggers a garbage collection after a period of load. V8 collects only when it allocates, so an idle node would keep its last checkpoint
-// batches and freed entry memory for hours.
+// Forces a garbage collection after a period of load. V8 collects only while the program allocates, and an idle node allocates almost
+// nothing, so its last checkpoint batches and the memory of removed entries would otherwise linger for hours.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
 import type { MemoryBudget } from '../replication/group/memory-budget.ts'
 import type { Journal } from '../base/journal.ts'
 
-/** Collect only after 32 MiB were written to the log, because less leaves little garbage. */
+/** A collection requires at least 32 MiB of log writes, because less creates little garbage. */
 const LOAD_BYTES = 33_554_432
-/** Wait this long for idleness, because V8 collects by itself under load. */
+/** The node must be idle for this long first. Under load V8 collects by itself, and a forced collection would be wasted. */
 const IDLE_MS = 5_000
 
 export interface IdleGcDeps extends Pick<NodeContext, 'now'> {
-  /** Null if the process's memory cannot be measured. */
+  /** Null if the runtime provides no memory information. */
   readonly processMemory: Pick<ProcessMemory, 'collect'> | null
   readonly journal: Pick<Journal, 'bytesWritten'>
-  /** `bytes` are changed entries that wait for a checkpoint, which leaves garbage itself. */
+  /** `bytes` is the size of the changed entries awaiting a checkpoint. That checkpoint will create more garbage. */
   readonly memory: Pick<MemoryBudget, 'bytes'>
 }
 
 export class IdleGc {
   readonly #deps: IdleGcDeps
-  /** Bytes written up to the last collection. */
+  /** The value of `journal.bytesWritten` at the last collection. */
   #collectedAt = 0
   #lastBytes = 0
   #idleSince: number
@@ -35,7 +35,7 @@ export class IdleGc {
     const { processMemory, memory, journal, now } = this.#deps
     if (processMemory === null) return
     const bytes = journal.bytesWritten
-    // A resting cluster writes a little, too.
+    // Ignore small amounts, because even an idle cluster writes a little.
     if (memory.bytes > 0 || bytes - this.#lastBytes > LOAD_BYTES / 32) {
       this.#idleSince = now()
       this.#lastBytes = bytes

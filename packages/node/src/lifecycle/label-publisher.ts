@@ -1,4 +1,4 @@
-// Publishes this node's configured labels to the cluster (docs/operations/settings.md, "Labels").
+// Publishes this node's configured location labels to the cluster (docs/operations/settings.md, "Labels").
 import { type Labels, type OperationAnswer, normalizeLabelCase } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
@@ -8,16 +8,16 @@ export interface LabelPublisherDeps extends Pick<NodeContext, 'self' | 'timers' 
   readonly router: Pick<OperationRouter, 'operate'>
 }
 
-/** The retry delay while the cluster is forming, this node has not joined, or the meta group has no leader. */
+/** The retry interval while the cluster is forming, this node has not joined yet, or the meta group has no leader. */
 const RETRY_MS = 250
-/** The retry delay after the cluster has refused the labels, for example because some nodes are too old. */
+/** The retry interval after the cluster rejects the labels, for example because some nodes do not support labels. */
 const REFUSED_RETRY_MS = 10_000
-/** Refusals that say nothing about the labels. */
+/** Temporary refusals that are unrelated to the labels themselves. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADED', 'UNKNOWN_NODE'])
 
 /**
- * Publishes the labels once per process start, overriding earlier values from `quorate node label`. Labels that are not configured stay
- * unchanged.
+ * Publishes the labels once per node start, so that they override earlier `quorate node label` commands. Labels that the settings do not
+ * mention are unchanged.
  */
 export class LabelPublisher {
   readonly #deps: LabelPublisherDeps
@@ -51,7 +51,7 @@ export class LabelPublisher {
     this.#schedulePublish(REFUSED_RETRY_MS)
   }
 
-  /** Resolves with null once the cluster has the labels, else with why not. */
+  /** Resolves with null once the cluster has the labels, or else with the refusal. */
   async #requestChange(): Promise<Extract<OperationAnswer, { ok: false }> | null> {
     const { self, router } = this.#deps
     const seen = await router.operate({ do: 'view' })

@@ -1,4 +1,4 @@
-// Logs each remote leader once per term. A local replica logs its own election.
+// Logs, once per shard and term, that another node leads the shard. A local replica logs its own leadership.
 import type { GroupId } from '@quorate/protocol'
 import type { NodeEvent } from '../event.ts'
 import type { Replica } from '../replication/group/replica.ts'
@@ -18,11 +18,11 @@ export class LeaderChangeLogger {
     this.#event = event
   }
 
-  /** Called whenever role, term or leader of a replica here may have changed. */
+  /** Called whenever the role, term or leader of a local replica may have changed. */
   changed({ group, isLeader, raft: { leader, currentTerm: term } }: LedReplica): void {
     if (leader === null || isLeader || this.#loggedTerms.get(group) === term) return
     const node = this.#map.nodeOf(group, leader)
-    // A replica that was just created may hear its leader before the map that names it.
+    // A new replica may receive a message from its leader before the map lists that leader.
     if (node === null) return
     this.#loggedTerms.set(group, term)
     this.#event({ code: 'led_elsewhere', group, term, leader: this.#map.node(node)?.name ?? node })

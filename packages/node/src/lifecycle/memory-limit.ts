@@ -1,11 +1,11 @@
-// Derives a node's memory limits from those of its container or machine.
+// Determines how much of its container's or machine's memory a node may use.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { NodeEvent } from '../event.ts'
 import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../replication/group/memory-sizes.ts'
 
 const MIB = 1_048_576
 
-/** Throws a RangeError if there is too little for the entries that the settings want in memory. Without `memory` there is no limit. */
+/** Throws a RangeError if there is not enough memory to cache `requestedBytes` of entries. If `memory` is undefined, there is no limit. */
 export function resolveMemorySizes(memory: ProcessMemory | undefined, requestedBytes?: number): MemorySizes {
   if (requestedBytes !== undefined && !(Number.isSafeInteger(requestedBytes) && requestedBytes > 0))
     throw new RangeError(`memory must be a positive integer (bytes), got ${requestedBytes}`)
@@ -19,7 +19,7 @@ export function resolveMemorySizes(memory: ProcessMemory | undefined, requestedB
   return memorySizes(available - baseBytes(memory.isShared), requestedBytes)
 }
 
-/** Returns a warning if there is less memory than any node needs; else null. */
+/** Returns a warning if the available memory is below a node's minimum, or null otherwise. */
 export function memoryShortage(memory: ProcessMemory | undefined): NodeEvent | null {
   if (memory === undefined) return null
   const needed = baseBytes(memory.isShared) + neededBytes()

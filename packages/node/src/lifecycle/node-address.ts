@@ -1,5 +1,5 @@
-// The address at which this node listens, and the one at which others reach it. They differ behind a proxy, in a container, or if a name
-// stands for the machine.
+// A node's listen addresses and advertised addresses. They differ if the node is reached through a proxy, a container's network or a host
+// name.
 import { QuorateError } from '@quorate/protocol'
 import { isWildcard, normalizeAddress } from '@quorate/transport'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
@@ -7,7 +7,7 @@ import type { NodeEvent } from '../event.ts'
 
 interface Audience {
   readonly who: string
-  /** The `createNode` option and the `quorate serve` flag that set the advertised address. */
+  /** The `createNode` option that sets the advertised address. `flag` is its `quorate serve` equivalent. */
   readonly option: string
   readonly flag: string
 }
@@ -17,7 +17,7 @@ const audiences: Readonly<Record<'clients' | 'peers', Audience>> = {
   peers: { who: 'other nodes', option: 'peerAdvertise', flag: '--peer-advertise' },
 }
 
-/** A port that listens on all addresses of the machine, while no option says where others reach it. */
+/** A port that listens on a wildcard address and has no advertised address configured. */
 interface MissingAdvertise {
   readonly address: string
   readonly who: string
@@ -40,7 +40,7 @@ export class PortAddress {
       )
   }
 
-  /** The address with the real port, once there is one. */
+  /** The listen address, with the actual port once it is bound. */
   get listens(): string {
     return this.#listens
   }
@@ -55,8 +55,8 @@ export class PortAddress {
   }
 
   /**
-   * Returns the advertised address. If no option sets a host, it reuses the host of `known`, the previously advertised address, with the
-   * current port.
+   * Returns the address to advertise. If no option specifies a host, it combines the host of `known`, the previously advertised address,
+   * with the current port.
    */
   advertisedAddress(known: string | undefined): string {
     if (this.#advertised !== undefined) return this.#advertised
@@ -64,7 +64,7 @@ export class PortAddress {
     return known.slice(0, known.lastIndexOf(':')) + this.#listens.slice(this.#listens.lastIndexOf(':'))
   }
 
-  /** The option that is missing before others can dial this port; null if none is. */
+  /** The option that must be set before others can dial this port, or null if none is missing. */
   get missingAdvertise(): MissingAdvertise | null {
     const { option, flag, who } = this.#audience
     if (this.#advertised !== undefined || !isWildcard(this.#listens)) return null
@@ -85,8 +85,8 @@ export class NodeAddresses {
   }
 
   /**
-   * Rejects a wildcard as the advertised address, because other machines cannot dial it. A node that has run this way before only gets a
-   * warning, and so does a standalone node, which local programs can still reach.
+   * Checks that others can reach this node, since each of them would interpret a wildcard address as its own machine. A new node fails the
+   * check. A node that has run this way before only logs a warning, as does a standalone node, which local programs can still reach.
    * @throws QuorateError `ARGUMENT_INVALID`.
    */
   check(isBlank: boolean, warn: (event: NodeEvent) => void): void {

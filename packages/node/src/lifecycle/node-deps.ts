@@ -1,5 +1,5 @@
-// Builds and holds a node's components. Each receives this object, and declares in its own file which dependencies it uses
-// (docs/internals/node.md, "Dependencies").
+// Builds and holds the components of a running node. Each component receives this object, and declares in its own file which members it
+// uses (docs/internals/node.md, "Dependencies").
 import {
   directoryFormatOf,
   type DirId,
@@ -72,7 +72,7 @@ export interface NodeStart
   readonly addresses: NodeAddresses
 }
 
-/** Invariant: a component's constructor uses only components that were built earlier. Its methods may use any. */
+/** Invariant: a component's constructor uses only components that were built before it. Its methods may use any component. */
 export class NodeDeps implements NodeContext {
   readonly self: DirId
   readonly boot: number
@@ -88,16 +88,16 @@ export class NodeDeps implements NodeContext {
   readonly disk: Disk
   readonly peerNetwork: Network
   readonly effort: CpuLoad | undefined
-  /** Null if the process's memory cannot be measured. */
+  /** Null if the runtime provides no memory information. */
   readonly processMemory: ProcessMemory | null
   readonly machineBoot: string | null
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly startedAt: number
   readonly event: (event: NodeEvent) => void
   readonly halt: (error: Error) => void
   readonly overloads: OverloadCounts = new OverloadCounts()
 
-  // This node's log and memory, and its copies of what the meta group has decided.
+  // This node's log and memory, and its copies of the meta group's state.
   readonly journal: Journal
   readonly memory: MemoryBudget
   readonly plan: PlanHolder
@@ -131,7 +131,7 @@ export class NodeDeps implements NodeContext {
   /** Copies of shards that clients are reading, for backups. */
   readonly shardCopies: ShardCopies
 
-  // Membership changes, admin operations and slot moves.
+  // Group membership, admin operations and slot moves.
   readonly meta: MetaGroup
   readonly placement: Placement
   readonly failureReports: FailureReporter
@@ -222,7 +222,7 @@ export class NodeDeps implements NodeContext {
     this.slotMoves.onChange(() => this.#applySlotMoves())
   }
 
-  /** Monotonic ms. */
+  /** Returns monotonic time in ms. */
   readonly now = (): number => this.clock.monotonicMs()
 
   identity(): LocalIdentity {
@@ -230,7 +230,7 @@ export class NodeDeps implements NodeContext {
     return { dirId, boot, clusterId, mapEpoch: this.map.epoch }
   }
 
-  /** Returns this node's record for the shard map. */
+  /** Returns the map entry that this node should have, with its advertised addresses. */
   ownNode(): MapNode {
     const { clients, peers } = this.addresses
     const known = this.map.node(this.self)
@@ -243,16 +243,19 @@ export class NodeDeps implements NodeContext {
   }
 
   /**
-   * Sends heartbeats at once when a tick is late. The tick itself first waits for pending messages, so during consecutive long turns peers
-   * would otherwise receive nothing.
+   * Sends heartbeats when a tick is late. The tick itself is deferred until pending messages have been read, but heartbeats cannot wait:
+   * after several long event loop turns in a row, peers would have received nothing.
    */
   late(): void {
-    // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
+    // Responses are late too, so leave idle mode. Otherwise peers would delay their responses until their next heartbeat.
     this.idleness.recordActivity()
     this.pairs.sendHeartbeats()
   }
 
-  /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. `now` in monotonic ms. */
+  /**
+   * Called once per heartbeat interval. Runs the timers of groups with pending work, then sends the heartbeats. `now` is monotonic time in
+   * ms.
+   */
   tick(now: number): void {
     this.clocks.ticked()
     if (this.eligibility.checkDisk()) this.quiet.mapChanged()
@@ -267,23 +270,23 @@ export class NodeDeps implements NodeContext {
     this.#announcer.tick()
     this.#idleGc.tick()
     this.eligibility.shedLeadership()
-    // Send heartbeats after stepping the replicas, so that they omit a leader that has just stepped down.
+    // This must come after everything that steps replicas, so that no heartbeat is sent for a leader that has just stepped down.
     this.pairs.tick()
     this.joining.tick(now)
     this.broker.tick()
     this.fairQueuing.tick(now)
   }
 
-  /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
+  /** Called on each tick for each replica with pending work. Returns `skip` if its Raft core must not receive this tick. */
   checkReplica(replica: NodeReplica): 'tick' | 'skip' {
     const hosted = this.replicas.get(replica.group)
     if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
     return this.eligibility.checkReplica(replica, hosted?.sender)
   }
 
-  /** Lets peers and replicas follow the map, when it changed or was loaded. */
+  /** Updates peers and replicas after the map has changed or been loaded. */
   applyMap(map: ShardMap): void {
-    // A starting node contacts no peer yet. It applies the latest map when it has started.
+    // A starting node must not contact its peers. It applies the newest map at the end of its startup.
     if (!this.handshake.hasStarted) return
     this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
     this.replicas.applyMap(map)

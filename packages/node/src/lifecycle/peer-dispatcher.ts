@@ -1,5 +1,5 @@
-// Dispatches peer frames and connection events to the components that handle them. Heartbeats are handled earlier, in
-// replication/links/peer-transport.ts.
+// Dispatches each peer frame to the component that handles it, and notifies components when a peer connects. Heartbeats are handled by the
+// links instead (replication/links/peer-transport.ts).
 import { planRecord } from '@quorate/cluster'
 import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
@@ -45,7 +45,7 @@ export class PeerDispatcher implements PeerTransportListener {
     this.#deps = deps
   }
 
-  /** Each case checks who may send the frame, and ignores other senders. */
+  /** Each case checks that the peer is allowed to send the frame, and ignores the frame otherwise. */
   received(caller: InboundPeer, frame: PeerFrame): void {
     const deps = this.#deps
     const { map } = deps
@@ -62,7 +62,7 @@ export class PeerDispatcher implements PeerTransportListener {
       case 'map':
         return deps.joining.mapOffered(caller, frame.map)
       case 'join':
-        // A node outside the map may ask only for itself. Members pass on the requests of others.
+        // A non-member may send a join request only for itself. Members may forward the requests of others.
         if (frame.dirId !== peer && !this.#isMember(peer))
           throw new PeerFault('a non-member sent a join request for another node')
         // Only the name in the peer's hello has been authenticated.
@@ -87,7 +87,7 @@ export class PeerDispatcher implements PeerTransportListener {
         if (this.#isMember(peer)) deps.balancer.loadReceived(peer, frame)
         return
       case 'demand':
-        // Nodes of 0.3.0 send this for their own scheduler.
+        // Ignored. 0.3.0 nodes send this frame for their own scheduler.
         return
       case 'addressHint':
         if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
@@ -149,8 +149,12 @@ export class PeerDispatcher implements PeerTransportListener {
 }
 
 /**
- * Raises the data directory's format, so that an older release refuses the directory instead of skipping log entries. Format 2 is needed
- * once a peer or the plan allows transactions; later formats follow the plan's level. Until then, the node can be downgraded.
+ * Raises the data directory's format, so that older releases refuse to open it instead of skipping log entries. Until then, the node can be
+ * downgraded to the previous release.
+ *
+ * - Format 2: transactions may enter a log, because a connected peer supports them or the plan enables them.
+ * - Format 3: the plan enables near cache marks.
+ * - Format 4: the plan enables locks and watches.
  */
 export function raiseFormat(
   { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,

@@ -1,5 +1,5 @@
-// A node's default networks: WebSocket, with TLS if there are certificates. Clients in the node's own thread use direct calls (decision
-// 39).
+// A node's default networks: WebSocket, with TLS if certificates are configured. Clients in the node's own thread are served by direct
+// function calls (decision 39).
 import type { Network, TlsOptions } from '@quorate/runtime'
 import {
   createWebSocketNetwork,
@@ -43,7 +43,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
       refused: (reason) => emit({ code: 'certificate_refused', between, reason }),
     })
     certificates.push({ between, credentials })
-    // Log each failure once, because a rejected client keeps redialling.
+    // Log each failure only once, because a rejected peer keeps reconnecting.
     const once = onceForEach((text) => emit({ code: 'handshake_refused', between, ...JSON.parse(text) }))
     const failed = ({ host, reason }: FailedHandshake): void => once(JSON.stringify({ from: host, reason }))
     return createWebSocketNetwork({
@@ -53,7 +53,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     })
   }
   const { cert, key, peers = tls } = tls
-  // Require an explicit authority. Public authorities issue certificates to anyone, who could then act as a node.
+  // Never fall back to public CAs. They issue certificates to anyone, so an unknown peer could pose as a node.
   if (peers.ca === undefined)
     throw new RangeError('tls.ca is required: set it to the CA certificate that signed the node certificates')
   return { clients: secure('clients', { cert, key }), peers: secure('nodes', peers), certificates }

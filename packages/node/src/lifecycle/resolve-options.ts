@@ -1,4 +1,4 @@
-// Completes the options of an embedded node: by default it runs on the real disk, clock and network, and is a cluster of its own.
+// Fills in the defaults of an embedded node's options: the real disk, clock and network, and a single-node cluster.
 import process from 'node:process'
 import zlib from 'node:zlib'
 import { parseKeyspaceEvents } from '@quorate/protocol'
@@ -15,9 +15,9 @@ type Defaulted = 'listen' | 'peerListen' | 'bootstrap' | 'join' | 'runtime' | 'o
 
 export type ResolvedNodeOptions = NodeOptions &
   Required<Pick<NodeOptions, Defaulted>> & {
-    /** Whether the node is a cluster of its own, since no other node was named. */
+    /** Whether the node is a single-node cluster, because neither `bootstrap` nor `join` was given. */
     readonly isStandalone: boolean
-    /** The bits of `redisNotify`. */
+    /** `redisNotify`, parsed into a bit mask. */
     readonly events: number
     readonly certificates: readonly NodeCertificate[]
   }
@@ -66,8 +66,7 @@ function realDeps(
 }
 
 /**
- * Returns the address in its one normal form, so that two can be compared. A text that is no address stays as it is, and is refused where
- * it is used.
+ * Normalizes an address so that addresses can be compared. An invalid address is returned unchanged, and is rejected later when it is used.
  */
 function written(address: string): string {
   try {

@@ -1,12 +1,12 @@
-// Runs a node's ticks, one for each heartbeat (docs/internals/time.md, "Stalls").
+// Runs a node's ticks, one per heartbeat interval (docs/internals/time.md, "Stalls").
 import { limits } from '@quorate/protocol'
 import { asError, type Runtime, type Timer } from '@quorate/runtime'
 
 export interface TickerDeps {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>
-  /** Called when a tick is more than one heartbeat interval late. It does only urgent work, and checks no timeouts. */
+  /** Called if a tick is more than one heartbeat interval late. It should do only urgent work, and must not evaluate timeouts yet. */
   readonly late: () => void
-  /** `now` in monotonic ms. */
+  /** `now` is monotonic time in ms. */
   readonly tick: (now: number) => void
   readonly failed: (error: Error) => void
 }
@@ -36,7 +36,7 @@ export class Ticker {
     this.#timer = timers.after(this.#dueAt - clock.monotonicMs(), () => this.#tick(false))
   }
 
-  /** Runs a tick. A late tick first yields once (`hasRead`), so that pending messages are read before timeouts are checked. */
+  /** Runs a tick. A late tick is deferred once (`hasRead`), so that pending messages are read before timeouts are evaluated. */
   #tick(hasRead: boolean): void {
     if (this.#stopped) return
     const { runtime, late, tick, failed } = this.#deps
@@ -50,7 +50,7 @@ export class Ticker {
     } catch (error) {
       return failed(asError(error))
     }
-    // The tick may have ended the node.
+    // The tick may have stopped the node.
     if (!this.#stopped) this.#arm(now)
   }
 }

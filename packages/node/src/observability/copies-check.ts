@@ -1,10 +1,10 @@
-// The readiness check for missing replicas. A rolling replacement must not continue while replicas are still being restored.
+// The readiness check of a new node. A rolling replacement must not proceed to the next node while expected replicas are still missing.
 import { isSuperseded, type MissingCopy } from '@quorate/cluster'
 import { type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { isWaitedFor } from '../control/members/replication-monitor.ts'
 import type { ReadinessCheck } from '../status.ts'
 
-/** The most groups that the message lists. */
+/** The maximum number of groups listed in the message. If all shards lack a replica, a few examples are enough. */
 const NAMED_GROUPS = 5
 
 const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
@@ -19,7 +19,7 @@ const explanations: Readonly<Record<MissingCopy['prospect'], string>> = {
 export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): ReadinessCheck {
   const waits = missing.filter(isWaitedFor)
   const relevant = waits.length > 0 ? waits : missing
-  // Report the worst condition, because that one needs an operator.
+  // Report the most severe cause, because it needs an operator's action.
   const prospect = (['noMajority', 'outage'] as const).find((one) =>
     relevant.some((of) => of.prospect === one),
   )

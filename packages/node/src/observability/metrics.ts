@@ -1,4 +1,4 @@
-// Collects a node's current metrics for an exporter. Nothing is tracked solely for this purpose.
+// Collects a snapshot of a node's metrics for export. The values are either existing counters or computed on demand.
 import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
@@ -62,8 +62,8 @@ export function collectNodeMetrics(
 }
 
 /**
- * Counts each group's unresponsive replicas, and reports one as missing if the group could have more. A replica is not missing if no node
- * could host it.
+ * Returns each group's number of unreachable replicas, but at least 1 if it is under-replicated. A replica that no node could host is not
+ * reported as missing.
  */
 function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing'] {
   const missing = new Map(copies.missing().map((one) => [one.group, one]))
@@ -99,7 +99,7 @@ function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex:
 
 const noDurations = new RequestCounts().durations
 
-/** For a replica that was quarantined before this start or by recovery: it has no core. */
+/** Placeholder metrics for a replica that was quarantined before this start or during recovery, and so has no Raft core. */
 const quarantinedMetrics: ShardMeasures = {
   group: 0,
   state: 'condemned',

@@ -1,4 +1,4 @@
-// Builds the node's status document on request.
+// Builds the node's status document on demand.
 import { NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
@@ -59,7 +59,7 @@ function contentStatus({ state, bytesMax }: NonNullable<HostedReplica['shard']>)
   return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
 }
 
-/** Returns the status of a replica that was quarantined before this start or by recovery: it has no core. */
+/** Returns the status of a replica that was quarantined before this start or during recovery, and so has no Raft core. */
 export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
   return {
     group: found.group,
@@ -103,7 +103,7 @@ interface NodeInfo {
   readonly name: string
   readonly clientAddress: string
   readonly peerAddress: string
-  /** Null before the port for clients is open. */
+  /** Null until the client port is open. */
   readonly clients: ClientCounts | null
   readonly certificates: NonNullable<NodeStatus['certificates']>
 }

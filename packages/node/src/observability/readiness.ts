@@ -1,4 +1,4 @@
-// The readiness checks of a node. A rolling restart must wait until they pass.
+// Checks whether a node is ready to serve. A rolling restart must wait for this before it proceeds.
 import type { MissingCopy } from '@quorate/cluster'
 import {
   type DirId,
@@ -22,12 +22,12 @@ export interface ReadinessInfo {
   readonly map: ShardMap | null
   readonly isReachable: (node: DirId) => boolean
   readonly replicaOf: (group: number) => HostedReplica | undefined
-  /** Returns true if the group's replica has applied all that was committed at some moment since this process started. */
+  /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
   readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
-  /** True while this node is new and is expected to take over missing replicas. */
+  /** True while this node is new and the cluster relies on it to host missing replicas. */
   readonly isFilling: boolean
-  /** Returns true while a replica of the group is being created here. That does not make the node unready. */
+  /** Returns true while a replica of the group is still being copied to this node. The node can be ready without that replica. */
   readonly isArriving: (group: MapGroup) => boolean
   /** Returns the groups of the whole cluster that have too few live copies. */
   readonly missing: () => readonly MissingCopy[]
@@ -58,10 +58,10 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
   }
 }
 
-/** Checks a running node. Every group that the map places here has a line. */
+/** Runs the readiness checks of a running node, including one for each group that the map assigns to it. */
 export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
   const { clusterId, map, dirId, quarantined, isReachable } = info
-  // The first shards are the last step of forming a cluster.
+  // Creating the first shards is the last step of forming a cluster.
   const formed = map !== null && map.groups.some(({ group }) => group !== META_GROUP)
   const here = (map?.groups ?? []).filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
   const arriving = new Set(here.filter(info.isArriving).map(({ group }) => group))
@@ -73,7 +73,8 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
-    // A node without replicas has no leader to lose when it is partitioned, so check separately that it reaches its peers.
+    // A node without replicas has no leader check that would reveal a partition, so check its peers. If cut off, it could only redirect
+    // clients to nodes that it cannot reach.
     ...(formed && groups.size === 0
       ? [
           healthCheck(

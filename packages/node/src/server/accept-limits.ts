@@ -1,15 +1,15 @@
-// Limits for all connections, before any frame is read: how many there may be, and how long one may be silent at first.
+// Limits that apply before any frame is read: the number of connections, and the timeout for a connection's first frame.
 import type { Connection, ConnectionHandlers, Timers } from '@quorate/runtime'
 
 export type Accept = (connection: Connection) => ConnectionHandlers
 
 export interface AcceptLimits {
   readonly timers: Timers
-  /** Most connections open at a time; one more is closed. */
+  /** Maximum number of open connections. Further connections are closed. */
   readonly connectionsMax: number
-  /** A connection without a first frame after this long is closed. */
+  /** A connection is closed if its first frame does not arrive within this time. */
   readonly helloTimeoutMs: number
-  /** Sends the reason to a connection that exceeds the limit, before it is closed. */
+  /** Sends the reason to a connection that exceeds the limit, just before it is closed. */
   readonly onFull: (connection: Connection) => void
 }
 

@@ -1,4 +1,5 @@
-// The protocol-independent interface between a node and its client servers.
+// The interface between a node and its client-facing servers. Each server implements one protocol, while everything below this interface is
+// protocol-independent.
 import type {
   StartedCopy,
   CopiedEntry,
@@ -18,60 +19,63 @@ export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
   /** Null while the node belongs to no cluster. */
   map(): ShardMap | null
-  /** Returns the group's shard; null if no replica of it is up here. */
+  /** Returns the group's shard, or null if this node has no running replica of it. */
   shard(group: number): ServedShard | null
-  /** Returns true if the map has the group, here or on other nodes. */
+  /** Returns true if the group is in the map, whichever nodes host it. */
   isMapped(group: number): boolean
   /**
-   * Returns the client address of the group's leader, if known. For a group that is not hosted here, it returns one of the group's hosts,
-   * which can redirect the client further.
+   * Returns the client address of the group's leader, as far as this node knows it. If only other nodes host the group, returns the address
+   * of one of them, which can redirect the client further.
    */
   leaderHint(group: number): string | null
-  /** Returns the group that has a slot, or will have it in a moment, if `former` does not serve it; null if this node does not know. */
+  /** Returns the group that owns, or is about to own, a slot that `former` does not serve. Returns null if unknown. */
   newOwnerOf(slot: number, former: number): number | null
-  /** Returns the slots that have left the group together with this one, as far as its replica here knows: at least this one. */
+  /** Returns the slots that moved out of the group together with `slot`, as far as the local replica knows. Always includes `slot`. */
   slotsMovedWith(slot: number, group: number): readonly number[]
-  /** Returns the status document, short enough for one frame; `withTokens` for those who may change tokens. */
+  /** Returns the status document, truncated to fit one frame. Set `withTokens` only for callers that may manage tokens. */
   statusJson(withTokens: boolean): string
-  /** Returns why requests that need this cluster level must be refused now; null if they are allowed. */
+  /** Returns null if requests that need this feature level can be accepted now, otherwise the refusal code. */
   levelRefusal(level: number): Rejection | null
-  /** Executes an operation on the cluster, here or at the node that decides. Takes and returns JSON texts; never rejects. */
+  /** Executes a cluster operation, locally or on the meta group's leader. Takes and returns JSON strings, and never rejects. */
   operate(json: string): Promise<string>
   /**
-   * Opens a point-in-time copy of the local replica for a backup. `slots` is a bitmap of the wanted slots. All errors of the copy have a
-   * `code`.
+   * Opens a frozen copy of the local replica for a backup. `slots` is a bitmap of the slots to copy. This call and the copy's methods
+   * reject with errors that have a `code`.
    */
   copyShard(group: GroupId, slots: Uint8Array): Promise<ShardCopy>
-  /** Raises the shard's versions above all existing ones. `ahead` is as in `ShardCopyRequest`. Resolves with a code on failure. */
+  /**
+   * Raises the shard's version counter above all existing versions. For `ahead`, see `ShardCopyRequest`. Resolves with a refusal code on
+   * failure.
+   */
   raiseVersions(group: GroupId, ahead: number): Promise<RaisedVersions | Rejection>
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   now(): number
 }
 
-/** A shard as it was at one moment. */
+/** A point-in-time copy of a shard. */
 export interface ShardCopy {
   readonly index: number
   readonly content: Pick<StartedCopy, 'clock' | 'lastVersion' | 'slots' | 'count' | 'bytes'>
-  /** Resolves with the next entries. One call at a time. */
+  /** Resolves with the next entries. Calls must not overlap. */
   next(): Promise<{ readonly entries: readonly CopiedEntry[]; readonly isLast: boolean }>
   close(): void
 }
 
 export interface RaisedVersions {
   readonly lastVersion: number
-  /** The leader's reading of the log clock, in whole ms. */
+  /** The leader's log clock, in whole ms. */
   readonly clock: number
 }
 
 /** A shard as clients use it. Every request is answered exactly once (rule 19). */
 export interface ServedShard {
-  /** The leader's reading of the log clock, against which deadlines are checked; null if this node does not lead the shard. */
+  /** The leader's current log clock (L), at which commands and reads are evaluated. Null if this node does not lead the shard. */
   readonly leaderTime: number | null
-  /** The local replica's log clock, which may be far behind `leaderTime`. */
+  /** The local replica's applied log clock, which may lag far behind `leaderTime`. */
   readonly clock: number
   readonly locks: Pick<ShardLocks, 'table'>
   readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'delivered'>
-  /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
+  /** Proposes a validated section, with the header that validation returned. The shard takes ownership of the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */
   read(read: ReadRequest, nearCaller: NearCaller | null): void

@@ -1,16 +1,17 @@
-// Backpressure for a shard that stores too many answers: it admits only requests that free some (docs/internals/sessions.md).
+// Applies backpressure when a shard's sessions store too many answers, by admitting only the writes that free stored answers
+// (docs/internals/sessions.md).
 import { decodeSection, encodeSection } from '@quorate/protocol'
 
 /**
- * Returns the admitted part of a section, or null. Only acknowledgements and closed sessions free stored answers, and both come through the
- * log: if they were refused like everything else, the shard would stay full for ever. A section that closes a session is admitted as it is
- * (`whole`). Of a section of commands only the acknowledgement is admitted, with one command that apply must refuse as STALE.
+ * Returns the portion of a section to admit, or null. Only acknowledgements and session closes free stored answers. Both travel through the
+ * log, so refusing them would keep the shard full forever. A section that closes a session is admitted unchanged (`whole`). A command
+ * section is reduced to its acknowledgement, plus a dummy command that apply must refuse as STALE.
  */
 export function admitUnderBackpressure(
   bytes: Uint8Array,
 ): { readonly type: 'whole' } | { readonly type: 'acknowledgement'; readonly bytes: Uint8Array } | null {
   const { section } = decodeSection(bytes)
-  // A lock stores no answer.
+  // Lock sections are admitted too, because they store no answer.
   if (section.kind === 'closeSession' || section.kind === 'lock') return { type: 'whole' }
   if (section.kind !== 'commands' || section.ackedUpTo < 1) return null
   const { group, session, ackedUpTo, commands } = section

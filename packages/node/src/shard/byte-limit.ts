@@ -4,8 +4,9 @@ import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 
 /**
- * Returns the shard's size limit, or 0 for none. Until slots may move, all shards have the same limit. After that it is proportional to the
- * slots owned according to the shard's log. The map can lag by a second, so using it would evict entries that have just arrived.
+ * Returns the size limit in bytes for the shard's entries, or 0 for no limit. Until slots can move, all shards have the same limit. After
+ * that it is proportional to the slots that the shard owns according to its own log. The map can lag by a second, so using it would evict
+ * entries that have just arrived.
  */
 export function byteLimitOf(
   { map, settings, slotsMayMove }: Pick<ReplicaHost, 'map' | 'settings' | 'slotsMayMove'>,
@@ -15,7 +16,7 @@ export function byteLimitOf(
   return quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
 }
 
-/** Returns the quota of the cluster's size limit for this number of slots. */
+/** Returns the quota of `bytesMax` for a shard that owns `slots` slots. */
 export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
-  // Below `shardBytesMin`, the largest section would never fit, however much is evicted.
+  // Below `shardBytesMin`, the largest write would never fit, no matter how much was evicted.
   Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))

@@ -1,6 +1,6 @@
 /**
- * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all writes
- * that are in flight, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
+ * Keeps a shard within its size limit (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits together with all
+ * writes in flight, and proposes evictions as soon as the shard exceeds the limit. Apply never checks the limit.
  */
 import {
   COMMAND_EXPANSION_MAX,
@@ -22,31 +22,39 @@ import type { Replica } from '../replication/group/replica.ts'
 import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
 import { VictimSource } from './victim-source.ts'
 
-/** The pause before an unfinished search for victims continues. The search may first have to clear the visited bit of every entry. */
+/** Delay before continuing an unfinished search for victims. The search may first have to clear the recently-used mark of every entry. */
 export const EVICT_RETRY_MS = 1
-/** Pause if nothing could be evicted. */
+/** Delay before retrying when nothing could be evicted. */
 export const EVICT_IDLE_MS = 100
 
-/** The most by which an entry can be longer than the command that makes it. */
+/** Maximum number of bytes by which an entry can be larger than the command that creates it. */
 const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + COMMAND_EXPANSION_MAX
-/** The same for a change in a transaction, which has 8 bytes besides key and value. */
+/** Like `COMMAND_GROWTH`, for one change in a transaction. A change is encoded with 8 bytes in addition to its key and value. */
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
-/** The overhead that `admit` charges for a lock. Its section has 33 bytes in addition to key and value. */
+/** Bytes that `admit` charges for a lock in addition to its key and value. A lock section has 33 bytes of overhead. */
 const LOCK_GROWTH = 33 + COMMAND_GROWTH
-/** The most that a lock can take. Its value has 66 bytes besides the holder's name. */
+/** Maximum size of a lock. Its value has 66 bytes in addition to the holder's name. */
 const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
 /**
- * Part of the limit that is reserved for locks, on top of `PINNED_FRACTION`, so that other pinned entries cannot stop an election. The state does
- * not count the bytes of locks, so each lock counts as the largest.
+ * Fraction of the limit reserved for locks, on top of `PINNED_FRACTION`, so that other pinned entries cannot block a lock-based election.
+ * The state does not track the size of locks, so each is charged the maximum size.
  */
 const LOCK_RESERVE_FRACTION = 0.05
 
-/** Eviction starts above the limit and continues until the shard is this fraction below it, so that not every write causes one. */
+/**
+ * Eviction starts above the limit and continues until the shard is this fraction below it, so that not every write triggers an eviction.
+ */
 const SLACK = 1 / 32
-/** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
+/**
+ * Fraction of the limit up to which `replace` may grow pinned entries. It has its own bound because the leader cannot yet know whether the
+ * replaced entry is pinned.
+ */
 const PINNED_GROWTH_FRACTION = 0.2
 
-/** The evictor skips at most this many near-cached victims in a row. After that it evicts them too, because the shard has few others. */
+/**
+ * Maximum number of consecutive victims to skip because near caches hold them. After that they are evicted too, because the shard has
+ * hardly any other entries.
+ */
 const SKIPPED_MAX = 4_096
 
 export class Evictor {
@@ -56,17 +64,17 @@ export class Evictor {
   readonly #victims: VictimSource
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
-  /** The number of consecutive victims that were skipped because a near cache holds them. */
+  /** Number of consecutive victims skipped because near caches hold them. */
   #skipped = 0
-  /** The most bytes by which sections that are queued or in the log may make the shard grow. */
+  /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
   #pending = 0
   #pendingPinned = 0
-  /** New locks among these sections. */
+  /** Number of new locks among the pending writes. */
   #pendingLocks = 0
-  /** The size of the largest section that was refused for lack of space. Eviction frees at least this much. */
+  /** Size of the largest write that was refused for lack of space. Eviction frees enough space for it. */
   #neededBytes = 0
   /**
-   * The last log index when this leader was elected. The shard's size includes the writes of earlier leaders only once this index is
+   * The last log index when this leader was elected. The state's size includes the writes of earlier leaders only once this index is
    * applied.
    */
   #termStart = Number.POSITIVE_INFINITY
@@ -99,14 +107,17 @@ export class Evictor {
     this.maybeEvict()
   }
 
-  /** Admits a section, counts it as in flight and returns its requester. Otherwise returns the reason for refusing it. */
+  /**
+   * If the write fits, reserves space for it and returns a wrapped requester that releases the reservation. Otherwise returns the overload
+   * reason.
+   */
   admit(
     { kind, bytes, count, changes, pins, keeps }: SectionHeader,
     requester: Requester,
   ): Requester | OverloadReason {
     const limit = this.#limit
     if (limit === 0) return requester
-    // Entries that an earlier leader admitted may not be in the bytes of this state yet.
+    // The state's size may not yet include writes that an earlier leader admitted.
     if (!this.#hasAppliedEarlierTerms) return 'not_ready'
     const growth = bytes + count * COMMAND_GROWTH + changes * CHANGE_GROWTH
     const { bytes: held, pinnedBytes } = this.#state.stats
@@ -117,7 +128,7 @@ export class Evictor {
     if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction) return 'protected_entries'
     const ceiling = this.#shrinkThrottle.ceiling(limit, this.#state.stats)
     if (held + this.#pending + growth > ceiling) {
-      // No room is made for a section that would not fit into an empty shard either.
+      // Do not evict for a write that would not fit even in an empty shard.
       if (growth <= ceiling - limit * PINNED_FRACTION) this.#neededBytes = Math.max(this.#neededBytes, growth)
       this.maybeEvict()
       return 'eviction'
@@ -138,21 +149,21 @@ export class Evictor {
     }
   }
 
-  /** Returns false if `admit` will refuse a lock with this many bytes of key and value until other pinned entries have gone. */
+  /** Returns false if `admit` will refuse a lock whose key and value total `bytes`, until other pinned entries are removed. */
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
     if (limit === 0 || this.#fitsLockReserve(1)) return true
     return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
   }
 
-  /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */
+  /** Evicts entries if necessary. Called when log entries are applied, the role changes or a write is refused. */
   maybeEvict(): void {
     if (this.#limit === 0) return this.#shrinkThrottle.end()
     if (!this.#leads) return this.stop()
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
     if (excess === 0) return
-    // An eviction uses memory until the next checkpoint, so it waits while memory is full. A full disk does not stop it.
+    // Like any change, an eviction uses memory until the next checkpoint, so wait if memory is full. A full disk does not stop eviction.
     if (this.#host.memory.admission === 'overloaded') return this.#scheduleCheck(EVICT_IDLE_MS)
     this.#busy = true
     const averageBytes = this.#state.stats.bytes / Math.max(1, this.#state.stats.keys)
@@ -200,7 +211,7 @@ export class Evictor {
     return Math.min(above + limit * SLACK, bytes - pinnedBytes)
   }
 
-  /** Leaves out the victims that near caches have: their reads do not reach this node, so the most used entries would look unused. */
+  /** Skips the victims that near caches hold. Near cache hits never reach this node, so the hottest entries would appear unused. */
   #skipTracked(victims: readonly Victim[]): readonly Victim[] {
     const barrier = this.#barriers.current
     const others = victims.filter(({ key }) => barrier?.isTracked(key) !== true)

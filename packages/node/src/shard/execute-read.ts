@@ -1,4 +1,5 @@
-// Executes a read, fetching rows from the store until they are consistent with the state in memory (rule 27).
+// Drives a read from its first step to its answers. Rows are fetched from the store until they are consistent with the in-memory state
+// (rule 27).
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
@@ -9,7 +10,7 @@ import type { Rejection } from '../base/overloads.ts'
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void
-  /** The read has to wait until the log clock has reached `t`. */
+  /** Called if the read must wait until the log clock reaches `t`. */
   readonly tick: (t: number) => void
   readonly refused: (code: Rejection) => void
 }
@@ -28,7 +29,7 @@ export function executeRead(
     callbacks.refused('REPLICA_STOPPED')
     replica.failed(asError(error))
   }
-  /** Fetches the rows. Returns the function that gives them to the state and takes the next step. */
+  /** Fetches the rows. Returns a function that passes them to the state and returns the next step. */
   const fetch = async (step: Fetch): Promise<() => ReadStep | ScanStep> => {
     const { group, generation } = replica
     if ('walk' in step) {
@@ -44,10 +45,10 @@ export function executeRead(
     if (step.type === 'tooLarge') return callbacks.refused('read_too_large')
     fetch(step)
       .then((complete) => {
-        // Applies what was committed meanwhile, so that the answer is as young as possible.
+        // Apply anything committed during the fetch, so that the answer is as fresh as possible.
         replica.apply.flush()
         if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
-        // A snapshot replaced the state meanwhile: the rows belong to the old one.
+        // If a snapshot replaced the state during the fetch, the rows are outdated.
         if (replica.state !== state) return callbacks.refused('NOT_LEADER')
         advance(complete())
       })

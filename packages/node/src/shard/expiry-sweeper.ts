@@ -1,6 +1,6 @@
 /**
- * Removes expired entries, including those that are never read (docs/internals/time.md). The leader keeps one timer, for the earliest
- * deadline. A shard without deadlines has no timer.
+ * Removes expired entries, even if they are never read (docs/internals/time.md). The leader keeps one timer, for the earliest deadline. A
+ * shard without deadlines has no timer, and each check costs one comparison.
  */
 import { encodeSection } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
@@ -8,18 +8,21 @@ import type { ShardState, ShardStats } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
 
-/** The most expired entries that one sweep removes. Applying that many small removals takes about a millisecond. */
+/** Maximum number of expired entries per sweep. With small entries, applying a sweep takes about a millisecond. */
 const SWEEP_ENTRIES = 256
 /**
- * One sweep or eviction removes at most 4 MiB, estimated from the average entry size. Each replica may have to read all of it from disk,
- * which takes about ten milliseconds.
+ * Maximum bytes removed by one sweep or eviction (4 MiB), estimated from the shard's average entry size. Each replica may have to read all
+ * of it from disk, which takes on the order of ten milliseconds.
  */
 const REMOVED_BYTES = 4_194_304
-/** Shortest pause between two sweeps of a shard. With `SWEEP_ENTRIES` that makes some 40,000 entries a second. */
+/** Minimum pause between two sweeps of a shard. Together with `SWEEP_ENTRIES`, this allows about 40,000 entries per second. */
 const SWEEP_PAUSE_MS = 5
 /** Pause after a sweep that was refused. */
 const SWEEP_RETRY_MS = 100
-/** While it waits for a deadline, a leader checks the log clock at least this often, because a majority may move that clock forward. */
+/**
+ * While waiting for a deadline, the leader checks the log clock at least this often, because the majority's clocks can make it jump
+ * forward.
+ */
 const SWEEP_POLL_MS = 10_000
 
 export class ExpirySweeper {
@@ -29,7 +32,7 @@ export class ExpirySweeper {
   #timer: Timer | null = null
   /** The deadline that the timer waits for. */
   #armedFor = 0
-  /** True during a sweep, or during a scan of the store for the next deadline. */
+  /** True while a sweep, or a store scan for the next deadline, is in progress. */
   #busy = false
 
   constructor(host: ReplicaHost, replica: Replica<ShardState>, propose: () => void) {
@@ -66,8 +69,8 @@ export class ExpirySweeper {
   }
 
   /**
-   * True if this node leads and has committed an entry of its term. Before that the earliest deadline may belong to an entry that is long
-   * gone.
+   * True if this node leads and has committed an entry of its term. Until then, the earliest deadline may belong to an entry that was
+   * deleted long ago.
    */
   get #leads(): boolean {
     return this.#replica.isLeader && this.#replica.raft.servesReads
@@ -78,7 +81,7 @@ export class ExpirySweeper {
     const { earliestDeadline } = this.#state
     const isDue = typeof earliestDeadline === 'number' && earliestDeadline <= this.#replica.leaderTime()
     if (!isDue) return this.schedule()
-    // A removal uses memory until the next checkpoint, so the sweep waits while memory is full. A full disk does not stop it.
+    // Like any change, a removal uses memory until the next checkpoint, so wait if memory is full. A full disk does not stop sweeping.
     if (this.#host.memory.admission === 'overloaded') return this.schedule(SWEEP_RETRY_MS)
     this.#sweep()
   }
@@ -111,7 +114,7 @@ export class ExpirySweeper {
     this.#host.store.scan(replica.group, replica.generation, scan).then(
       (rows) => {
         this.#busy = false
-        // A snapshot replaced the state meanwhile: the rows belong to the old one.
+        // If the replica stopped or a snapshot replaced the state during the scan, the rows are outdated.
         if (replica.condition !== 'live' || replica.state !== state) return
         try {
           scan.complete(rows)

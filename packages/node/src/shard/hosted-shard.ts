@@ -14,7 +14,7 @@ export class HostedShard implements MovingShard {
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #awaitsSlots: () => boolean
 
-  /** `awaitsSlots` returns true until the shard has its initial slots. */
+  /** `awaitsSlots` returns true until the shard has received its initial slots. */
   constructor(
     host: ReplicaHost,
     replica: Replica<ShardState>,
@@ -64,9 +64,9 @@ export class HostedShard implements MovingShard {
   propose(section: Section): Promise<Answer | null> {
     return new Promise((resolve) => {
       const barrier = this.#barriers.current
-      // A peer may request a slot move before the cluster's level allows one.
+      // A peer may request a move step before this node has seen slot moves enabled for the cluster.
       if (barrier === null || !this.#host.slotsMayMove()) return resolve(null)
-      // Wait for the initial slots, because a shard that has taken part in a move can no longer be bootstrapped.
+      // Wait for the initial slots first, because a shard that has taken part in a move can no longer be bootstrapped.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)
       const requester = {
@@ -82,7 +82,7 @@ export class HostedShard implements MovingShard {
         })
         this.#host.turn.at('propose', this.#replica.proposeQueued)
       }
-      // After these two steps another shard may serve the slots, so near caches must drop their keys first.
+      // After either of these steps another shard may start serving the slots, so near caches must drop their keys first.
       if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
         barrier.drainSlots(section.slots, requester, propose)
       else propose(requester)
@@ -104,7 +104,7 @@ export class HostedShard implements MovingShard {
       let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
       while (step.type === 'fetch') {
         const walked = await this.#host.store.walk(group, generation, step.walk)
-        // A snapshot replaced the state meanwhile: the rows belong to the old one.
+        // If the replica stopped or a snapshot replaced the state during the read, the rows are outdated.
         if (replica.condition !== 'live' || replica.state !== state) return null
         step = state.completeCopy(step.ticket, walked)
       }

@@ -1,4 +1,4 @@
-// A leader's keyspace notifications: at most once, in the order of the log, and only when no near cache has the old value (rule 28).
+// Publishes a leader's keyspace notifications at most once, in log order, and only when no near cache holds the old value (rule 28).
 import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
 import type { EntryChange, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
@@ -10,7 +10,7 @@ const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 export class KeyspaceNotifier {
   readonly #host: Pick<ReplicaHost, 'broker'>
   readonly #barriers: Pick<ShardBarriers, 'current'>
-  /** Notifications that wait at the invalidation barrier, or are queued after one that does. An invalidation takes at most 600 ms. */
+  /** Notifications waiting at the invalidation barrier, or queued after others that are. No invalidation takes longer than 600 ms. */
   readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
 
   constructor(host: Pick<ReplicaHost, 'broker'>, barriers: Pick<ShardBarriers, 'current'>) {
@@ -22,11 +22,11 @@ export class KeyspaceNotifier {
     return (this.#host.broker.events & ANY_CHANNEL) !== 0 && this.#barriers.current !== null
   }
 
-  /** Called after each log entry. */
+  /** Called after each log entry is applied. */
   applied({ changes, clock, appliedTerm }: ShardState): void {
     if (changes.length === 0 || !this.wantsChanges) return
     const barrier = this.#barriers.current
-    // Skip entries of earlier terms, because their leader may have published them already.
+    // Skip entries from earlier terms, because their leader may already have published the notifications.
     if (barrier?.term !== appliedTerm) return
     const { events } = this.#host.broker
     const messages = changes.flatMap((change) => notificationsOf(change, clock, events))

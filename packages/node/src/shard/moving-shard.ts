@@ -1,11 +1,11 @@
-// The interface through which a slot move uses its source shard and its target shard.
+// The shard interface that slot moves use, on both the source and the target.
 import type { Answer, GroupId, MoveSection, MoveStep, Section, StagedEntry } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 
-/** Selects the rows of `slots` in ascending order, starting after the key `after` in the first slot. */
+/** The rows to read: the rows of `slots` in ascending order, starting after the key `after` in the first slot. */
 export interface RowRange {
   readonly slots: readonly number[]
-  /** Empty: from the beginning of the first slot. */
+  /** An empty key starts at the beginning of the first slot. */
   readonly after: Uint8Array
   readonly limit: number
 }
@@ -21,7 +21,7 @@ export interface RowCursor {
   readonly after: Uint8Array
 }
 
-/** Rows in the order of (slot, key); `next` is null if nothing is left. A page has one row at least, if there is any. */
+/** Rows ordered by (slot, key). `next` is null on the last page. A page is empty only if no rows remain. */
 export interface RowPage<Row> {
   readonly entries: readonly Row[]
   readonly next: RowCursor | null
@@ -33,22 +33,25 @@ export interface MovingShard {
   /** True if this replica leads, and has applied all that earlier leaders committed. */
   readonly leads: boolean
   readonly term: number
-  /** True if rows from another shard can be staged without blocking client writes. */
+  /** True if there is capacity to stage the rows of incoming slots without blocking client writes. */
   readonly mayStage: boolean
-  /** False while memory is full, because even a deletion uses memory until the next checkpoint. */
+  /** False while memory is full, because a deletion, like any change, uses memory until the next checkpoint. */
   readonly mayDelete: boolean
-  /** Charges these bytes to the rate limit, and returns the ms to wait before receiving them. */
+  /** Returns the delay in ms before `bytes` may be received, and charges them to the rate limit. */
   throttle(bytes: number): number
-  /** L, the log clock as this leader reads it, ms. */
+  /** This leader's current reading of the log clock (L), in ms. */
   leaderTime(): number
-  /** Proposes a section as a log entry of its own. Resolves with its answer; with null if it was refused or has an open outcome. */
+  /** Proposes a section in its own log entry. Resolves with the answer, or with null if it was refused or its outcome is unknown. */
   propose(section: Section): Promise<Answer | null>
-  /** Reads rows, whatever the state of their slots. Resolves with null if the replica has stopped or a snapshot has replaced its state. */
+  /**
+   * Reads rows regardless of their slots' ownership state. Resolves with null if the replica stopped or its state was replaced during the
+   * read.
+   */
   versions(range: RowRange): Promise<RowPage<RowVersion> | null>
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
 }
 
-/** Returns the section for a step of a move. Only `accept` and `own` need additional fields: digests, a version or a clock. */
+/** Builds the section for one step of a move. Only `accept` and `own` also need `digests`, `lastVersion` or `clock` to be set. */
 export function moveSection(
   { group }: Pick<MovingShard, 'group'>,
   step: MoveStep,
@@ -60,5 +63,5 @@ export function moveSection(
 
 export const noKey: Uint8Array = new Uint8Array(0)
 
-/** A page ends with the row that brings it to 256 KiB. */
+/** A page of rows is complete once it reaches 256 KiB. */
 export const PAGE_BYTES = 262_144

@@ -2,7 +2,7 @@
 import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
-/** The events, each with the bit that switches it on. */
+/** Maps each event to the configuration bit that enables it. */
 const classes = {
   new: keyspaceEvents.new,
   set: keyspaceEvents.string,
@@ -15,10 +15,10 @@ const classes = {
 }
 type KeyEvent = keyof typeof classes
 
-/** The port for Redis clients stores the keys of all databases but the first with this prefix. */
+/** The Redis port adds this prefix to the keys of every database except database 0. */
 const DATABASE = /^\0db(\d{1,2})\0/
 
-/** `clock` is the log time of the change. A placeholder counts as a missing key. */
+/** `clock` is the log time of the change. A fill placeholder is treated as a missing key. */
 function eventsOf({ kind, before, after, deadline, deadlineBefore }: EntryChange, clock: number): KeyEvent[] {
   // A write may replace an expired entry before a sweep has removed it.
   const hasExpired = before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
@@ -32,7 +32,7 @@ function eventsOf({ kind, before, after, deadline, deadlineBefore }: EntryChange
   return events
 }
 
-/** Returns the messages for the events that are switched on in `wanted`. They share no memory with the change. */
+/** Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. */
 export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
   const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
   if (events.length === 0) return []

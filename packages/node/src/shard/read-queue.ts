@@ -1,18 +1,18 @@
-// The pending reads of one group. Linearizable reads wait for their round and then for apply (docs/internals/node.md, "Read rounds"); other
-// reads wait only for apply or the log clock.
+// Queues the pending reads of one group. Linearizable reads wait for their heartbeat round and then for apply (docs/internals/node.md,
+// "Read rounds"). Other reads wait only for apply or for the log clock.
 import type { ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
 
 interface RoundReads {
   readonly round: number
   readonly reads: readonly ReadRequest[]
-  /** Null until the round is confirmed. */
+  /** The read index, or null until the round is confirmed. */
   index: number | null
 }
 
 /**
- * Each read is evaluated once, after its round is confirmed and its index applied, or it is refused. A read has no effect, so its outcome
- * is never open.
+ * Each read is either refused, or evaluated once after its round is confirmed and its read index is applied. A read has no side effects, so
+ * its outcome is never unknown.
  */
 export class ReadQueue {
   #arrived: ReadRequest[] = []
@@ -20,7 +20,7 @@ export class ReadQueue {
   #tag = 0
   #count = 0
 
-  /** Reads that have arrived and are neither answered nor refused. */
+  /** Number of reads that have arrived and are not yet answered or refused. */
   get count(): number {
     return this.#count
   }
@@ -30,7 +30,7 @@ export class ReadQueue {
     this.#count += 1
   }
 
-  /** Makes all reads that have arrived wait for `round` under one tag. Returns null if there are none. */
+  /** Groups all newly arrived reads under one tag, to wait for `round`. Returns null if there are none. */
   begin(round: number): { readonly tag: number; readonly count: number } | null {
     if (this.#arrived.length === 0) return null
     this.#tag += 1
@@ -40,7 +40,7 @@ export class ReadQueue {
     return { tag: this.#tag, count }
   }
 
-  /** Records that the tag's round confirmed the leader. Returns the round and the number of reads that waited for it. */
+  /** Records that the tag's round confirmed leadership. Returns the round and the number of reads that stop waiting for it. */
   confirmed(tag: number, index: number): { readonly round: number; readonly count: number } | null {
     const waiting = this.#waiting.get(tag)
     if (waiting === undefined || waiting.index !== null) return null
@@ -48,7 +48,7 @@ export class ReadQueue {
     return { round: waiting.round, count: waiting.reads.length }
   }
 
-  /** Takes the reads whose index is applied. */
+  /** Removes and returns the reads whose read index has been applied. */
   ready(appliedIndex: number): ReadRequest[] {
     const ready: ReadRequest[] = []
     for (const [tag, waiting] of this.#waiting) {
@@ -61,7 +61,8 @@ export class ReadQueue {
   }
 
   /**
-   * Refuses the reads of a tag after leadership was lost. Returns their round and their number, or null if the round was already confirmed.
+   * Refuses a tag's reads after leadership is lost. Returns the round and the number of reads that stop waiting for it, or null if the
+   * round was already confirmed.
    */
   dropped(tag: number, code: Rejection): { readonly round: number; readonly count: number } | null {
     const waiting = this.#waiting.get(tag)
@@ -78,7 +79,9 @@ export class ReadQueue {
     for (const read of this.#arrived.splice(0)) read.refused(code)
   }
 
-  /** Refuses all reads, confirmed or not: leadership is lost or the replica stopped. Returns the rounds for which they no longer wait. */
+  /**
+   * Refuses all reads, confirmed or not, when leadership is lost or the replica stops. Returns the rounds that they were still waiting for.
+   */
   refuseAll(code: Rejection): { readonly round: number; readonly count: number }[] {
     this.refuseArrived(code)
     const released: { readonly round: number; readonly count: number }[] = []
@@ -97,7 +100,7 @@ interface TimedRead {
   readonly until: number
 }
 
-/** Reads with a fixed evaluation time that wait until the applied index, or the log clock, reaches a target. */
+/** Reads whose evaluation time is already fixed, and that wait for the applied index or the log clock to reach a target. */
 export class TimedReads {
   #waiting: TimedRead[] = []
 
@@ -109,7 +112,7 @@ export class TimedReads {
     this.#waiting.push({ read, t, until })
   }
 
-  /** Takes the reads that waited for `reached` or less. */
+  /** Removes and returns the reads whose target is at most `reached`. */
   ready(reached: number): readonly TimedRead[] {
     if (this.#waiting.length === 0) return []
     const ready = this.#waiting.filter(({ until }) => until <= reached)

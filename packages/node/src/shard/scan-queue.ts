@@ -1,7 +1,7 @@
-// Scans of a shard that wait to make a page. Only a few do so at a time, as a page may take some MiB while its rows are collected.
+// Limits how many of a shard's scans build a page concurrently, because a page can use several MiB while its rows are collected.
 import type { ReadCallbacks } from './execute-read.ts'
 
-/** The number of scan pages that one group builds concurrently. Each can take several MiB. */
+/** Maximum number of scan pages that one group builds concurrently. Further scans wait. */
 export const CONCURRENT_SCANS_MAX = 2
 
 export class ScanQueue {
@@ -9,12 +9,12 @@ export class ScanQueue {
   readonly #waiting: (() => void)[] = []
   #isDraining = false
 
-  /** Number of scans that wait. */
+  /** Number of waiting scans. */
   get count(): number {
     return this.#waiting.length
   }
 
-  /** Calls `begin` when a permit is free, with callbacks that forward to `end` and then start the next scan. */
+  /** Calls `begin` as soon as the scan may run. The callbacks passed to `begin` forward to `end`, and then start the next scan. */
   enqueue(end: ReadCallbacks, begin: (end: ReadCallbacks) => void): void {
     this.#waiting.push(() =>
       begin({
@@ -32,7 +32,7 @@ export class ScanQueue {
     this.#drain()
   }
 
-  /** Begins scans in a loop: thousands may wait, and if each ended at once, recursion would overflow the stack. */
+  /** Starts scans in a loop rather than recursively, because thousands of scans that complete synchronously would overflow the stack. */
   #drain(): void {
     if (this.#isDraining) return
     this.#isDraining = true

@@ -38,31 +38,34 @@ import { ShardWatch } from './watch/shard-watch.ts'
 import type { Watches } from './watch/watches.ts'
 import type { Rejection } from '../base/overloads.ts'
 
-/** 16 MiB: encoded commands of one group that may wait in memory for the next log entry. */
+/** Limit on one group's encoded commands that are queued in memory for the next log entry (16 MiB). */
 const QUEUED_BYTES = 16_777_216
 const HEADROOM_FACTOR = 8
-/** Reads of one group that may wait for their confirmation. */
+/** Maximum number of pending reads per group. */
 const READS_WAITING_MAX = 4_096
 
 /**
- * The queue space that must remain free after adding a section. Large sections need more, so that backpressure hits heavy writers first and
+ * Returns the free queue space required to admit a write. Large writes need proportionally more, so heavy writers are refused first and
  * small writes always fit.
  */
 const headroomFor = (bytes: number): number => Math.min(HEADROOM_FACTOR * bytes, QUEUED_BYTES / 2)
 
 export class Shard implements ReplicaBehaviour {
   readonly replica: Replica<ShardState>
-  /** The interface that slot moves use. */
+  /** The interface through which slot moves access this shard. */
   readonly moving: MovingShard
   readonly locks: ShardLocks
   readonly watch: ShardWatch
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
-  /** Lease reads that wait until the commit index of their arrival is applied. */
+  /** Lease reads waiting for apply to reach the commit index recorded when they arrived. */
   readonly #leases = new TimedReads()
-  /** Reads of entries that expire between the log clock and the time of the read. Only a leader has them (docs/internals/time.md). */
+  /**
+   * Reads waiting for the log clock to advance, because an entry expires between the log clock and the read's time. Only a leader has such
+   * reads (docs/internals/time.md).
+   */
   readonly #ticks = new TimedReads()
-  /** True while a tick is queued or in the log. One tick serves all waiting reads. */
+  /** True while a tick entry is queued or in the log. All reads in `#ticks` share that entry. */
   #isTicking = false
   readonly #scans = new ScanQueue()
   readonly #hashes: StateHashes
@@ -71,7 +74,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
   #isBootstrapping = false
-  /** The shard has had slots, now or earlier. */
+  /** True if the shard has ever had slots. */
   #isBootstrapped = false
 
   constructor(
@@ -102,17 +105,19 @@ export class Shard implements ReplicaBehaviour {
     return this.replica.state
   }
 
-  /** The leader's reading of the log clock; null if this replica does not lead. */
+  /** The leader's current reading of the log clock (L), or null if this replica is not the leader. */
   get leaderTime(): number | null {
     return this.replica.isLeader ? this.replica.leaderTime() : null
   }
 
-  /** Bytes that the entries may take; 0 = no limit. */
+  /** Size limit for the shard's entries in bytes, or 0 for no limit. */
   get bytesMax(): number {
     return byteLimitOf(this.#host, this.state)
   }
 
-  /** Predicts this shard's evictions under a cluster size limit of `maxBytes`; null if this replica does not lead. */
+  /**
+   * Predicts the effect on this shard of setting the cluster's size limit to `maxBytes`. Returns null if this replica is not the leader.
+   */
   forecast(maxBytes: number): LimitForecast | null {
     if (!this.replica.isLeader) return null
     return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
@@ -131,7 +136,7 @@ export class Shard implements ReplicaBehaviour {
     return this.state.clock
   }
 
-  /** Proposes a validated section of a client. The requester hears of the outcome exactly once. */
+  /** Proposes a client's validated section. The requester is notified of the outcome exactly once. */
   write(
     bytes: Uint8Array,
     header: SectionHeader,
@@ -144,7 +149,7 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
-    // An older replica could not decode a section with `settles` in its log.
+    // A replica that does not support slot moves could not decode a `settles` command in its log.
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
@@ -166,7 +171,7 @@ export class Shard implements ReplicaBehaviour {
     this.#host.turn.at('propose', this.#propose)
   }
 
-  /** Answers a linearizable read, once, after a round that began after this call has confirmed the leader. */
+  /** Answers a linearizable read exactly once, after leadership is confirmed by a heartbeat round that started after this call. */
   read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
     const admitted = this.#admit(read, nearRequester)
     if (admitted !== null) this.#waitForRound(admitted)
@@ -177,7 +182,9 @@ export class Shard implements ReplicaBehaviour {
     this.#host.turn.at('propose', this.#beginReads)
   }
 
-  /** Answers a lease read or a stale read, which need no round. If this leader cannot, it treats the read as linearizable. */
+  /**
+   * Answers a lease read or a stale read without a heartbeat round. If that is not possible, a leader falls back to a linearizable read.
+   */
   relaxedRead(read: ReadRequest, how: RelaxedRead, nearRequester: NearCaller | null = null): void {
     if (how.consistency === 'lease') return this.#leaseRead(read, nearRequester)
     const { replica } = this
@@ -189,24 +196,25 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /**
-   * Answers a read by the lease. Such a read is linearizable, too: the lease proves that this leader knows all that was acknowledged before
-   * the read arrived, and the read is evaluated at that point or later.
+   * Answers a read under the leader's lease. The read is still linearizable: the lease proves that this leader knows every write
+   * acknowledged before the read arrived, and the read is evaluated at that point or later.
    */
   #leaseRead(given: ReadRequest, nearRequester: NearCaller | null): void {
     const { replica } = this
-    // Check the lease first, because the check may reveal that the replica no longer leads.
+    // Check the lease first, because the check may reveal that the replica is no longer the leader.
     const hasLease = replica.isLeader && holdsLease(this.#host, replica)
     const read = this.#admit(given, nearRequester)
     if (read === null) return
     if (!hasLease) return this.#waitForRound(read)
     const { commitIndex } = replica.raft
-    // The lease proves nothing about a later time, at which another node may lead. A read needs it only when it arrives.
+    // Fix the read's time now, because the lease proves nothing about a later time, when another node may lead. The lease only has to be
+    // valid on arrival.
     const t = replica.leaderTime()
     if (commitIndex <= this.state.appliedIndex) return this.#begin(read, t)
     this.#leases.wait(read, t, commitIndex)
   }
 
-  /** Wraps the read in the invalidation barrier. Refuses it and returns null if this replica cannot serve it. */
+  /** Returns the read wrapped by the invalidation barrier. If this replica cannot accept the read, refuses it and returns null. */
   #admit(read: ReadRequest, nearRequester: NearCaller | null): ReadRequest | null {
     const { replica } = this
     const barrier = this.#barriers.current
@@ -220,8 +228,8 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /**
-   * Returns true if the slots of all these keys have left this shard, so that the client can be redirected without waiting for the log or a
-   * read round. If the slots have since returned under another leader, the client's retry discovers that.
+   * Returns true if the slots of all these keys have moved away. This saves the client from waiting for a commit or read round that would
+   * give the same result. If the slots have since returned under another leader, the client finds out by following the redirect.
    */
   #haveMoved(keys: readonly Uint8Array[]): boolean {
     return (
@@ -288,7 +296,7 @@ export class Shard implements ReplicaBehaviour {
     this.#refuseReads('REPLICA_STOPPED')
   }
 
-  /** Stops the timers, as the node ends. */
+  /** Stops the timers when the node shuts down. */
   close(): void {
     this.locks.stop()
     this.#barriers.stop()
@@ -297,7 +305,10 @@ export class Shard implements ReplicaBehaviour {
     this.#evictor.stop()
   }
 
-  /** Proposes the initial slots that the map gave this shard, if it has none yet. A repeated proposal has no effect. */
+  /**
+   * Proposes taking ownership of the initial slots that the map assigned to this shard, if this replica leads and the shard has no slots
+   * yet. Apply accepts such a proposal only once.
+   */
   claimFirstSlots(map: ShardMap): void {
     const { replica } = this
     if (this.#isBootstrapping || !replica.isLeader || !replica.raft.servesReads) return
@@ -317,14 +328,17 @@ export class Shard implements ReplicaBehaviour {
     this.#host.turn.at('propose', this.#propose)
   }
 
-  /** Returns the epoch of the initial slots that this shard still lacks; null if there are none. */
+  /** Returns the epoch of the initial slots that this shard has yet to claim, or null if there are none. */
   #pendingBootstrapEpoch(map: ShardMap | null): number | null {
     if (this.state.stats.slots > 0) return null
     const foundedAt = map?.groups.find(({ group }) => group === this.replica.group)?.foundedAt ?? 0
     return foundedAt === 0 || this.#hasHadSlots() ? null : foundedAt
   }
 
-  /** Returns true if the shard has ever had a slot. A shard that has given all its slots away must not be bootstrapped again. */
+  /**
+   * Returns true if a bootstrap or a move has ever touched one of this shard's slots. A shard that has given away all its slots must not
+   * bootstrap again.
+   */
   #hasHadSlots(): boolean {
     for (let slot = 0; slot < limits.slots && !this.#isBootstrapped; slot += 1)
       this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
@@ -344,7 +358,7 @@ export class Shard implements ReplicaBehaviour {
   #evaluate(): void {
     if (this.replica.condition !== 'live') return
     const ticked = this.#ticks.ready(this.state.clock)
-    // The remaining reads arrived after the tick was stamped, so they need another tick.
+    // Any remaining reads arrived after the tick entry was stamped, so they need another tick.
     if (this.#ticks.count > 0) this.#proposeTick()
     for (const { read, t } of ticked) this.#begin(read, t)
     for (const { read, t } of this.#leases.ready(this.state.appliedIndex)) this.#begin(read, t)
@@ -360,7 +374,7 @@ export class Shard implements ReplicaBehaviour {
       answers,
       refused,
       tick: (at) => {
-        // Leadership may have been lost while rows were fetched; then nobody would commit the tick.
+        // Leadership may have been lost while rows were fetched, in which case the tick entry would never commit.
         if (!this.replica.isLeader) return refused('NOT_LEADER')
         this.#ticks.wait(read, at, at)
         this.#proposeTick()
@@ -373,7 +387,7 @@ export class Shard implements ReplicaBehaviour {
     })
   }
 
-  /** Proposes a tick. It is stamped with the leader's time when appended, so it covers every read that is waiting by then. */
+  /** Proposes a tick entry to advance the log clock. It is stamped when it is appended, so it covers every read that is waiting by then. */
   #proposeTick(): void {
     if (this.#isTicking) return
     this.#isTicking = true
@@ -395,8 +409,8 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /**
-   * Refuses all reads after a change of leader, also those that are confirmed and wait for apply or a tick: their position belongs to the
-   * old leader (rule 6).
+   * Refuses all reads after a leader change. This includes confirmed reads waiting for apply or a tick, because their read position is
+   * valid only for the old leader (rule 6).
    */
   #refuseReads(code: 'NOT_LEADER' | 'REPLICA_STOPPED'): void {
     for (const { round, count } of this.#reads.refuseAll(code)) this.#host.rounds.ended(round, count)
@@ -406,11 +420,12 @@ export class Shard implements ReplicaBehaviour {
 }
 
 /**
- * Returns true if a leader may serve lease reads now (docs/correctness.md, rule 7; D5, D6). No other leader can have been elected yet, so
- * its commit index covers every acknowledged write. The Raft core checks terms, transfers and voters; the node checks stalls and clocks.
+ * Returns true if the leader may serve lease reads now (docs/correctness.md, rule 7; D5, D6). No other leader can have been elected during
+ * the lease, so the commit index covers every acknowledged write. The Raft core checks terms, transfers and voters, and the node checks for
+ * stalls and clock drift.
  */
 function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
-  // A quiet leader has not been stepped with the newest confirmations yet (decision 12).
+  // A quiesced leader has not processed the newest heartbeat confirmations yet (decision 12).
   replica.catchUp()
   if (!replica.isLeader) return false
   const now = host.now()
@@ -419,10 +434,13 @@ function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
   return sentAt !== null && sentAt > host.quiet.leaseVoidedAt() && now < raft.leaseUntil(now)
 }
 
-/** Returns the keys of a client's commands. Returns none for a section with `settles`, because only the log can decide its outcome. */
+/**
+ * Returns the keys of a client's commands. Returns none if a command `settles` an earlier attempt, because only the log can determine that
+ * attempt's outcome.
+ */
 function keysOf(bytes: Uint8Array, { kind, settles }: SectionHeader): readonly Uint8Array[] {
   return kind === 'commands' && !settles ? commandKeys(bytes) : []
 }
 
-/** Requester of an acknowledgement that the leader proposes on its own; nobody waits for the outcome. */
+/** The requester for an acknowledgement that the leader proposes by itself. The outcome is ignored. */
 const noopRequester: Requester = { answers: () => {}, refused: () => {}, open: () => {} }

@@ -3,8 +3,8 @@ import type { ShardMap } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 
 /**
- * Returns the slots that left a shard together with this one and are still in the same place: at least this one. Purged slots count, too.
- * A move that was undone makes no new map, so only hints can lead a client back from the slots' former target.
+ * Returns the slots that moved out of a shard together with `slot` and still have the same owner, including `slot` itself and purged slots.
+ * An undone move produces no new map, so only hints can redirect a client back from the move's target.
  */
 export function slotsMovedWith(
   slot: number,

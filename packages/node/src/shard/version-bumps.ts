@@ -1,24 +1,24 @@
-// Raises a shard's versions above any that a cluster has issued, before a backup is restored into it (decision 36).
+// Raises a shard's version counter above every version that any cluster has issued, before a backup is restored (decision 36).
 import { encodeSection, type GroupId, limits, validateSection } from '@quorate/protocol'
 import type { Shard } from './shard.ts'
 import type { Rejection } from '../base/overloads.ts'
 
 /**
- * No shard has averaged a million changes a second since 1970. Versions derived from the clock at this rate therefore exceed those of any
- * shard in any cluster.
+ * No shard has averaged more than a million changes per second since 1970. The current time multiplied by this rate therefore exceeds every
+ * version that any shard has issued.
  */
 export const VERSIONS_PER_MS = 1_000
 
 export interface BumpResult {
   readonly lastVersion: number
-  /** The leader's reading of the log clock, in whole ms. */
+  /** The leader's log clock, in whole ms. */
   readonly clock: number
 }
 
 interface BumpRequest {
   /** As in `ShardCopyRequest`. */
   readonly ahead: number
-  /** The shard of each slot, by the newest map of this node. */
+  /** The owning shard of each slot, according to this node's newest map. */
   readonly slots: Uint32Array
 }
 
@@ -27,11 +27,11 @@ type BumpedShard = Pick<Shard, 'leaderTime' | 'write'> & {
   readonly state: Pick<Shard['state'], 'lastVersion' | 'slotsIn'>
 }
 
-/** Serializes the bumps of each shard. The log command carries an increment, not a target, so concurrent bumps would add up. */
+/** Serializes version bumps per group. The log command carries an increment rather than a target, so two concurrent bumps would add up. */
 export class VersionBumps {
   readonly #inFlight = new Map<GroupId, Promise<BumpResult | Rejection>>()
 
-  /** Resolves with a rejection code if the bump may be incomplete. It is safe to retry. */
+  /** Resolves with a refusal code unless the bump is known to be complete. It is safe to retry. */
   async raise(group: GroupId, shard: BumpedShard, wanted: BumpRequest): Promise<BumpResult | Rejection> {
     for (let before = this.#inFlight.get(group); before !== undefined; before = this.#inFlight.get(group))
       await before
@@ -50,9 +50,9 @@ async function raise(
   shard: BumpedShard,
   { ahead, slots }: BumpRequest,
 ): Promise<BumpResult | Rejection> {
-  // A leader that has not yet applied the entries of earlier terms may be missing an earlier bump.
+  // A leader that has not applied all entries of earlier terms may be missing an earlier bump.
   if (!shard.moving.leads || shard.leaderTime === null) return 'NOT_LEADER'
-  // An arriving slot may carry versions that were already bumped, and they would be bumped again.
+  // An arriving slot may carry versions from a shard that was already bumped, and they would be bumped a second time.
   if (shard.state.slotsIn('arriving').length > 0 || isMapStale(group, shard, slots)) return 'not_ready'
   const clock = Math.floor(shard.leaderTime)
   const target = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
@@ -71,8 +71,8 @@ async function raise(
 }
 
 /**
- * Returns true if a slot has left the shard but the map does not show it yet. The slot may be at a new shard that the caller does not know,
- * so its versions would not be bumped.
+ * Returns true if a slot has moved away with its old versions, but the map does not show the move yet. The slot may be on a new shard that
+ * would never receive a bump request.
  */
 const isMapStale = (group: GroupId, { state }: BumpedShard, slots: Uint32Array): boolean =>
   (['gone', 'none'] as const).some((left) => state.slotsIn(left).some((slot) => slots[slot] === group))

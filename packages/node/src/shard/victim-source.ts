@@ -1,6 +1,6 @@
 /**
- * Chooses the entries to evict. Entries that are only in the store go first, as long as few rows have to be read to find them. Otherwise
- * the eviction hand chooses among the entries in memory, which needs no reads.
+ * Chooses the entries to evict. Entries that are only on disk are preferred, as long as finding them takes few row reads. Otherwise the
+ * eviction hand chooses among the entries in memory, which needs no reads.
  */
 import { asError } from '@quorate/runtime'
 import type { Victim } from '@quorate/protocol'
@@ -9,18 +9,18 @@ import { fixed } from '../base/settings.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
 
-/** Scans of the store for one eviction. */
+/** Maximum number of store scans per eviction. */
 const EVICT_SCANS = 16
 
-/** Victims are taken from the store first if at least this fraction of the rows last read were victims. */
+/** The store is searched first if at least this fraction of the rows in its last search were victims. */
 const YIELD_MIN = 0.25
-/** Even at a lower yield, every 64th choice tries the store, because entries keep leaving memory. */
+/** Even with a low yield, every 64th search tries the store, because entries keep dropping out of memory. */
 const STORE_RETRY_INTERVAL = 64
 
 export class VictimSource {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
-  /** Victims per row read last. Starts at 1, so that a new leader begins with the store. */
+  /** Victims found per row in the last store search. Starts at 1, so that a new leader tries the store first. */
   #yield = 1
   #calls = 0
   #isMemoryExhausted = false
@@ -31,8 +31,8 @@ export class VictimSource {
   }
 
   /**
-   * Finds at most `count` victims that total about `bytes`. Calls `then` once, unless the replica stops. An empty list means that the
-   * caller should retry; null means that nothing can be evicted now.
+   * Finds up to `count` victims that total about `bytes`. Calls `then` once, possibly synchronously, unless the replica fails. An empty
+   * list means that the search is unfinished, and null means that nothing can be evicted at present.
    */
   choose(bytes: number, count: number, then: (victims: readonly Victim[] | null) => void): void {
     this.#calls += 1
@@ -46,7 +46,7 @@ export class VictimSource {
     }
     const victims = this.#state.chooseVictims(bytes, count)
     this.#isMemoryExhausted = victims === null
-    // If memory has no victims, return an empty list. The evictor then retries, and the retry scans the store.
+    // If memory has no victims (null), return an empty list. The evictor then retries, and that attempt searches the store.
     then(victims ?? [])
   }
 
@@ -61,9 +61,9 @@ export class VictimSource {
     for (let scans = 0; scans < EVICT_SCANS && victims.length < count; scans++) {
       const scan = this.#state.scanCold()
       if (scan === null) break
-      // One after another, since each scan goes on where the last one ended.
+      // The scans must run sequentially, because each continues where the previous scan ended.
       const rows = await this.#host.store.scan(group, generation, scan)
-      // A snapshot replaced the state meanwhile: the rows belong to the old one.
+      // If the replica stopped or a snapshot replaced the state during the scan, the rows are outdated.
       if (this.#replica.condition !== 'live' || this.#replica.state !== state) return []
       scan.complete(rows)
       rowsSeen += rows.length

@@ -1,13 +1,13 @@
-// One chart of the last minutes, drawn by uPlot.
+// A chart of the last few minutes, drawn with uPlot.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
 import type { Line } from '../time-series.ts'
 import { html, type Markup } from '../html.ts'
 
 const HEIGHT = 110
-/** Colours that people with any sight can tell apart (Okabe and Ito), and that show on light and dark ground. */
+/** A colour-blind-safe palette (Okabe and Ito) that is visible on both light and dark backgrounds. */
 const COLORS = ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9', '#d55e00', '#8f8f00', '#888888']
-/** Seconds between two marks of the time. */
+/** Allowed intervals between ticks on the time axis, in seconds. */
 const STEPS = [1, 5, 10, 30, 60, 300]
 const FAILED = '#d4351c'
 
@@ -23,7 +23,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const names = lines.map(({ name }) => name).join('\n')
-  // uPlot is more than half of the page's code. It is loaded after the first frame, so that the verdict does not wait for it.
+  // uPlot is more than half of the page's code, so it is loaded after the first paint to avoid delaying the health summary.
   const [library, setLibrary] = useState<{ readonly default: typeof uPlot } | null>(null)
   useEffect(() => void import('uplot').then(setLibrary), [])
   useEffect(() => {
@@ -45,7 +45,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
   useEffect(() => {
     const chart = plot.current
     chart?.setData([[...times], ...lines.map(({ values }) => [...values])])
-    // The legend tells what is now, unless somebody points at another moment.
+    // The legend shows the latest values, unless the user is hovering over the chart.
     if (chart?.cursor.idx == null) chart?.setLegend({ idx: times.length - 1 })
   })
   const now = lines.map(({ name, values }) => `${name} ${textOf(values.at(-1) ?? null)}`).join(', ')
@@ -57,7 +57,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
 
 function optionsOf(names: readonly string[], width: number, textOf: ChartProps['textOf']): uPlot.Options {
   const style = getComputedStyle(document.documentElement)
-  // Both are requested at each drawing, as the colours may change from light to dark.
+  // The colours are functions that run on every draw, because the theme may switch between light and dark.
   const stroke = (): string => style.getPropertyValue('--muted')
   const grid = { stroke: () => style.getPropertyValue('--line'), width: 1 }
   const font = '11px system-ui, sans-serif'

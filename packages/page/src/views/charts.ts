@@ -1,4 +1,4 @@
-// The curves of view 2, and the load of the demonstration.
+// The charts for view 2 (load per node), and the demo load panel.
 import { linesOf, loadLines, type Sample } from '../time-series.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
@@ -36,7 +36,7 @@ export function Charts({ moments }: { readonly moments: readonly Sample[] }): Ma
   </section>`
 }
 
-/** An in-flight operation is shown only once it has waited this long, because there always is one. */
+/** The demo load always has an operation in flight, so its waiting time is shown only from this threshold on. */
 const WAITING_SHOWN_MS = 1000
 
 export interface LoadProps {
@@ -44,7 +44,7 @@ export interface LoadProps {
   readonly onOrder: (path: string) => void
 }
 
-/** The demonstration: kill a node, and see no operation fail. */
+/** The demo load panel, which lets users kill a node and see that no operation fails. */
 export function Load({ moments, onOrder }: LoadProps): Markup | null {
   const load = moments.at(-1)?.picture.demo?.load
   if (load === undefined) return null

@@ -1,4 +1,4 @@
-// View 2: who has how much to do? A column for each node.
+// View 2: a table of the load on each node, with one column per node.
 import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'
@@ -75,7 +75,7 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
   </section>`
 }
 
-/** Explains the zeros in the table, which new users take for a fault (decision 29). */
+/** Explains the zeros in the table, which new users mistake for a fault (decision 29). */
 const aboutShards = (shards: number): string =>
   `The keys are spread over ${pluralize(shards, 'shard')}. The node that leads a shard answers its reads and writes, and other nodes ` +
   'keep copies. By default the leaders gather on one node until that node gets busy, as this takes less CPU.'

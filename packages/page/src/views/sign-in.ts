@@ -1,4 +1,4 @@
-// Requests a token where the cluster wants one.
+// Prompts for a token if the cluster requires one.
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
 

@@ -1,19 +1,22 @@
-// Memory for bytes that outlive their frame.
+// Allocates memory for bytes that outlive their frame.
 
-/** V8 keeps arrays up to 64 bytes on its heap. Memory of its own for a larger one costs 1 us or more, a piece of a pool 0.2 us. */
+/**
+ * V8 keeps arrays of up to 64 bytes on its heap. Larger arrays are pooled, because a dedicated allocation costs 1 us or more, and a pool
+ * slice only 0.2 us.
+ */
 const POOLED_BYTES_MIN = 65
-/** The longest pieces of Node's pool, which has slabs of 8 KiB. */
+/** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB. */
 const POOLED_BYTES_MAX = 1_024
-/** The longest pieces of the slabs in this file. A piece pins at most 120 times its length, as in Node's pool. */
+/** Largest allocation served from this module's slabs. A slice pins at most 120 times its own length, as in Node's pool. */
 const TRANSIENT_BYTES_MAX = 16_384
-/** Less than 128 KiB: from there on glibc maps memory anew each time. */
+/** Kept below 128 KiB, the threshold at which glibc uses a fresh mmap for each allocation. */
 const SLAB_BYTES = 122_880
 const ALIGNMENT = 8
 
 let slab: ArrayBufferLike = new ArrayBuffer(0)
 let used = 0
 
-/** Returns memory that the caller has to fill completely. A small array pins at most one slab of Node's 8 KiB pool. */
+/** Returns uninitialized memory, which the caller must fill completely. A small array pins at most one 8 KiB slab of Node's pool. */
 export function allocOwned(length: number): Uint8Array {
   if (length < POOLED_BYTES_MIN) return new Uint8Array(length)
   const bytes = length > POOLED_BYTES_MAX ? Buffer.allocUnsafeSlow(length) : Buffer.allocUnsafe(length)
@@ -26,7 +29,10 @@ export function ownedCopy(bytes: Uint8Array): Uint8Array {
   return copy
 }
 
-/** As `allocOwned`, for bytes that are not kept for long: frames on their way, entries in the log's tail. A user never gets such bytes. */
+/**
+ * Like `allocOwned`, for short-lived bytes such as frames in transit and entries in the log's tail. These bytes are never passed to user
+ * code.
+ */
 export function allocTransient(length: number): Uint8Array {
   if (length <= POOLED_BYTES_MAX || length > TRANSIENT_BYTES_MAX) return allocOwned(length)
   if (used + length > slab.byteLength) {

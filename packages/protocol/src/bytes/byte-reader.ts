@@ -11,19 +11,19 @@ const COPIED_BYTES_MAX = 8_192
 const noBuffer = new ArrayBuffer(0)
 const noBytes = new Uint8Array(noBuffer)
 
-/** A read position in borrowed bytes; nothing is copied unless the method says so. */
+/** A cursor over borrowed bytes. Methods copy nothing unless documented otherwise. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   #offset: number
-  /** The last copy of `pooledCopy`, and its place in the frame. */
+  /** The block that `pooledCopy` copied last, and its offset in the frame. */
   #copied: Uint8Array = noBytes
   #copiedAt = 0
-  /** The `buffer` of `#copied`. V8 does not inline that getter. */
+  /** Caches the `buffer` of `#copied`, because V8 does not inline that getter. */
   #copiedBuffer: ArrayBufferLike = noBuffer
 
   constructor(bytes: Uint8Array, offset = 0) {
-    // A Buffer's `slice` is a view; a plain Uint8Array's is a copy. The frame may be either.
+    // Convert a Buffer to a plain Uint8Array, because a Buffer's `slice` returns a view instead of a copy.
     this.#bytes =
       bytes.constructor === Uint8Array
         ? bytes
@@ -87,7 +87,7 @@ export class ByteReader {
     return value === 1
   }
 
-  /** Refuses bits outside of `mask`: they have no meaning yet, and a later version may give them one. */
+  /** Rejects bits outside `mask`, because they are reserved for later versions. */
   flags(mask: number): number {
     const value = this.u8()
     if ((value & ~mask) !== 0) this.fail('unknown flag')
@@ -110,7 +110,7 @@ export class ByteReader {
     return ownedCopy(this.view(length))
   }
 
-  /** As `copy`, and quicker for bytes that are usually few, such as a key. */
+  /** Like `copy`, but faster for data that is usually short, such as a key. */
   slice(length: number): Uint8Array {
     const at = this.#take(length)
     if (length > ON_HEAP_BYTES_MAX) return ownedCopy(this.#bytes.subarray(at, at + length))
@@ -119,14 +119,14 @@ export class ByteReader {
     return copy
   }
 
-  /** As `copy`, for bytes that are not kept for long. */
+  /** Like `copy`, for short-lived bytes. */
   transientCopy(length: number): Uint8Array {
     return transientCopy(this.view(length))
   }
 
   /**
-   * As `copy`, for many values: small ones that lie near each other are copied together, which saves two thirds of the cost. Each keeps
-   * up to 8 KiB of its neighbours in memory.
+   * Like `copy`, optimized for many values. Small neighbouring values are copied as one block, which saves two thirds of the cost. Each
+   * result pins its block of up to 8 KiB.
    */
   pooledCopy(length: number): Uint8Array {
     if (length > SMALL_BYTES_MAX) return this.copy(length)
@@ -150,7 +150,7 @@ export class ByteReader {
     return hexOf(this.view(IDENTITY_BYTES))
   }
 
-  /** Throws unless everything is read. */
+  /** Throws if unread bytes remain. */
   end(): void {
     if (this.remaining !== 0) this.fail('trailing bytes')
   }

@@ -1,17 +1,17 @@
-// Writes the little-endian fields of the wire format. A value that does not fit its field is a programming mistake: it asserts.
+// Writes the little-endian fields of the wire format. A value that does not fit its field is a programming error and fails an assertion.
 import assert from 'node:assert/strict'
 import { allocTransient } from './allocate.ts'
 import { isInteger, isMilliseconds, isNatural, U16_MAX, U32_MAX, U8_MAX } from './numbers.ts'
 import { bytesOfHex, isIdentity, isWellFormed, utf8 } from './text.ts'
 
-/** A buffer with a write position. `finish` returns what was written and ends the writer. */
+/** A growable buffer with a write position. `finish` returns the written bytes, after which the writer cannot be used. */
 export class ByteWriter {
   #scratch: Scratch
   #bytes: Uint8Array
   #view: DataView
   #offset = 0
 
-  /** The capacity is a guess: the writer grows if needed. `own` is for a writer that lives long and never finishes. */
+  /** The capacity is only a hint, because the buffer grows as needed. Pass `own` for a long-lived writer that never calls `finish`. */
   constructor(capacityBytes: number, memory: 'scratch' | 'own' = 'scratch') {
     this.#scratch = memory === 'own' ? makeScratch(capacityBytes) : acquireScratch(capacityBytes)
     this.#bytes = this.#scratch.bytes
@@ -40,13 +40,13 @@ export class ByteWriter {
     this.#view.setUint32(at, value, true)
   }
 
-  /** Writes a safe integer from 0, as float64. */
+  /** Writes a non-negative safe integer as float64. */
   natural(value: number, field: string): void {
     if (!isNatural(value)) failNumber(value, field)
     this.#f64(value)
   }
 
-  /** Writes a safe integer from 1, as float64. */
+  /** Writes a positive safe integer as float64. */
   positive(value: number, field: string): void {
     if (!isNatural(value) || value === 0) failNumber(value, field)
     this.#f64(value)
@@ -77,7 +77,7 @@ export class ByteWriter {
     this.raw(from.written(start, end))
   }
 
-  /** Returns a view of what was written: it changes with the writer. */
+  /** Returns a view of the written bytes. It is not a copy, so later writes may change it. */
   written(start: number, end: number): Uint8Array {
     if (start < 0 || start > end || end > this.#offset)
       assert.fail(`range ${start} to ${end} is outside the written bytes`)
@@ -104,7 +104,7 @@ export class ByteWriter {
     this.#view.setFloat64(at, value, true)
   }
 
-  /** Begins anew in the same memory. */
+  /** Resets the write position, so that the buffer is reused. */
   rewind(): void {
     this.#offset = 0
   }
@@ -125,7 +125,7 @@ export class ByteWriter {
     this.raw(bytesOfHex(id))
   }
 
-  /** Returns what was written, in bytes of its own. The writer must not be used afterwards. */
+  /** Returns a copy of the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     const length = this.#offset
     const own = allocTransient(length)
@@ -163,9 +163,9 @@ interface Scratch {
 }
 
 /**
- * Memory of finished writers, to be used again. Fresh memory outside of V8's heap costs 0.7 us and has to be zeroed; with this, a writer
- * pays for one copy of what it wrote, of exactly that size. Writers nest, so there is more than one; a writer that failed keeps its
- * memory.
+ * A pool of buffers from finished writers. Fresh memory outside V8's heap costs 0.7 us and must be zeroed, whereas a pooled writer pays
+ * only for one exact-size copy of its output. The pool holds several buffers because writers nest. A writer that fails never returns its
+ * buffer.
  */
 const free: Scratch[] = []
 const SCRATCH_BYTES_MIN = 65_536

@@ -1,4 +1,4 @@
-// Takes the fields of an unpacked rare frame one by one, and checks each. Throws only BadFrameError.
+// Reads and validates the fields of an unpacked MessagePack frame, one at a time. Throws only BadFrameError.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isNatural, U32_MAX } from './numbers.ts'
 import { isIdentity } from './text.ts'
@@ -73,7 +73,7 @@ export class FieldReader {
     return choices.find((choice) => choice === value) ?? this.fail('unknown enum value')
   }
 
-  /** Reads bytes and copies them, as msgpackr returns views. */
+  /** Reads bytes and copies them, because msgpackr returns views. */
   copy(): Uint8Array {
     return new Uint8Array(this.view())
   }

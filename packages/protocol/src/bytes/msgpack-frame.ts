@@ -1,5 +1,6 @@
-// Rare frames as MessagePack arrays. Bytes from outside are checked before msgpackr sees them: a few bytes may claim an array of 2^32
-// elements, nest a million deep, or name an extension that makes classes, dates or regular expressions.
+// Encodes infrequent frame types as MessagePack arrays. Untrusted bytes are validated before they reach msgpackr, because a small input
+// could declare an array of 2^32 elements, nest a million levels deep, or use an extension that creates classes, dates or regular
+// expressions.
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
 import { Packr } from 'msgpackr'
@@ -8,15 +9,15 @@ import { ByteReader } from './byte-reader.ts'
 import { isNatural } from './numbers.ts'
 import { isWellFormed } from './text.ts'
 
-/** The values that may travel in a rare frame. */
+/** The values allowed in a MessagePack frame. */
 export type PackableValue = null | boolean | number | string | Uint8Array | readonly PackableValue[]
 
-/** A snapshot chunk, the deepest rare frame, needs 3. */
+/** Maximum array nesting. The deepest MessagePack frame, a snapshot chunk, needs 3 levels. */
 const DEPTH_MAX = 4
 
 const packr: Packr = new Packr({ useRecords: false })
 
-/** Packs `type u8 | MessagePack`, in bytes of its own (msgpackr's results share a pool). */
+/** Packs `type u8 | MessagePack` into a new buffer, because msgpackr's results share a pool. */
 export function packFrame(type: number, fields: readonly PackableValue[]): Uint8Array {
   fields.forEach(assertPackable)
   const packed = packr.pack(fields)
@@ -26,7 +27,7 @@ export function packFrame(type: number, fields: readonly PackableValue[]): Uint8
   return frame
 }
 
-/** Asserts that every number in a rare frame is a safe integer from 0, and every text well-formed. */
+/** Asserts that every number is a non-negative safe integer, and that every string is well-formed. */
 function assertPackable(value: PackableValue): void {
   if (typeof value === 'number' && !isNatural(value))
     assert.fail(`expected a non-negative safe integer, got ${String(value)}`)
@@ -35,8 +36,8 @@ function assertPackable(value: PackableValue): void {
 }
 
 /**
- * Unpacks everything after the type byte. Only nil, booleans, integers up to 32 bits, float64, well-formed text, binary and arrays pass,
- * and they must fill `bytes` exactly. Binary values are *views* of `bytes`.
+ * Unpacks everything after the type byte. Accepts only nil, booleans, integers up to 32 bits, float64, well-formed strings, binary and
+ * arrays, with no trailing bytes. Binary values are *views* of `bytes`.
  * @throws BadFrameError
  */
 export function unpackFrame(bytes: Uint8Array): unknown {
@@ -51,7 +52,7 @@ export function unpackFrame(bytes: Uint8Array): unknown {
   }
 }
 
-/** Skips one MessagePack value and checks it (specification, formats). Multi-byte lengths are big-endian. */
+/** Validates and skips one MessagePack value (see "Formats" in the specification). Multi-byte lengths are big-endian. */
 function walk(reader: ByteReader, depth: number): void {
   const token = reader.u8()
   if (token < 0x80 || token >= 0xe0) return

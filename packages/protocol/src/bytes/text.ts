@@ -1,4 +1,4 @@
-// Well-formed text and identities on the wire.
+// Encodes and validates strings and ids for the wire format.
 import { isUtf8 } from 'node:buffer'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -8,7 +8,7 @@ const IDENTITY = /^[0-9a-f]{32}$/
 /** Length of an identity (cluster id, dirId) on the wire. */
 export const IDENTITY_BYTES = 16
 
-/** False for text with a lone surrogate: UTF-8 cannot hold it, and it would come back as another text. */
+/** False for a string with a lone surrogate, which would not round-trip through UTF-8. */
 export function isWellFormed(text: string): boolean {
   return text.isWellFormed()
 }

@@ -2,12 +2,15 @@
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'
 
-/** A leader that is stuck for this long steps down: one election timeout after it asked another voter to lead. */
+/** A leader that is stuck for this long steps down. This is one election timeout after its attempt to transfer leadership. */
 const STEP_DOWN_MS = 2_400
 
 export type ProgressVerdict = 'wait' | 'transfer' | 'stepDown'
 
-/** Judges a leader by how long its oldest uncommitted entry has been the same. A leader without a quorum steps down before this matters. */
+/**
+ * Chooses a leader's action from how long its oldest uncommitted entry has been stuck. A leader without a quorum steps down before these
+ * timeouts are reached.
+ */
 export function classifyCommitStall(stuckMs: number, transferred: boolean): ProgressVerdict {
   if (stuckMs >= STEP_DOWN_MS) return 'stepDown'
   return stuckMs >= fixed.progressTransferMs && !transferred ? 'transfer' : 'wait'
@@ -18,15 +21,15 @@ interface CommitStall {
   readonly commitIndex: number
   since: number
   transferred: boolean
-  /** The index that each voter had acknowledged after half the time; null before. */
+  /** Each voter's match index halfway through `progressTransferMs`, or null until then. */
   matchIndexesAtHalfTime: ReadonlyMap<number, number> | null
 }
 
-/** Examines every leader with uncommitted entries, at each tick. */
+/** Checks every leader with uncommitted entries on each tick. */
 export class CommitWatchdog {
   readonly #stuck = new Map<number, CommitStall>()
 
-  /** `isReceivingSnapshot` tells whether the voter is storing a snapshot from this leader. */
+  /** `isReceivingSnapshot` returns whether a voter is storing a snapshot from this leader. */
   check(
     group: number,
     raft: Raft,
@@ -69,8 +72,8 @@ function matchIndexesOf(raft: Raft): Map<number, number> {
 }
 
 /**
- * Returns true if the voters that are catching up will complete a quorum. Another leader would have to wait for them too, and their partial
- * snapshots would be wasted.
+ * Returns true if the up-to-date voters and those still catching up form a quorum. A new leader would not help then: it would have to wait
+ * for the same voters, and could not reuse their partly received snapshots.
  */
 function isQuorumCatchingUp(
   raft: Raft,
@@ -88,7 +91,7 @@ function isQuorumCatchingUp(
   })
 }
 
-/** Returns false for a group of one, in which no other voter could do better. */
+/** Returns false for a single-voter group, where no other replica could take over. */
 const hasOtherVoters = ({ configuration, self }: Raft): boolean =>
   configuration.voters.some((voter) => voter !== self) ||
   configuration.outgoing.some((voter) => voter !== self)

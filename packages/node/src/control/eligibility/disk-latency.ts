@@ -1,4 +1,4 @@
-// Measures the recent latency of log writes. An average since the start would hide a disk that has become slow.
+// Measures the recent latency of log writes. An average since startup would hide a disk that has become slow.
 import type { Durations } from '@quorate/storage'
 
 const WINDOW_MS = 30_000
@@ -11,11 +11,11 @@ interface Sample {
 
 export class DiskLatency {
   readonly #durations: () => Durations
-  /** The counters at the start of the previous and the current window. */
+  /** The totals at the start of the previous window and of the current window. */
   #previousWindow: Sample
   #currentWindow: Sample
 
-  /** `nowMs`: monotonic. */
+  /** `nowMs` is monotonic time. */
   constructor(durations: () => Durations, nowMs: number) {
     this.#durations = durations
     this.#currentWindow = this.#sample(nowMs)
@@ -29,7 +29,7 @@ export class DiskLatency {
     this.#currentWindow = this.#sample(nowMs)
   }
 
-  /** Returns the mean duration of a write with its sync in the last half minute to minute, ms; null if there was none. */
+  /** Returns the mean duration in ms of a write and its sync over the last 30 to 60 seconds, or null if there were no writes. */
   meanWriteMs(nowMs: number): number | null {
     const now = this.#sample(nowMs)
     const writes = now.writes - this.#previousWindow.writes

@@ -1,4 +1,5 @@
-// Decides from disk health and commit progress whether this node should lead, and transfers its leaderships if not.
+// Decides whether this node is eligible to lead, based on its disk and its groups' commit progress, and transfers leadership away if it is
+// not.
 import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -12,7 +13,7 @@ import type { NodeReplica, ReplicaLocations } from '../../replication/group/host
 import { Resignations } from './resignations.ts'
 import type { SnapshotSender } from '../../replication/checkpoint/snapshot-sender.ts'
 
-/** How often a leader without disk space, or with a stuck disk, tries to hand over. */
+/** How often a leader with a full or stalled disk tries to transfer leadership. */
 const TRANSFER_RETRY_MS = 1_000
 
 export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event'> {
@@ -37,7 +38,7 @@ export class EligibilityMonitor {
     this.#resignations = new Resignations(deps)
   }
 
-  /** How long a write of the log takes recently, ms; null if there was none. */
+  /** The mean duration of recent log writes in ms, or null if there were none. */
   get meanWriteMs(): number | null {
     return this.#latency.meanWriteMs(this.#deps.now())
   }
@@ -46,12 +47,12 @@ export class EligibilityMonitor {
     return this.#disk === 'well'
   }
 
-  /** Marks the node as stopping. It keeps working, but peers must no longer rely on it. */
+  /** Called when shutdown begins. The node keeps working until it stops, but peers must no longer rely on it. */
   markStopping(): void {
     this.#isStopping = true
   }
 
-  /** The state of this node, as peers are told. */
+  /** This node's eligibility, as reported to its peers. */
   get reported(): LeaderEligibility {
     const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
@@ -60,13 +61,13 @@ export class EligibilityMonitor {
   }
 
   /**
-   * Returns true if only full disks keep a quorum of the group from taking more log entries. If the leader admitted writes all the same,
-   * its followers would write until they halt (rule 15). This node counts as fit here: its own space is checked for all its groups
-   * together.
+   * Returns true if full disks are the only reason why no quorum of the group can accept more log entries. If the leader still admitted
+   * writes, its followers would write until they halt (rule 15). This node is treated as eligible, because its own disk space is checked
+   * separately, for all groups at once.
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
     const { map, peerHealth } = this.#deps
-    // This fast path matters because every write calls this method.
+    // Fast path: this runs for every write, and usually no disk is full.
     if (!peerHealth.anyDiskIsFull) return false
     const reportedBy = (voter: number): LeaderEligibility | null => {
       if (voter === incarnation) return 'fit'
@@ -81,13 +82,13 @@ export class EligibilityMonitor {
   }
 
   /**
-   * Judges the disk; called at each tick. Groups must not wait for a write or sync that does not end if other nodes could lead them.
-   * Returns true if the verdict changed: then each replica that leads, or waited to campaign, has to be examined in this tick.
+   * Checks for a stalled disk on each tick, so that groups do not wait for a hanging write or sync while other nodes could lead them.
+   * Returns true if the verdict changed. The caller must then, in the same tick, check every replica that leads or was waiting to campaign.
    */
   checkDisk(): boolean {
     const { now, storage, event } = this.#deps
     this.#latency.tick(now())
-    // Only writes and syncs of the log count, no checkpoints.
+    // Only log writes and syncs are considered, not checkpoints.
     const since = storage.log.stats.busySince
     const verdict = classifyDiskStall(since === null ? 0 : now() - since)
     if (verdict === this.#disk) return false
@@ -96,12 +97,12 @@ export class EligibilityMonitor {
     return true
   }
 
-  /** Hands over the group of a leader that no longer applies. */
+  /** Gives up the leadership of a replica that can no longer apply entries. */
   resign(replica: NodeReplica): void {
     this.#resignations.begin(replica)
   }
 
-  /** Hands leaderships to other nodes while this one cannot write or apply, and tries again until it has none. Called at each tick. */
+  /** Transfers leadership to other nodes while this node cannot write or apply entries, retrying until it succeeds. Called on each tick. */
   shedLeadership(): void {
     this.#resignations.tick()
     const { now, storage, replicas } = this.#deps
@@ -111,7 +112,10 @@ export class EligibilityMonitor {
     for (const { replica } of replicas.all()) if (replica.isLeader) transferToEligible(this.#deps, replica)
   }
 
-  /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
+  /**
+   * Checks one replica; called on each tick for replicas that may have pending work. Returns `skip` if the replica's Raft core must not
+   * receive this tick.
+   */
   checkReplica(
     replica: NodeReplica,
     sender: Pick<SnapshotSender, 'isMakingProgress'> | undefined,
@@ -139,12 +143,12 @@ export class EligibilityMonitor {
 }
 
 /**
- * `well`: nothing is in flight for long. `handOver`: leaders ask healthy peers to take over. `stepDown`: leaders step down. Unless the disk
- * is well, no replica here campaigns; heartbeats and acknowledgements go on (docs/internals/time.md, "Stalls"; etcd#13527).
+ * `well`: no write or sync is stalled. `handOver`: leaders transfer leadership to healthy peers. `stepDown`: leaders step down. In the last
+ * two states no local replica campaigns, but heartbeats and acknowledgements continue (docs/internals/time.md, "Stalls"; etcd#13527).
  */
 export type DiskVerdict = 'well' | 'handOver' | 'stepDown'
 
-/** Judges the disk by how long the write or sync in flight has taken; 0 if there is none. */
+/** Classifies the disk by `busyMs`, the age of the write or sync in flight (0 if the disk is idle). */
 export function classifyDiskStall(busyMs: number): DiskVerdict {
   if (busyMs >= fixed.diskStepDownMs) return 'stepDown'
   return busyMs >= fixed.diskHandOverMs ? 'handOver' : 'well'

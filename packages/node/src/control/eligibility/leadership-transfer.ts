@@ -1,17 +1,18 @@
-// Hands leaderships to the best other replicas before an orderly stop, so that clients wait for a round trip and not for an election.
+// Transfers leadership to the most up-to-date replicas before a graceful shutdown, so that clients wait for one round trip instead of an
+// election.
 import type { Runtime } from '@quorate/runtime'
 import type { NodeReplica, ReplicaLocations } from '../../replication/group/host.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
 
-/** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
+/** The maximum wait for the transfers. Groups that have not been transferred by then hold a normal election. */
 const TRANSFER_TIMEOUT_MS = 400
-/** A replica that does not lead after this long has refused, is away or is slow: the next one is asked. */
+/** If the target has not become leader after this long, it has refused, is down or is slow, so the next voter is tried. */
 const NEXT_TARGET_MS = 125
 const POLL_MS = 10
 
 /**
- * Hands over all groups that this node leads, and waits up to `TRANSFER_TIMEOUT_MS` until others lead them: their elections may need this node's
- * vote.
+ * Transfers all groups that this node leads. Waits up to `TRANSFER_TIMEOUT_MS` for the new leaders, because their elections may need this
+ * node's vote.
  */
 export async function transferAllLeadership(
   hosted: Iterable<{ readonly replica: NodeReplica }>,
@@ -34,7 +35,10 @@ export async function transferAllLeadership(
   }
 }
 
-/** Asks the best voter not asked yet, then starts over. Returns false if there is no other. */
+/**
+ * Starts a transfer to the best voter not tried yet, or to the best overall once all have been tried. Returns false if there is no other
+ * voter.
+ */
 function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
   const next = successorOf(replica, (voter) => !tried.has(voter)) ?? successorOf(replica, () => true)
   if (next === null) return false
@@ -43,7 +47,7 @@ function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
   return true
 }
 
-/** Hands the leadership to the voter with most of the log among those that may lead. Returns false if there is none. */
+/** Transfers leadership to the most up-to-date voter that `mayLead` accepts. Returns false if there is none. */
 export function transferLeadership(replica: NodeReplica, mayLead: (voter: number) => boolean): boolean {
   const successor = successorOf(replica, mayLead)
   if (successor === null) return false
@@ -56,7 +60,7 @@ export interface TransferDeps {
   readonly peerHealth: Pick<PeerHealth, 'isEligible'>
 }
 
-/** Like `transferLeadership`, but only to voters whose nodes are reachable and have a healthy disk. */
+/** Like `transferLeadership`, but considers only voters whose nodes are reachable and have a healthy disk. */
 export function transferToEligible({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
   return transferLeadership(replica, (voter) => {
     const node = map.nodeOf(replica.group, voter)

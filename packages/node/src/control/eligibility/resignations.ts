@@ -1,14 +1,14 @@
 /**
- * Replaces leaders whose apply threw. Such a leader may hold entries that all others lack; it votes for no shorter log, so that with one
- * more voter away nobody could be elected. It therefore brings a successor up to date before it steps down. Meanwhile it proposes nothing
- * and answers nobody.
+ * Replaces leaders that threw while applying an entry. Such a leader may hold entries that no other replica has. It would not vote for a
+ * shorter log, so with one more voter down, no candidate could win. It therefore brings a successor up to date before it steps down.
+ * Meanwhile it proposes nothing and serves no requests.
  */
 import { limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import { type TransferDeps, transferToEligible } from './leadership-transfer.ts'
 import type { NodeReplica } from '../../replication/group/host.ts'
 
-/** A resignation takes at most five election timeouts, because no other leader can be elected meanwhile. */
+/** The time limit for bringing a successor up to date: five election timeouts. No other leader can be elected meanwhile. */
 const RESIGN_TIMEOUT_MS = 5 * limits.electionTimeoutMsMax
 
 type ResignationDeps = TransferDeps & Pick<NodeContext, 'now'>
@@ -26,7 +26,7 @@ export class Resignations {
     this.#transferOrStepDown(replica, hasUnreplicatedEntries(replica))
   }
 
-  /** Called at each tick. Steps these replicas, too, as those that do not apply get no other ticks. */
+  /** Called on each tick. Also ticks the resigning replicas, because a replica that has stopped applying gets no regular ticks. */
   tick(): void {
     for (const [replica, endsAt] of this.#endsAt) {
       replica.step({ type: 'tick' })
@@ -35,7 +35,7 @@ export class Resignations {
   }
 
   #transferOrStepDown(replica: NodeReplica, mayTransfer: boolean): void {
-    // A successor is chosen anew each time, as the last one may be gone.
+    // Choose the successor again each time, because the previous choice may have become unavailable.
     const isTransferring =
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&

@@ -1,4 +1,4 @@
-// Makes a replica run on this node: its core, its state and the parts around them.
+// Starts a replica on this node by creating its Raft core, its state machine and the components around them.
 import { type GroupId, META_GROUP } from '@quorate/protocol'
 import { type Configuration, createRaft, type Recovered } from '@quorate/raft'
 import { keySeedOf, type ShardState } from '@quorate/state-machine'
@@ -30,11 +30,11 @@ export interface HostReplicaDeps {
   readonly nearClients: NearClients
   readonly watches: Watches
   readonly joining: { readonly clusterId: string | null }
-  /** Monotonic ms of the process start. */
+  /** The monotonic time of the process start, in ms. */
   readonly startedAt: number
 }
 
-/** A replica's initial state, either recovered or empty. */
+/** The initial state of a replica: either recovered from disk, or empty. */
 export interface ReplicaStart {
   readonly group: GroupId
   readonly incarnation: number
@@ -53,7 +53,8 @@ export async function hostReplica(
   const { host, storage, joining, startedAt } = deps
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()
-  // The key hash seed reuses the Raft core's random number. Outsiders can observe that number only through this replica's election timing.
+  // The key seed comes from the same random number that the Raft core gets. The core reveals nothing about that number except when this
+  // replica campaigns.
   const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
   const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)

@@ -1,10 +1,10 @@
-// Divides a node's entry memory among its shards as they are added and removed.
+// Divides the node's entry cache memory among its shards, and redivides it when a shard is added or removed.
 import type { GroupId } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { HostedReplica } from './host-replica.ts'
 
-/** Other work runs between two shards that let go of entries. */
+/** The pause between two steps of cache shrinking, which lets other work run. */
 const PAUSE_MS = 1
 
 export class MemoryQuotas {
@@ -17,7 +17,7 @@ export class MemoryQuotas {
     this.#hosted = hosted
   }
 
-  /** Called when other shards are hosted than before. */
+  /** Called when the set of hosted shards has changed. */
   changed(): void {
     let shards = 0
     for (const { shard } of this.#hosted.values()) if (shard !== null) shards += 1
@@ -28,7 +28,7 @@ export class MemoryQuotas {
     this.#timer?.cancel()
   }
 
-  /** Makes one shard let go of entries for a millisecond, then goes on in a later turn. */
+  /** Shrinks one shard's cache for about 1 ms, then continues in a later event loop turn. */
   #shrinkCaches(): void {
     this.#timer?.cancel()
     this.#timer = null

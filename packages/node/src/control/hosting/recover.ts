@@ -1,10 +1,10 @@
-// Decides from what storage found how a replica goes on: which part of its log counts, and with which state it begins
+// Decides how a replica resumes from the data found on disk: which range of its log is valid, and which state it starts from
 // (docs/internals/storage.md, "Recovery").
 import { decodeConfiguration } from '@quorate/protocol'
 import type { Configuration, Recovered } from '@quorate/raft'
 import type { RecoveredReplica, ReplicaHead } from '@quorate/storage'
 
-/** How the replica goes on. */
+/** How a replica resumes after a restart. */
 export type Recovery =
   | {
       readonly type: 'go'
@@ -12,10 +12,7 @@ export type Recovery =
       readonly configuration: Configuration
       readonly configurationIndex: number
     }
-  /**
-   * The log does not hold the entry that the state applied last. Its entries are deleted, and it begins at the state, after a `reset`
-   * record.
-   */
+  /** The log does not contain the last applied entry. A `reset` record discards its entries, and the log restarts at the applied index. */
   | {
       readonly type: 'beginAtState'
       readonly recovered: Recovered

@@ -1,4 +1,4 @@
-// Detects that a replica was removed from its group, and deletes it: first it logs the removal, then it deletes the rows
+// Determines whether a replica was removed from its group, and deletes it. The removal is recorded in the log before the rows are deleted
 // (docs/internals/shards.md, "Identity").
 import type { Configuration } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -11,7 +11,10 @@ export function isMember({ voters, outgoing, learners }: Configuration, incarnat
   return voters.includes(incarnation) || outgoing.includes(incarnation) || learners.includes(incarnation)
 }
 
-/** Returns true if the replica is neither in the newest configuration nor in the committed one, provided that the latter has any voters. */
+/**
+ * Returns true if `incarnation` is in neither the newest nor the committed configuration. A committed configuration without voters proves
+ * nothing.
+ */
 export function provesExclusion({ raft, appliedConfiguration }: Replica, incarnation: number): boolean {
   if (appliedConfiguration.voters.length === 0) return false
   return !isMember(raft.configuration, incarnation) && !isMember(appliedConfiguration, incarnation)
@@ -25,15 +28,17 @@ interface RemovalDeps {
 
 interface Removed {
   readonly group: number
-  /** Null if the record of the removal is in the log already. */
+  /** Null if the removal is already recorded in the log. */
   readonly incarnation: number | null
-  /** Returns the generation of the replica's rows, or null. It is called only after no snapshot can install another. */
+  /**
+   * Returns the generation of the replica's rows, or null if it never had any. Called only once no snapshot can install a newer generation.
+   */
   readonly generation: () => number | null
 }
 
 /**
- * Deletes a replica. Runs without checkpoints or installs beside it, so that nothing of the group is written after the record. Rejects if a
- * store fails.
+ * Deletes a replica. Checkpoints and snapshot installs are locked out meanwhile, so that nothing is written for the group after its removal
+ * record. Rejects if storage fails.
  */
 export async function removeReplica(deps: RemovalDeps, removed: Removed): Promise<void> {
   const { host, storage, checkpointer } = deps

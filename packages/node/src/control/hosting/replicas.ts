@@ -1,5 +1,5 @@
-// The replicas of this node, by group. Recovers them at the start, creates and removes them as the shard map says, and gives them their
-// messages and syncs.
+// This node's replicas, by group. Recovers them at startup, creates and removes them to match the shard map, and dispatches messages and
+// sync notifications to them.
 import { isReplicaRemoved } from '@quorate/cluster'
 import { asError } from '@quorate/runtime'
 import {
@@ -27,7 +27,7 @@ import { isMember, provesExclusion, removeReplica } from './removal.ts'
 import { Replica } from '../../replication/group/replica.ts'
 
 export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' | 'boot'> {
-  /** Hears when the meta group's replica comes to this node, and when it is removed. */
+  /** Notified when this node starts or stops hosting a replica of the meta group. */
   readonly meta: { hosted(replica: Replica): void; left(): void }
 }
 
@@ -37,13 +37,17 @@ export class Replicas {
   readonly #quotas: MemoryQuotas
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
-  /** Replicas that were quarantined before this start or by recovery. They are shown and say nothing, until the map drops them. */
+  /**
+   * Replicas quarantined before this start or during recovery. They send no messages, but appear in the status until the map drops them.
+   */
   readonly #quarantined = new Map<GroupId, RecoveredReplica>()
-  /** The latest incarnation of each group in this directory. No incarnation up to it is ever created again. */
+  /** The highest incarnation of each group that this data directory has hosted. Incarnations up to that number are never created again. */
   readonly #latestIncarnations = new Map<GroupId, number>()
-  /** Groups whose replica is being created or removed; nothing else happens to them meanwhile. */
+  /** Groups whose replica is being created or removed. No other change to such a group starts meanwhile. */
   readonly #busy = new Set<GroupId>()
-  /** False until recovery has finished. No replica is created before that, because it may still be recovered from disk. */
+  /**
+   * False until recovery has finished. No replica is created before then, because a replica that seems to be missing may yet be recovered.
+   */
   #recovered = false
   #map: ShardMap | null = null
   #snapshots = 0
@@ -61,40 +65,43 @@ export class Replicas {
     return this.#hosted.values()
   }
 
-  /** Returns the node that leads the group, as far as the replica here knows; null if it does not know, or there is none. */
+  /**
+   * Returns the node that leads the group, according to the local replica. Returns null if the leader is unknown or there is no local
+   * replica.
+   */
   leaderOf(group: GroupId): DirId | null {
     const leader = this.#hosted.get(group)?.replica.raft.leader ?? null
     return leader === null ? null : this.#deps.host.map.nodeOf(group, leader)
   }
 
-  /** Bytes of all entries and stored answers of the shards here. */
+  /** The total size of the entries and stored answers of all local shards. */
   get storedBytes(): number {
     let all = 0
     for (const { bytes } of this.storedByShard()) all += bytes
     return all
   }
 
-  /** Yields `storedBytes` for each shard. */
+  /** Yields the size of the entries and stored answers of each local shard. */
   *storedByShard(): Iterable<{ readonly group: GroupId; readonly bytes: number }> {
     for (const [group, { shard }] of this.#hosted)
       if (shard !== null) yield { group, bytes: shard.state.stats.bytes + shard.state.storedAnswerBytes }
   }
 
   /**
-   * Returns the bytes of changed entries that the group's replica keeps in memory until a checkpoint; 0 if it is not live, as then no
-   * checkpoint frees them.
+   * Returns the bytes of changed entries that the group's replica holds in memory until the next checkpoint. Returns 0 for a replica that
+   * is not live, because no checkpoint would free them.
    */
   overlayBytes(group: GroupId): number {
     const { replica, shard } = this.#hosted.get(group) ?? {}
     return replica?.condition === 'live' ? (shard?.state.overlayBytes ?? 0) : 0
   }
 
-  /** Returns true if the replica exists or existed here, so that its incarnation is used up. */
+  /** Returns true if this node has hosted this incarnation or a later one, so that it must not be created again. */
   isIncarnationUsed(group: GroupId, incarnation: number): boolean {
     return incarnation <= (this.#latestIncarnations.get(group) ?? 0)
   }
 
-  /** Closes all replicas, as the node ends. */
+  /** Closes all replicas at shutdown. */
   close(): void {
     this.#quotas.close()
     for (const { replica, shard, sender } of this.#hosted.values()) {
@@ -104,18 +111,18 @@ export class Replicas {
     }
   }
 
-  /** Replicas that were quarantined before this start or by recovery. */
+  /** Returns the replicas that were quarantined before this start or during recovery. */
   quarantined(): RecoveredReplica[] {
     return [...this.#quarantined.values()]
   }
 
-  /** Groups whose replica here was quarantined, now or before this start. */
+  /** Returns the groups whose local replica is quarantined, whether that happened in this run or earlier. */
   quarantinedGroups(): GroupId[] {
     const now = [...this.#hosted.values()].filter(({ replica }) => replica.condition === 'condemned')
     return [...new Set([...this.#quarantined.keys(), ...now.map(({ replica }) => replica.group)])]
   }
 
-  /** Recovers the replicas that storage found. Live ones go on, others are only remembered. */
+  /** Recovers the replicas found on disk. Live replicas resume, and the others are only recorded. */
   async recover(): Promise<void> {
     const { storage } = this.#deps
     await this.#dropOrphanedRows()
@@ -123,7 +130,7 @@ export class Replicas {
       this.#latestIncarnations.set(log.group, log.incarnation)
       if (log.state === 'live') await this.#recoverOrQuarantine(log, head)
       else if (log.state === 'condemned') this.#trackQuarantined(log)
-      // The node crashed after it had written the record of the removal: the rest is deleted now.
+      // The node crashed after logging the replica's removal, so finish deleting its data.
       else if (storage.store.remembers(log.group)) this.#end(log.group, null, () => head?.generation ?? null)
     }
     this.#recovered = true
@@ -131,12 +138,12 @@ export class Replicas {
   }
 
   /**
-   * Creates the replicas that the map places on this node and that it never had, and removes those that are over. Only the map creates
-   * replicas.
+   * Creates the new replicas that the map assigns to this node, and removes the replicas that the map has dropped. Only the map causes
+   * replicas to be created.
    */
   applyMap(map: ShardMap): void {
     this.#map = map
-    // A damaged directory may have lost replicas, and none of them may be created again as if it were new.
+    // A damaged data directory may have lost replicas, and they must not be recreated as if they were new.
     const { damage, store } = this.#deps.storage
     if (!this.#recovered || damage !== null || store.damage !== null) return
     const groups = new Map(map.groups.map((group) => [group.group, group]))
@@ -148,7 +155,7 @@ export class Replicas {
       const own = replicas.find((one) => one.node === this.#deps.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue
       if (this.isIncarnationUsed(group, own.incarnation)) continue
-      // The initial members of a group all know its first members. Later members learn the configuration from its log.
+      // A group's initial members start with the initial voter list. Later members learn the configuration from the log.
       const voters = founders.includes(own.incarnation) ? founders : []
       this.create(group, own.incarnation, { voters, outgoing: [], learners: [], learnersNext: [] }).catch(
         this.#failed,
@@ -156,7 +163,7 @@ export class Replicas {
     }
   }
 
-  /** Creates a replica. The record of that is synced before the replica says anything. */
+  /** Creates a replica. Its `created` record is synced before the replica sends any message. */
   async create(group: GroupId, incarnation: number, configuration: Configuration): Promise<void> {
     const { host } = this.#deps
     this.#busy.add(group)
@@ -194,14 +201,14 @@ export class Replicas {
     if (this.#map !== null) this.applyMap(this.#map)
   }
 
-  /** Notifies replicas that the log is synced up to `ticket`. Only waiting replicas are visited, because a node may host a thousand. */
+  /** Notifies replicas that the log is synced up to `ticket`. Visits only the waiting replicas, because a node may host a thousand. */
   synced(ticket: number): void {
     for (const replica of this.#waiting) if (!replica.synced(ticket)) this.#waiting.delete(replica)
   }
 
   /**
-   * Handles a frame for one of this node's replicas. One for another incarnation changes nothing. Throws a `PeerFault` for what no correct
-   * peer sends.
+   * Handles a frame for one of this node's replicas. Frames for another incarnation are ignored. Throws a `PeerFault` if no correct peer
+   * could have sent the frame.
    */
   receive(
     peer: DirId,
@@ -213,7 +220,7 @@ export class Replicas {
         const hosted = this.#hosted.get(message.group)
         if (hosted?.replica.incarnation !== message.to) continue
         const { appliedConfigurationIndex: configurationIndex, condition } = hosted.replica
-        // The message is handled all the same, as its sender may know a newer configuration than this replica.
+        // Notify a sender that has been removed, but still handle its message, because it may know a newer configuration than this replica.
         if (condition === 'live' && provesExclusion(hosted.replica, message.from))
           peers.send(peer, { type: 'excluded', group: message.group, to: message.from, configurationIndex })
         if (map.nodeOf(message.group, message.from) !== peer) continue
@@ -233,20 +240,21 @@ export class Replicas {
   }
 
   /**
-   * Removes a replica if a peer's committed configuration, at the index given, no longer has it (docs/internals/node.md,
-   * "How a removed replica finds out").
+   * Removes a replica that is missing from a peer's committed configuration at `configurationIndex` (docs/internals/node.md, "How a removed
+   * replica finds out").
    */
   excluded({ group, to, configurationIndex }: Extract<PeerFrame, { type: 'excluded' }>): void {
     const replica = this.#hosted.get(group)?.replica
     if (replica?.incarnation !== to) return
-    // This replica's state shows that it was a member at an index. Only a later configuration can have removed it.
+    // Only a configuration that is newer than one containing this replica proves that the replica was removed.
     const { appliedConfiguration, appliedConfigurationIndex } = replica
     if (!isMember(appliedConfiguration, to) || configurationIndex <= appliedConfigurationIndex) return
     this.#remove(group)
   }
 
   /**
-   * Removes a replica. It is silent at once; the record and then its rows are dealt with later. Messages for it are ignored from here on.
+   * Removes a replica. It stops sending and receiving messages immediately. The removal record is written, and the rows are then deleted,
+   * asynchronously.
    */
   #remove(group: GroupId): void {
     const hosted = this.#hosted.get(group)
@@ -263,7 +271,7 @@ export class Replicas {
     this.#end(group, incarnation, () => hosted?.replica.generation ?? found?.head?.generation ?? null)
   }
 
-  /** `incarnation` is null if the record of the removal is written already. */
+  /** `incarnation` is null if the removal is already recorded in the log. */
   #end(group: GroupId, incarnation: number | null, generation: () => number | null): void {
     const { host } = this.#deps
     this.#busy.add(group)
@@ -307,10 +315,7 @@ export class Replicas {
     await this.#host({ group, incarnation, recovered, head, configuration, configurationIndex, lastStamp })
   }
 
-  /**
-   * Recovers a replica. Data that does not read back as it was written quarantines this replica only; any other failure ends the node's
-   * start.
-   */
+  /** Recovers a replica. Corrupt data quarantines only this replica. Any other error aborts the node's startup. */
   async #recoverOrQuarantine(log: RecoveredReplica, head: ReplicaHead | null): Promise<void> {
     try {
       await this.#recoverOne(log, head?.incarnation === log.incarnation ? head : null)
@@ -320,7 +325,10 @@ export class Replicas {
     }
   }
 
-  /** Deletes rows that a crash left behind. A damaged store takes no writes. A damaged row quarantined its replica when it was found. */
+  /**
+   * Deletes rows orphaned by a crash. Skips a damaged store, which accepts no writes. A damaged row is only logged, because its replica was
+   * quarantined when the damage was found.
+   */
   async #dropOrphanedRows(): Promise<void> {
     const { store } = this.#deps.storage
     if (store.damage !== null) return
@@ -340,7 +348,9 @@ export class Replicas {
     await host.journal.whenSynced(host.journal.append({ kind: 'condemned', group, incarnation, reason }))
   }
 
-  /** Keeps a quarantined replica for the status and logs it at every start, because storage quarantines silently. */
+  /**
+   * Tracks a quarantined replica for the status. Logs it at every start, because the storage layer quarantines damaged replicas silently.
+   */
   #trackQuarantined(log: RecoveredReplica): void {
     this.#quarantined.set(log.group, log)
     this.#deps.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })

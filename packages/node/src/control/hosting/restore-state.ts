@@ -1,4 +1,4 @@
-// Builds a group's replicated state from its rows in the store. Entries of users stay there, and are fetched when needed.
+// Builds a group's replicated state from its rows in the store. User entries stay in the store and are loaded on demand.
 import { META_GROUP } from '@quorate/protocol'
 import {
   createShardState,
@@ -10,12 +10,12 @@ import {
 import type { ReplicaHead, StateRow, StateStore } from '@quorate/storage'
 import { MetaState } from '@quorate/cluster'
 
-/** Bytes of one read of the store. Small, as the last read goes on into the group's entries, which are not wanted. */
+/** The size of one read from the store. It is small because the last read overshoots into the group's entries, which are not needed. */
 const PAGE_BYTES = 64 * 1024
 
 /**
- * Reads and builds the state; `head` null stands for a new group. Rejects with `DamagedRowError`, `BadStateError` or `BadFrameError` if the
- * bytes are damaged.
+ * Reads the rows and builds the state. A null `head` means a new group. Rejects with `DamagedRowError`, `BadStateError` or `BadFrameError`
+ * if the data is damaged.
  */
 export async function restoreState(
   store: StateStore,
@@ -29,8 +29,7 @@ export async function restoreState(
 }
 
 /**
- * Builds the state from rows; `head` null stands for a new group. Throws `BadStateError` or `BadFrameError` if head and rows do not belong
- * together.
+ * Builds the state from rows. A null `head` means a new group. Throws `BadStateError` or `BadFrameError` if `head` and `rows` do not match.
  */
 export function stateFrom(
   group: number,
@@ -50,7 +49,7 @@ export function stateFrom(
   )
 }
 
-/** Reads the rows in front of the entries. Rows are ordered by kind: slots and sessions (or the map) come first. */
+/** Reads all rows that precede the user entries. Rows are sorted by kind, and slots and sessions (or the map) come first. */
 export async function rowsBeforeEntries(
   store: StateStore,
   group: number,

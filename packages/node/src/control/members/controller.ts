@@ -1,4 +1,4 @@
-// Drives the meta group while this node leads it: forms the cluster, opens it, adds nodes, and keeps the group's members
+// Drives the meta group while this node leads it: forms and opens the cluster, adds nodes, and manages membership
 // (docs/internals/shards.md).
 import {
   encodeMetaCommand,
@@ -21,7 +21,7 @@ import type { Placement } from './placement.ts'
 import type { PlanHolder } from './plan-holder.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
-/** The record that the bootstrapping node writes to its disk before the cluster exists. */
+/** The cluster's initial parameters, which the bootstrap node writes to its disk before forming the cluster. */
 export interface BootstrapRecord {
   readonly clusterId: string
   readonly nodes: readonly MapNode[]
@@ -39,13 +39,16 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly placement: Placement
   /** `bootstrapRecord` is null unless this node formed the cluster. */
   readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
-  /** Called after a shard's recovery to raise the level, because older nodes could not read the resulting log entries. */
+  /**
+   * Called to raise the feature level when a shard was recovered, because older nodes could not read the log entries that follow from a
+   * recovery.
+   */
   readonly meta: { allowSlotMoves(): void }
 }
 
 /**
- * Each step is decided from committed state alone, and apply accepts it only once. The next leader can therefore go on where this one
- * stopped.
+ * Each step is derived only from committed state, and the state machine accepts it only once. A new leader can therefore continue where its
+ * predecessor stopped.
  */
 export class MetaController implements ReplicaBehaviour {
   readonly #deps: ControllerDeps
@@ -65,13 +68,13 @@ export class MetaController implements ReplicaBehaviour {
     return this.#replica.state as MetaState
   }
 
-  /** Records that a blank node asks to be added. Only the leader acts on that. */
+  /** Queues a new node's request to join. Only the leader processes the queue. */
   join(node: MapNode): void {
     if (this.#joining.length < WAITING_MAX && !this.#joining.some((one) => one.dirId === node.dirId))
       this.#joining.push(node)
   }
 
-  /** Takes the report of a group's leader about its open change or move. Lost reports are repeated. */
+  /** Queues a group leader's report on its pending membership change or slot move. The sender repeats reports that get lost. */
   report(report: MetaReport): void {
     if (!this.#replica.isLeader) return
     if (report.type === 'shardRecovered' && this.#state.plan.plan.level < levels.slotMoves)
@@ -100,7 +103,8 @@ export class MetaController implements ReplicaBehaviour {
 
   roleChanged(): void {
     this.#joining.length = 0
-    // Also drop the reports received as a follower. They never expire there, and may describe damage that was repaired long ago.
+    // Also discard the failure reports received as a follower. They never expire on a follower, and may describe damage that was repaired
+    // long ago.
     this.#deps.placement.clear()
     if (this.#replica.isLeader) return
     this.#reports.length = 0
@@ -114,7 +118,7 @@ export class MetaController implements ReplicaBehaviour {
   readsConfirmed(): void {}
   readsDropped(): void {}
 
-  /** Also called after a snapshot, which brings a new state without entries. */
+  /** Also called after a snapshot install, which replaces the state without applying entries. */
   appliedUpTo(): void {
     this.#publish()
   }
@@ -125,7 +129,7 @@ export class MetaController implements ReplicaBehaviour {
     for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
   }
 
-  /** Gives the committed state to this node's copies of it. */
+  /** Updates this node's copies of the map, the plan and the slot moves from the committed state. */
   #publish(): void {
     const { map, plan, slotMoves } = this.#deps
     const state = this.#state
@@ -134,7 +138,7 @@ export class MetaController implements ReplicaBehaviour {
     slotMoves.offer(state.slots)
   }
 
-  /** Takes the next step that the committed state requests, if this node leads and has applied all that is committed. */
+  /** Takes the next step that the committed state requires, provided that this node leads and has applied all committed entries. */
   readonly #next = (): void => {
     const replica = this.#replica
     if (!replica.isLeader || !replica.raft.servesReads || replica.condition !== 'live') return
@@ -166,7 +170,7 @@ export class MetaController implements ReplicaBehaviour {
   #admit({ map, plan }: MetaState, node: MapNode): void {
     const text = planForSuccessor(map, plan, node)
     const isNew = map.nodes.every(({ dirId, name }) => dirId !== node.dirId && name !== node.name)
-    // While the cluster forms, only this node's own settings show that its operator uses labels.
+    // While the cluster is forming, this node's own options are the only sign that the operator uses labels.
     const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#deps.options.labels }).length > 0
     if (text === null && isNew && usesLabels && plan.plan.labels[node.dirId] === undefined)
       this.#deps.placement.awaitLabels(node.dirId)
@@ -175,7 +179,7 @@ export class MetaController implements ReplicaBehaviour {
     this.#propose({ type: 'plan', text })
   }
 
-  /** The planner puts two copies on one machine rather than leave a copy missing. Operators have to hear of that. */
+  /** Warns operators if two replicas of the group are on one machine, which the planner prefers to leaving a replica missing. */
   #warnOfColocation(id: GroupId): void {
     const { map, plan } = this.#state
     const group = map.groups.find((one) => one.group === id)
@@ -190,7 +194,7 @@ export class MetaController implements ReplicaBehaviour {
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
   }
 
-  /** The first nodes join the meta group through a change of members like any other. */
+  /** The initial nodes join the meta group through an ordinary membership change, so the cluster opens once that change is complete. */
   #openWhenAllJoined({ map }: MetaState): void {
     if (map.groups[0]?.change === null) this.#propose({ type: 'open' })
   }
@@ -220,8 +224,8 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   /**
-   * Returns true if a majority of the named nodes is active. Liveness is not replicated state, so it is checked here and not in apply. The
-   * group's own leader checks it again (rule 9).
+   * Returns true if a majority of the command's nodes was recently active. Liveness is not replicated state, so it is checked before
+   * proposing rather than in the state machine. The group's own leader checks it again (rule 9).
    */
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
@@ -243,7 +247,7 @@ export class MetaController implements ReplicaBehaviour {
           callbacks.applied()
           this.#deps.turn.at('propose', this.#next)
         }),
-        // A leader refuses all proposals during a leadership transfer. The next tick retries.
+        // A leader refuses all proposals during a leadership transfer, so retry on the next tick instead of immediately.
         refused: ended(callbacks.refused),
         open: ended(callbacks.open),
       },
@@ -253,7 +257,7 @@ export class MetaController implements ReplicaBehaviour {
 }
 
 interface CommandCallbacks {
-  /** Called while the state is still as the command left it. */
+  /** Called right after the command is applied, before the state changes again. */
   readonly applied: () => void
   readonly refused: () => void
   readonly open: () => void
@@ -261,7 +265,10 @@ interface CommandCallbacks {
 
 const noopCallbacks: CommandCallbacks = { applied: () => {}, refused: () => {}, open: () => {} }
 
-/** Returns true if the command names no nodes. It is let through, as apply refuses it with a better reason. */
+/**
+ * Returns true if the command names no nodes. Such a command skips the quorum check, because the state machine refuses it with a clearer
+ * reason.
+ */
 const hasNoNodes = (command: Extract<MembershipCommand, { type: 'assign' }>): boolean =>
   command.nodes.length === 0
 
@@ -277,5 +284,5 @@ const isKnownNode = (state: MetaState, node: MapNode): boolean =>
       one.clientAddress === node.clientAddress,
   )
 
-/** Most nodes that may wait to be added, and most reports and requests. Any more have to retry. */
+/** The capacity of each of the queues of joining nodes, reports and requests. Senders must retry when a queue is full. */
 const WAITING_MAX = 64

@@ -1,8 +1,8 @@
-// How busy this node and its machine are, for the decision where leaders go.
+// Measures the CPU load of this node and its machine, for leader placement.
 import type { NodeUtilization } from '@quorate/protocol'
 import type { CpuLoad } from '@quorate/runtime'
 
-/** The time constant of the moving average: a sample's weight falls to about a third after this time. */
+/** The time constant of the moving average. A sample's weight drops to about a third after this time. */
 const DECAY_MS = 10_000
 /** More CPUs than any machine has. */
 const CPU_PERCENT_MAX = 1_000_000
@@ -13,14 +13,14 @@ export class CpuLoadMeter {
   #busyMs: number
   #busy = 0
 
-  /** `now` in monotonic ms, here and below. */
+  /** Throughout this class, `now` is monotonic time in ms. */
   constructor(effort: CpuLoad | undefined, now: number) {
     this.#effort = effort
     this.#at = now
     this.#busyMs = effort?.busyMs() ?? 0
   }
 
-  /** Returns null if nothing is known. */
+  /** Returns null if the process cannot measure its CPU load. */
   read(now: number): NodeUtilization | null {
     if (this.#effort === undefined) return null
     const [busyMs, elapsedMs] = [this.#effort.busyMs(), now - this.#at]

@@ -1,34 +1,34 @@
-// Detects nodes that have been down long enough to be replaced. The meta leader decides, and sends the downtimes to its followers so that
-// the next leader can continue (decision 25).
+// Detects nodes that have been silent for long enough to be replaced. The meta group's leader decides, and reports the downtimes to the
+// other members so that its successor can continue from them (decision 25).
 import { isSuperseded } from '@quorate/cluster'
 import { type DirId, limits, type MapNode } from '@quorate/protocol'
 import { REPORT_VALIDITY_TICKS, REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
 
 /**
- * The old directory of a wiped node is considered lost after this long. If two live processes share a name by mistake, both respond and
- * neither is lost.
+ * After this much silence, the old data directory of a wiped node is declared lost. Two running nodes that share a name by mistake both
+ * respond, so neither is declared lost.
  */
 const SUPERSEDED_MS = 10_000
 
-/** A leader's report is valid for 30 s. During a longer time without a leader, a node may have returned and failed again. */
+/** A leader's downtime report is valid for 30 s. During a longer period without a leader, a node could have returned and failed again. */
 const REPORT_EXPIRY_TICKS = 30 * REPORT_INTERVAL_TICKS
 
-/** Counts ticks instead of time, so that a local stall is not mistaken for another node's downtime. */
+/** Measures silence in ticks instead of elapsed time, so that a stall of this process is not mistaken for another node's downtime. */
 export class FailureDetector {
   readonly #replaceAfterMs: number
   readonly #silentTicks = new Map<DirId, number>()
   readonly #lost = new Set<DirId>()
-  /** Ticks since this node became the meta leader; 0 on a follower. */
+  /** Ticks since this node became the meta group's leader, or 0 on a follower. */
   #leaderTicks = 0
-  /** Ticks since the last known report of any leader. */
+  /** Ticks since the last downtime report from a leader, or since this node last led. */
   #ticksSinceReport = 0
 
-  /** 0 = no node is ever lost. */
+  /** With a `replaceAfterMs` of 0, no node is ever declared lost. */
   constructor(replaceAfterMs: number) {
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  /** Called on each tick at the meta leader. `isSilent` returns true for a node that is unreachable or unusable. */
+  /** Called on each tick while this node leads. `isSilent` returns whether a node is currently unreachable or unusable. */
   tickAsLeader(nodes: readonly MapNode[], isSilent: (node: DirId) => boolean): void {
     if (this.#replaceAfterMs === 0) return
     this.#leaderTicks += 1
@@ -37,7 +37,8 @@ export class FailureDetector {
     for (const dirId of this.#silentTicks.keys()) if (!known.has(dirId)) this.#forget(dirId)
     for (const node of nodes) {
       const silent = isSilent(node.dirId)
-      // A new leader has no failure reports yet. Until they can have arrived, a silent node is neither recovered nor lost.
+      // A new leader has no failure reports from the members yet. Until they arrive, a previously silent node is considered neither
+      // recovered nor lost.
       const isUndecided = this.#leaderTicks <= REPORT_VALIDITY_TICKS && this.#silentTicks.has(node.dirId)
       if (!silent && !isUndecided) {
         this.#forget(node.dirId)
@@ -56,19 +57,19 @@ export class FailureDetector {
     return this.#lost.has(node)
   }
 
-  /** For how long nodes have been silent, ms. */
+  /** How long each silent node has been silent, in ms. */
   get silences(): (readonly [DirId, number])[] {
     return [...this.#silentTicks].map(([node, ticks]) => [node, ticks * limits.heartbeatMs])
   }
 
-  /** Adopts the downtimes that the meta leader has reported. */
+  /** Adopts the downtimes that the leader reported. */
   applyLeaderReport(silences: readonly (readonly [DirId, number])[]): void {
     this.#silentTicks.clear()
     for (const [node, ms] of silences) this.#silentTicks.set(node, Math.floor(ms / limits.heartbeatMs))
     this.#ticksSinceReport = 0
   }
 
-  /** Called on each tick while this node does not lead the meta group. */
+  /** Called on each tick while this node does not lead. */
   tickAsFollower(): void {
     this.#ticksSinceReport += 1
     if (this.#ticksSinceReport > REPORT_EXPIRY_TICKS) this.#silentTicks.clear()

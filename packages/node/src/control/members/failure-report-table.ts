@@ -1,16 +1,16 @@
-// The failure reports that the meta leader has received: quarantined replicas and unreachable members.
+// The failure reports that members send to the meta group's leader. They list quarantined replicas and unreachable nodes.
 import type { DirId, GroupId, PeerFrame } from '@quorate/protocol'
 
 type FailureReportFrame = Extract<PeerFrame, { type: 'findings' }>
 
-/** The ticks between repetitions of a report, and the ticks for which a report stays valid. */
+/** Members repeat their reports at this interval. A report expires after `REPORT_VALIDITY_TICKS`. */
 export const REPORT_INTERVAL_TICKS = 20
 export const REPORT_VALIDITY_TICKS: number = 3 * REPORT_INTERVAL_TICKS
 
 export class FailureReportTable {
   #ticks = 0
   readonly #reports = new Map<DirId, { readonly at: number; readonly frame: FailureReportFrame }>()
-  /** For each node, the members that cannot reach it. */
+  /** For each node, the members that report it as silent. */
   readonly #suspectedBy = new Map<DirId, Set<DirId>>()
 
   tick(): void {
@@ -29,7 +29,8 @@ export class FailureReportTable {
   }
 
   /**
-   * Drops the group's reports after a membership change, because they may concern removed replicas. Nodes repeat those that still apply.
+   * Discards the group's quarantine reports after a membership change, since they may refer to removed replicas. Nodes will repeat the
+   * reports that still apply.
    */
   membersChanged(group: GroupId): void {
     for (const [member, { at, frame }] of this.#reports)
@@ -44,8 +45,8 @@ export class FailureReportTable {
   }
 
   /**
-   * Returns true if a majority of the observers, excluding the node itself, cannot reach it. One broken link is no reason to replace a
-   * node.
+   * Returns true if a majority of `observers`, excluding the node itself, reports the node as silent. A majority is required because a
+   * broken link between two nodes does not justify replacing either.
    */
   isSuspectedByMajority(node: DirId, observers: ReadonlySet<DirId>): boolean {
     const reporters = this.#suspectedBy.get(node)

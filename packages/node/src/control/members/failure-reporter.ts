@@ -1,4 +1,4 @@
-// Tells the members of the meta group which nodes are silent and which replicas are quarantined, so that its leader can replace them.
+// Reports silent nodes and quarantined replicas to the members of the meta group, so that its leader can replace them.
 import { levels, META_GROUP } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -18,14 +18,14 @@ export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly pairs: Pick<PeerTransport, 'send'>
 }
 
-/** How often an empty downtime report is sent once all nodes are back, in case some are lost. */
+/** The report that no node is silent any more is sent this many times, because messages may be lost. */
 const EMPTY_REPORT_REPEATS = 5
 
 export class FailureReporter {
   readonly #deps: FailureReporterDeps
   #ticks = 0
   #hadFailures = false
-  /** The remaining repetitions of the empty downtime report. */
+  /** How many more empty downtime reports to send. */
   #emptyReportsLeft = 0
 
   constructor(deps: FailureReporterDeps) {
@@ -39,7 +39,7 @@ export class FailureReporter {
     this.#sendDowntimes()
   }
 
-  /** Reports the failures that this node sees. Once there are none, it sends one empty report and then stops. */
+  /** Reports the failures that this node observes. After the last failure clears, sends one empty report and then stops. */
   #sendFailureReport(): void {
     const { self, map, nodes, replicas, placement, pairs } = this.#deps
     const quarantined = replicas.quarantinedGroups()
@@ -55,7 +55,10 @@ export class FailureReporter {
       else pairs.send(node, frame)
   }
 
-  /** The leader tells the other members for how long nodes have been silent: one of them may have to replace these nodes. */
+  /**
+   * Sends the leader's record of node downtimes to the other members, because one of them may become leader and have to replace those
+   * nodes.
+   */
   #sendDowntimes(): void {
     const { self, map, nodes, meta, placement, pairs } = this.#deps
     if (meta.replica?.isLeader !== true) return

@@ -1,4 +1,5 @@
-// Balances leadership. Each node decides for the shards that it leads, based on the load reports that nodes exchange.
+// Moves shard leaders to the nodes where they cost least. Each node decides for the shards that it leads, based on the load reports that
+// the nodes exchange.
 import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
 import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
@@ -24,29 +25,32 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
   readonly pairs: Pick<PeerTransport, 'broadcastLater'>
 }
 
-/** Nodes tell their counts at every check. A count that was not repeated for this many checks is ignored. */
+/** Nodes send a load report at every check. A report expires if it is not renewed within this many checks. */
 const LOAD_EXPIRY_CHECKS = 2
 /**
- * A node receives leaderships only after reporting its load for this many consecutive checks, 10 s by default. A restarted node is still
- * catching up, and transfers to a flapping node would add unavailability.
+ * A node receives leaderships only after reporting its load continuously for this many checks (10 s by default). A freshly started node is
+ * still reading its log and catching up, and with flapping nodes, each transfer would add more unavailability.
  */
 const WARMUP_CHECKS = 20
-/** A transfer that has not completed by then has failed, because Raft aborts it after one election timeout. */
+/** A transfer that has not completed after this long has failed, because the Raft core aborts it after one election timeout. */
 const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
-/** Pause after a failed transfer, as writes waited while it was tried. */
+/** The pause after a failed transfer, because each attempt blocks writes. */
 const FAILURE_BACKOFF_MS = 10_000
-/** A transferred leadership may move again only after this many checks. Otherwise spreading leaders would never converge. */
+/**
+ * A newly received leadership is kept for at least this many checks. Otherwise it would keep moving from node to node while leaders are
+ * being spread.
+ */
 const COOLDOWN_CHECKS = 20
-/** A leadership must be this old before it is moved merely to save CPU. A node that has just started need not wait. */
+/** The minimum time that a leadership is kept before it is moved merely to lower costs. A recently started node is exempt. */
 const SETTLED_MS = 300_000
-/** After a busy node has shed leaderships, it waits this long to see whether that was enough. */
+/** The pause after a busy node has shed leaderships, because the effect on its load takes time to show. */
 const SHED_COOLDOWN_MS = 20_000
 
 interface ReplicaScan {
   readonly led: readonly Replica[]
-  /** When each of them was first seen to be led here, by its group. */
+  /** For each group in `led`, when this node was first seen leading it. */
   readonly since: ReadonlyMap<number, number>
-  /** True if some replica here has a backlog to apply. */
+  /** True if any local replica has a backlog of entries to apply. */
   readonly someAreBehind: boolean
   readonly activityCount: number
 }
@@ -54,34 +58,34 @@ interface ReplicaScan {
 interface LoadReport {
   readonly leads: number
   readonly time: NodeUtilization | null
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly receivedAt: number
-  /** When the node began to tell its counts without a pause. */
+  /** The start of the node's current uninterrupted series of reports. */
   readonly since: number
 }
 
 /**
- * The leader of a shard decides because it alone knows which voters could take over; the meta group's leader would have to ask it. If two
- * nodes check at the same moment, their counts may be out of date. The random pause between checks makes that rare, and the required
- * difference of two makes it harmless. The meta group's leader is not balanced, as it has next to nothing to do.
+ * A shard's leader makes the decision, because only it knows which voters could take over; the meta group's leader would have to query it.
+ * If two nodes check at the same moment, they may act on outdated load reports. Randomized check intervals make that rare, and requiring a
+ * difference of two leaderships makes it harmless. The meta group's leader is not balanced, because it does almost no work.
  */
 export class LeaderBalancer {
   readonly #deps: BalancerDeps
-  /** Average ms between two checks; 0 switches balancing off. */
+  /** The mean interval between checks, in ms. 0 disables balancing. */
   readonly #everyMs: number
   readonly #loads = new Map<DirId, LoadReport>()
   readonly #time: CpuLoadMeter
   readonly #createdAt: number
   #nextCheckAt = 0
   #last: ReplicaScan | null = null
-  /** True if a leadership began or ended here since the last tick. Then the peers are told at the next one. */
+  /** True if this node gained or lost a leadership since the last tick. The next tick then sends a load report. */
   #changed = false
-  /** Nothing is handed over before. */
+  /** No transfer starts before this time. */
   #pausedUntil = 0
   #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
   /**
-   * How many leaderships each node may receive at once. The number doubles with each success, because a failed transfer stalls all groups
-   * in the batch.
+   * How many leaderships each node may receive at once. The limit starts small and doubles after each success, because a failed transfer
+   * stalls every shard in the batch.
    */
   readonly #batchSizes = new Map<DirId, number>()
 
@@ -114,9 +118,10 @@ export class LeaderBalancer {
     this.#changed = false
     const { led, since, someAreBehind } = this.#scanReplicas(now)
     const time = this.#time.read(now)
-    // A node that is to be emptied hands over all that it leads.
+    // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
-    // A node with an apply backlog sends no load report, so that it receives no leaderships.
+    // Withholding the load report keeps peers from transferring leaderships to this node. Do so during an apply backlog, when its replicas
+    // would not take over.
     if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)
@@ -138,7 +143,7 @@ export class LeaderBalancer {
     this.#nextCheckAt = now + this.#everyMs * (0.5 + this.#deps.random.next())
   }
 
-  /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
+  /** Scans the replicas in a single pass, since there may be a thousand. Reuses the previous result if there was no activity. */
   #scanReplicas(now: number): ReplicaScan {
     const { activityCount } = this.#deps.idleness
     if (this.#last?.activityCount === activityCount) return this.#last
@@ -188,7 +193,7 @@ export class LeaderBalancer {
   #shard({ group, incarnation, raft }: Replica, isSettled: boolean): LedShard {
     const { voters, outgoing } = raft.configuration
     const { map, plan, nodes } = this.#deps
-    // While the members change, the change itself decides who leads.
+    // During a membership change, the change itself determines the leader, so offer no successors.
     if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
       return { group, isSettled, successors: [] }
     const successors = voters.flatMap((voter) => {
@@ -204,7 +209,10 @@ export class LeaderBalancer {
     return { group, isSettled, successors }
   }
 
-  /** Returns true during a transfer, because there is one target node at a time, and during the backoff after a failed one. */
+  /**
+   * Returns true while a batch of transfers is in flight, because only one batch runs at a time. Also returns true if the batch has just
+   * failed.
+   */
   #waitsForTransfer(now: number): boolean {
     if (this.#inFlight === null) return false
     const { to, groups, endsAt } = this.#inFlight

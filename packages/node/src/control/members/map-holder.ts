@@ -1,4 +1,5 @@
-// This node's copy of the shard map. It routes and decides nothing. A small file keeps it, so that a restarted node finds its peers.
+// This node's copy of the shard map. It is used for routing and is not authoritative. It is persisted in a small file, so that a restarted
+// node can find its peers.
 import {
   BadFrameError,
   decodeShardMap,
@@ -19,7 +20,7 @@ import type { PlanHolder } from './plan-holder.ts'
 export const MAP_FILE = 'map'
 
 export interface MapHolderDeps extends StateFileDeps {
-  /** The plan may override the cluster's size limit. */
+  /** The plan may override the map's size limit, if an operator has changed it. */
   readonly plan: Pick<PlanHolder, 'record'>
 }
 
@@ -28,10 +29,9 @@ export class MapHolder {
   #map: ShardMap | null = null
   readonly #file: StateFile
   readonly #changed: ((map: ShardMap) => void)[] = []
-  /** Node of each replica, by group and incarnation. Every message needs it. */
+  /** The node of each replica, by group and incarnation. Indexed because every message needs this lookup. */
   #nodeOfReplica = new Map<GroupId, ReadonlyMap<number, DirId>>()
   #nodes = new Map<DirId, MapNode>()
-  /** Number of shards. */
   #shards = 0
   readonly #plan: MapHolderDeps['plan']
   #changes = new Map<GroupId, MapChange>()
@@ -45,13 +45,13 @@ export class MapHolder {
     return this.#map
   }
 
-  /** Bytes that the entries of one shard may take while slots never move; 0 = no limit. */
+  /** The size limit for one shard's entries as long as no slots move, or 0 for no limit. */
   get shardBytesMax(): number {
     const { bytesMax } = this
     return bytesMax === 0 ? 0 : Math.max(1, Math.floor(bytesMax / Math.max(1, this.#shards)))
   }
 
-  /** Bytes that the entries of all shards may take; 0 = no limit. */
+  /** The size limit for the entries of all shards together, or 0 for no limit. */
   get bytesMax(): number {
     return this.#plan.record.plan.maxBytes ?? this.#map?.bytesMax ?? 0
   }
@@ -64,7 +64,7 @@ export class MapHolder {
     this.#changed.push(listener)
   }
 
-  /** Reads the copy on disk. A damaged one counts as none, since the map also comes from the log and from peers. */
+  /** Loads the map from disk. A damaged file is ignored, because the map also arrives from the log and from peers. */
   load(): void {
     try {
       const bytes = this.#file.read()
@@ -74,7 +74,7 @@ export class MapHolder {
     }
   }
 
-  /** Takes the map if it is newer than the one held, and of the same cluster. */
+  /** Adopts `map` if it belongs to the same cluster and is newer than the current map. */
   offer(map: ShardMap): void {
     if (this.#map !== null && (map.clusterId !== this.#map.clusterId || map.epoch <= this.#map.epoch)) return
     this.#set(map)
@@ -90,7 +90,7 @@ export class MapHolder {
     return this.#nodeOfReplica.get(group)?.get(incarnation) ?? null
   }
 
-  /** Returns the incarnation under which `node` hosts the group, by the map; null if it does not. */
+  /** Returns the incarnation of the group's replica on `node` according to the map, or null if there is none. */
   incarnationAt(group: GroupId, node: DirId): number | null {
     return this.group(group)?.replicas.find((one) => one.node === node)?.incarnation ?? null
   }
@@ -104,7 +104,7 @@ export class MapHolder {
     return [...new Set(this.#nodeOfReplica.get(group)?.values())]
   }
 
-  /** Returns the group's open change of members; null if there is none. */
+  /** Returns the group's pending membership change, or null if there is none. */
   changeOf(group: GroupId): MapChange | null {
     return this.#changes.get(group) ?? null
   }

@@ -1,5 +1,5 @@
-// Carries out the open changes of members in the groups that this node leads: one step at a time, each decided from committed state alone
-// (docs/internals/shards.md, "Members of a group").
+// Executes the pending membership changes of the groups that this node leads. It takes one step at a time, each derived only from committed
+// state (docs/internals/shards.md, "Members of a group").
 import { CatchUpTracker, nextMembershipStep, type MembershipStep } from '@quorate/cluster'
 import { limits, type MapChange } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -9,7 +9,7 @@ import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 
-/** A report to the meta group is repeated after this long, until the map shows that it arrived. */
+/** A report to the meta group is resent at this interval until the map reflects it. */
 const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
@@ -23,15 +23,15 @@ interface ChangeProgress {
   readonly change: number
   readonly term: number
   readonly learners: Map<number, CatchUpTracker>
-  /** The step in flight, and when it was last tried. */
+  /** The current step. `actedAt` is the time of its last attempt. */
   step: string
   actedAt: number
   transferAttempts: number
 }
 
 /**
- * A leader first claims the change for its term, through the log of the meta group. The map that it acts on is therefore not older than its
- * term, and no action of an earlier leader can settle the change: if it was cancelled, it stays cancelled.
+ * A leader first claims the change for its term, through the meta group's log. The map that it acts on is therefore no older than its term,
+ * and no action of an earlier leader can complete the change, so a cancelled change stays cancelled.
  */
 export class MembershipDriver {
   readonly #deps: DriverDeps
@@ -47,7 +47,7 @@ export class MembershipDriver {
     for (const [group, change] of changes) this.#drive(group, change)
   }
 
-  /** Returns the step of the group's change that this node is taking; null if it does not lead the group. */
+  /** Returns the current step of the group's membership change, or null if this node does not lead the group. */
   stepOf(group: number): string | null {
     return this.#progress.get(group)?.step ?? null
   }
@@ -109,7 +109,7 @@ export class MembershipDriver {
         return
       case 'configure':
         progress.step = 'configuring'
-        // The core drops this while it is not safe. The next tick tries it again.
+        // The Raft core ignores this proposal while it would be unsafe. The next tick retries it.
         return replica.step({ type: 'proposeConfiguration', voters: step.voters, learners: step.learners })
       case 'transfer':
         if (!this.#isDue(progress, 'handing over', TRANSFER_RETRY_MS)) return
@@ -133,7 +133,10 @@ export class MembershipDriver {
   }
 }
 
-/** The most attempts to transfer leadership. After that a removed leader just steps down, and the group holds an election. */
+/**
+ * After this many failed leadership transfers, a leader that is being removed steps down without a transfer, and the group holds an
+ * election.
+ */
 const TRANSFER_ATTEMPTS_MAX = 2
-/** Longer than the core refuses proposals because of a transfer. */
+/** Longer than the time for which a transfer makes the Raft core refuse proposals. */
 const TRANSFER_RETRY_MS = 2 * limits.electionTimeoutMsMax

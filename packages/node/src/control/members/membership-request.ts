@@ -1,10 +1,10 @@
-// A request for a change of members, by an operator or a test, and how the meta group's leader refuses it.
+// Membership change requests from operators or tests, and the reasons for which the meta group's leader refuses them.
 import type { BanCommand, MembershipCommand, MetaState, Refusal } from '@quorate/cluster'
 
-/** `NOT_LEADER`: nothing happened, and the node that leads the meta group has to be asked. `UNKNOWN`: the change may still happen. */
+/** `NOT_LEADER`: nothing happened, so retry at the meta group's leader. `UNKNOWN`: the change may still happen. */
 export type MembershipRefusal = Refusal | 'NOT_LEADER' | 'OVERLOADED' | 'UNKNOWN'
 
-/** Thrown if a change of members was not accepted. */
+/** Thrown if a membership change was not accepted. */
 export class MembershipRefusedError extends Error {
   /** Always `MembershipRefusedError`. */
   override readonly name = 'MembershipRefusedError'
@@ -17,18 +17,18 @@ export class MembershipRefusedError extends Error {
   }
 }
 
-/** A change of the plan, which replaces all of it. */
+/** A request to replace the whole plan. */
 export interface PlanRequest {
   readonly type: 'plan'
   /**
-   * Computes the new plan from a state that includes all earlier changes, so that concurrent operators do not overwrite each other. Returns
-   * null for no change.
+   * Returns the new plan's text, or null for no change. It is called only after all earlier changes have been applied to `state`. Otherwise
+   * concurrent operators would overwrite each other's changes.
    */
   readonly textFor: (state: MetaState) => string | null
 }
 
 /**
- * Exactly one of its functions is called, once: `accepted` with the log index of the command, which becomes the change's id, or `refused`.
+ * Exactly one of `accepted` and `refused` is called, once. `accepted` receives the command's log index, which becomes the id of the change.
  */
 export interface MembershipRequest {
   readonly command: MembershipCommand | BanCommand | PlanRequest

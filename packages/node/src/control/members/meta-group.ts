@@ -1,4 +1,4 @@
-// This node's access to the meta group: its replica here, if there is one, and the way of requests and reports to its leader.
+// This node's access to the meta group. It exposes the local replica, if any, and routes requests and reports to the group's leader.
 import { decodeMetaReport, encodeMetaCommand, type MetaReport, type MetaState } from '@quorate/cluster'
 import {
   type AdminRequest,
@@ -31,33 +31,35 @@ export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' 
 
 export class MetaGroup {
   readonly #deps: MetaGroupDeps
-  /** Null if no replica of the meta group is hosted here. */
+  /** Null if this node hosts no replica of the meta group. */
   #controller: MetaController | null = null
-  /** Why the slots of recovered shards cannot be served yet; undefined while the request to raise the level is in flight. */
+  /**
+   * The reason why the slots of recovered shards cannot be served yet, or null. Undefined while `allowSlotMoves` has a request in flight.
+   */
   #blocker: string | null | undefined = null
 
   constructor(deps: MetaGroupDeps) {
     this.#deps = deps
   }
 
-  /** Undefined if no replica of the meta group is hosted here. */
+  /** Undefined if this node hosts no replica of the meta group. */
   get replica(): Replica | undefined {
     return this.#deps.replicas.get(META_GROUP)?.replica
   }
 
-  /** The state of the replica here, however old; null if there is none. */
+  /** The local replica's state, which may be stale. Null if there is no local replica. */
   get state(): MetaState | null {
     return (this.replica?.state as MetaState | undefined) ?? null
   }
 
-  /** The state while this node leads the meta group and has applied all that earlier leaders committed; null otherwise. */
+  /** The state, if this node leads the meta group and has applied all entries of earlier terms. Null otherwise. */
   get leaderState(): MetaState | null {
     const { replica } = this
     if (replica?.isLeader !== true || !replica.raft.servesReads) return null
     return replica.state.appliedTerm === replica.raft.currentTerm ? (replica.state as MetaState) : null
   }
 
-  /** Called when this node hosts the meta group's replica, which then gets its controller. */
+  /** Attaches a controller when this node starts hosting a replica of the meta group. */
   hosted(replica: Replica): void {
     this.#controller = new MetaController(this.#deps, replica)
     replica.behaviour = this.#controller
@@ -72,7 +74,7 @@ export class MetaGroup {
     this.#controller?.tick()
   }
 
-  /** Requests a change. Resolves with the log index at which it was accepted; rejects with a `MembershipRefusedError`. */
+  /** Requests a change. Resolves with the log index at which it was accepted, or rejects with a `MembershipRefusedError`. */
   request(command: MembershipRequest['command']): Promise<number> {
     return new Promise((resolve, reject) => {
       const refused = (code: MembershipRefusedError['code']): void =>
@@ -82,7 +84,7 @@ export class MetaGroup {
     })
   }
 
-  /** Like `request`, but identifies nodes by name. */
+  /** Like `request`, but identifies nodes by name, as operators do. */
   async requestByNames(request: AdminRequest): Promise<number> {
     const dirIdOf = (name: string): DirId => {
       const known = this.#deps.map.map?.nodes.find((node) => node.name === name)
@@ -99,7 +101,10 @@ export class MetaGroup {
     }
   }
 
-  /** Sends a report to every node of the meta group. It may be lost. The leader acts on it, and only once however often it comes. */
+  /**
+   * Sends a report to every node of the meta group, without a delivery guarantee. Only the leader acts on it, and duplicates have no
+   * effect.
+   */
   report(report: MetaReport): void {
     const { self, map, pairs } = this.#deps
     const frame: PeerFrame = { type: 'metaReport', command: encodeMetaCommand(report) }
@@ -108,7 +113,7 @@ export class MetaGroup {
       else pairs.send(node, frame)
   }
 
-  /** Handles the report of a peer. One about a group that the peer does not host is ignored. */
+  /** Handles a peer's report. Reports about a group that the peer does not host are ignored. */
   reported(from: DirId, command: Uint8Array): void {
     const { map, event } = this.#deps
     try {
@@ -122,14 +127,14 @@ export class MetaGroup {
   }
 
   /**
-   * Handles a node's request to be entered into the map. The leader of the meta group does that; any other member of the group passes the
-   * request on to the leader, and a node outside of the group to its members.
+   * Handles a node's request to be added to the map. The meta group's leader executes it, a follower forwards it to the leader, and a node
+   * outside the group forwards it to the group's members.
    */
   join(from: DirId, frame: Extract<PeerFrame, { type: 'join' }>): void {
     const { map, pairs, replicas } = this.#deps
     const { replica } = this
     if (replica === undefined) {
-      // Forward only a node's own request. Otherwise requests could loop between nodes with outdated maps.
+      // Forward only requests that come directly from the joining node. Otherwise they could loop between nodes with outdated maps.
       if (from !== frame.dirId) return
       for (const node of map.hostsOf(META_GROUP)) pairs.send(node, frame)
       return
@@ -140,8 +145,8 @@ export class MetaGroup {
   }
 
   /**
-   * Lets slots move, also if no operator has ever requested that: a recovered shard needs it. Called at the leader of the meta group, again
-   * and again while such a shard waits.
+   * Enables slot moves even if no operator has requested any, because a recovered shard needs them. Called repeatedly on the meta group's
+   * leader while such a shard is waiting.
    */
   allowSlotMoves(): void {
     const { event, halt } = this.#deps
@@ -157,7 +162,7 @@ export class MetaGroup {
     )
   }
 
-  /** Raises the level of the plan. Resolves with what is in the way, or null. */
+  /** Raises the plan's feature level. Resolves with the reason why that is blocked, or with null. */
   async #raiseLevel(level: number): Promise<string | null> {
     let blocker: string | null = null
     const textFor = (newest: MetaState): string | null => {
@@ -175,7 +180,7 @@ export class MetaGroup {
     return blocker
   }
 
-  /** Returns the shard whose leader carries the move of slots out; null if the move is not open. */
+  /** Returns the destination shard of a slot move, whose leader executes the move. Returns null if the move is not in progress. */
   #targetOf(move: number): GroupId | null {
     return this.#deps.slotMoves.moves.find(({ id }) => id === move)?.to ?? null
   }

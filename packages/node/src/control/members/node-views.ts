@@ -1,4 +1,4 @@
-// This node's view of the cluster's nodes. It always counts itself as active, eligible and of the latest level.
+// This node's view of the health and version of each node. It always regards itself as active, eligible and at the newest feature level.
 import type { MetaState } from '@quorate/cluster'
 import { type DirId, LEVEL, LEVEL_MIN, type LeaderEligibility, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -17,25 +17,28 @@ export class NodeViews {
     this.#deps = deps
   }
 
-  /** Returns true if the node was heard recently. */
+  /** Returns true if there was recent contact with the node. */
   readonly isActive = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isActive(node)
 
-  /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
+  /** Returns true if the node responds and its disk is healthy, so that it could lead or host another replica now. */
   readonly isEligible = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isEligible(node)
 
-  /** Returns what the node last said of its disk; null if it was not heard recently. */
+  /** Returns the eligibility that the node last reported, or null if there was no recent contact. */
   eligibilityOf(node: DirId): LeaderEligibility | null {
     return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.eligibilityOf(node)
   }
 
-  /** Returns true if the node has reported this level or a higher one. */
+  /** Returns true if the node has announced this feature level or a higher one. */
   supportsLevel(node: DirId, level: number): boolean {
     return (this.#levelOf(node) ?? 0) >= level
   }
 
-  /** Returns a refusal if an active node does not support this level. An older node that is down is refused when it returns. */
+  /**
+   * Returns a refusal if the plan cannot be raised to `level` because an active node does not support it. An older node that is down does
+   * not block the change, and is rejected when it returns.
+   */
   levelBlocker({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
     if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
     const active = map.nodes.filter(({ dirId }) => this.isActive(dirId))
@@ -49,13 +52,14 @@ export class NodeViews {
       const message = `${older} must be upgraded first: older versions do not support this feature`
       return { ok: false, code: 'MIXED_VERSIONS', message }
     }
-    // An active node without a known level has just disconnected. The operation is retried until the node reconnects or times out.
+    // An active node with an unknown level has just lost its connection, and will soon either reconnect or become inactive. The operation
+    // is retried until then.
     const unknown = names((known) => known === null)
     if (unknown === '') return null
     return { ok: false, code: 'NO_LEADER', message: `the version of ${unknown} is not known yet` }
   }
 
-  /** Returns null if the node has not said hello. */
+  /** Returns null if the node has not completed the handshake. */
   #levelOf(node: DirId): number | null {
     return node === this.#deps.self ? LEVEL : this.#deps.pairs.levelOf(node)
   }

@@ -1,4 +1,5 @@
-// Executes operations at the node that leads the group they are about: the meta group, or the shard whose leadership moves.
+// Executes admin operations on the leader of the group that they concern: the meta group, or the shard named in a leadership transfer or
+// forecast.
 import { planFingerprint, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
 import {
   type ClusterPlan,
@@ -29,11 +30,11 @@ export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'r
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
   readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
-  /** Takes requests to the leaders of shards. */
+  /** Routes requests to shard leaders. */
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-/** Shards that are requested their forecast at the same time. */
+/** The number of shards queried concurrently for an eviction forecast. */
 const FORECAST_CONCURRENCY = 16
 const SECRET_BYTES = 32
 
@@ -73,7 +74,8 @@ export class OperationExecutor {
   }
 
   /**
-   * Adds an eviction forecast to a change of `maxBytes`, or refuses the change if pinned entries would not fit. Other answers pass through.
+   * Adds an eviction forecast to the answer for a change of `maxBytes`, or refuses the change if the entries with `evict: false` would not
+   * fit. Returns other answers unchanged.
    */
   async #withForecast(
     { map, plan }: MetaState,
@@ -84,7 +86,7 @@ export class OperationExecutor {
     if (maxBytes === undefined || !answer.ok || answer.view === null) return answer
     const shards = map.groups.flatMap(({ group }) => (group === META_GROUP ? [] : group))
     const total = await this.#forecastOf(shards, maxBytes)
-    // Do not pass on a shard's NO_LEADER, because the caller would blame the meta group and retry the whole operation.
+    // Do not pass on a shard's NO_LEADER. It would make the router retry the whole operation, although the meta group has a leader.
     if ('ok' in total)
       return refusal('UNSAFE', `cannot estimate how much the new limit would evict: ${total.message}`)
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
@@ -96,7 +98,7 @@ export class OperationExecutor {
     return { ...answer, view: { ...answer.view, forecast: total } }
   }
 
-  /** Queries each shard's leader for the effect of a new `maxBytes`. Resolves with the sum, or with the first refusal. */
+  /** Queries each shard's leader for the effect of a new `maxBytes`. Resolves with the combined forecast, or with the first refusal. */
   async #forecastOf(
     shards: readonly GroupId[],
     maxBytes: number,
@@ -156,7 +158,7 @@ export class OperationExecutor {
       : { ...now, view: { ...now.view, forecast: evicts } }
   }
 
-  /** Returns the text of the changed plan, or why it stays as it is. */
+  /** Returns the serialized new plan, or a refusal. */
   #textFor(
     state: MetaState,
     { change, basis }: Extract<Operation, { do: 'change' }>,
@@ -181,8 +183,9 @@ export class OperationExecutor {
   }
 
   /**
-   * Requests the cancellation of each open membership change that may have been manual; the shard's log decides if that is still possible.
-   * Returns an answer if any outcome is unknown. The plan has already changed, so the operation must not be retried at the next leader.
+   * Requests cancellation of every pending shard membership change that an operator may have ordered. Each shard's log decides whether that
+   * is still possible. Returns an `UNKNOWN` refusal if any request fails: the plan has already changed, so the operation must not be
+   * retried at the next leader as if nothing had happened.
    */
   async #undoOpenChanges(): Promise<OperationAnswer | null> {
     const groups = this.#deps.meta.state?.map.groups ?? []
@@ -193,7 +196,7 @@ export class OperationExecutor {
         await this.#deps.meta.request({ type: 'cancel', group, change: change.id })
       } catch (error) {
         if (!(error instanceof MembershipRefusedError)) throw error
-        // It has ended meanwhile.
+        // The change has ended in the meantime.
         if (error.code === 'UNKNOWN_CHANGE' || error.code === 'NOTHING_TO_DO') continue
         return refusal(
           'UNKNOWN',
@@ -219,7 +222,10 @@ export class OperationExecutor {
     return this.#view(this.#deps.meta.state ?? state, undefined)
   }
 
-  /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
+  /**
+   * Removes a node together with all its replicas. Shards that lose their quorum as a result must be recovered on a machine that still has
+   * a replica.
+   */
   async #removeLost(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
     if (this.#deps.nodes.isActive(dirId))
       return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
@@ -253,7 +259,7 @@ export class OperationExecutor {
   }
 }
 
-/** Shards evict at the same time. */
+/** Shards evict in parallel, so the combined duration is the maximum, not the sum. */
 const mergeForecasts = (sum: LimitForecast, one: LimitForecast): LimitForecast => ({
   maxBytesLeast: Math.max(sum.maxBytesLeast, one.maxBytesLeast),
   bytes: sum.bytes + one.bytes,
@@ -262,15 +268,15 @@ const mergeForecasts = (sum: LimitForecast, one: LimitForecast): LimitForecast =
 })
 
 /**
- * Adds the secret that signs session grants. It is created with the first token and never changes, because clients would lose their
- * sessions.
+ * Adds the secret with which nodes verify session grants. It is generated with the plan's first token and never changes, because a new
+ * secret would invalidate the clients' sessions.
  */
 const withSessionSecret = (plan: ClusterPlan, random: Random): ClusterPlan =>
   plan.tokens.length === 0 || plan.sessionSecret !== ''
     ? plan
     : { ...plan, sessionSecret: Buffer.from(random.bytes(SECRET_BYTES)).toString('hex') }
 
-/** Says in words why the meta group refused a command. */
+/** Converts a refusal code of the meta group into an answer with a readable message. */
 const toRefusal = (code: MembershipRefusal): OperationAnswer => {
   const [given, message] = reasons[code] ?? ['UNSAFE', `the meta group refused the change: ${code}`]
   return refusal(given, message)

@@ -18,7 +18,7 @@ import type { MapHolder } from './map-holder.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
-/** A request between nodes. Only the group's leader answers `who`. */
+/** A request between nodes. `who` is for leader discovery: only the group's leader responds to it. */
 type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
@@ -31,22 +31,22 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
   readonly overloads: OverloadCounts
 }
 
-/** Operations that are in flight at a node; more are refused. */
+/** The maximum number of operations in flight per node. Further operations are refused. */
 const IN_FLIGHT_MAX = 64
-/** The number of attempts to find a leader, and the pause between them. Together they outlast two elections. */
+/** The number of attempts to find a leader, `RETRY_MS` apart. Together they outlast two elections. */
 const ATTEMPTS_MAX = 20
 const RETRY_MS = 250
-/** Eviction forecasts get fewer attempts, because their operation must finish within `VIEW_TIMEOUT_MS`. */
+/** Eviction forecasts get fewer attempts, because the operation that needs them must finish within `VIEW_TIMEOUT_MS`. */
 const FORECAST_ATTEMPTS_MAX = 3
-/** The timeout for the leader's answer. */
+/** The timeout for the leader's response. */
 const ANSWER_TIMEOUT_MS = 5_000
-/** A view is retried after this shorter timeout, because it has no side effects. */
+/** View requests are retried after this shorter timeout, because repeating them is harmless. */
 const VIEW_TIMEOUT_MS = 1_000
 
 export class OperationRouter {
   readonly #deps: OperationRouterDeps
   readonly #waits: CancellableTimeouts
-  /** Answers are JSON texts. */
+  /** Responses are JSON strings. */
   readonly #rpc: RpcClient<string>
   #inFlight = 0
 
@@ -56,17 +56,17 @@ export class OperationRouter {
     this.#rpc = new RpcClient(deps.pairs, this.#waits, deps.boot)
   }
 
-  /** The same as `operate`, for a text from outside of the node. */
+  /** Like `operate`, but takes unvalidated JSON from outside the node. */
   operateJson(json: string): Promise<OperationAnswer> {
     return this.#operate(tryParseJson(json))
   }
 
-  /** Executes an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
+  /** Executes an operation locally or on the responsible leader. Never rejects, because failures are returned as refusals. */
   operate(operation: Operation): Promise<OperationAnswer> {
     return this.#operate(operation)
   }
 
-  /** Ends what is still in flight without an answer, as the node stops. */
+  /** Stops waiting for the operations in flight. Called at shutdown. */
   close(): void {
     this.#waits.close()
   }
@@ -92,7 +92,7 @@ export class OperationRouter {
     this.#inFlight += 1
     try {
       const answer = await this.#route(operation)
-      // The leader answers `OVERLOADED` only at its limit of admin operations.
+      // The leader returns `OVERLOADED` for only one reason, so it can be counted as `admin_limit`.
       return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
     } catch (error) {
       this.#deps.halt(asError(error))
@@ -118,7 +118,7 @@ export class OperationRouter {
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
-      // `NO_LEADER` means that the node no longer led and did nothing, so a retry is safe.
+      // `NO_LEADER` means that the node had lost its leadership and did nothing, so a retry is safe.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
       await this.#waits.pause(RETRY_MS)
     }
@@ -132,16 +132,16 @@ export class OperationRouter {
     return group === META_GROUP || map.map === null || map.group(group) !== null
   }
 
-  /** Returns true if this node leads the group and serves it. */
+  /** Returns true if this node leads the group and is ready to serve reads. */
   #leads(group: GroupId): boolean {
     const replica = this.#deps.replicas.get(group)?.replica
     return replica?.isLeader === true && replica.raft.servesReads
   }
 
-  /** Resolves with the node that leads the group; with undefined if none says so in time. */
+  /** Resolves with the node that leads the group, or with undefined if no leader responds in time. */
   async #findLeader(group: GroupId): Promise<DirId | undefined> {
     const { self, map } = this.#deps
-    // The list of hosts may be empty briefly after a start.
+    // This list may be empty for a moment after startup.
     const others = map.hostsOf(group).filter((node) => node !== self)
     const reply = await this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group }))
     return reply?.from
@@ -167,7 +167,7 @@ const frameOf =
 const groupOf = (operation: Operation): GroupId =>
   operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
 
-/** Returns null for a text that is no JSON. */
+/** Returns null for invalid JSON. */
 function tryParseJson(json: string): unknown {
   try {
     return JSON.parse(json)
@@ -176,14 +176,14 @@ function tryParseJson(json: string): unknown {
   }
 }
 
-/** Returns null for a malformed answer, because a peer's mistake must not halt this node. */
+/** Returns null for a malformed answer, because a peer's bug must not crash this node. */
 function parseAnswer(json: string): OperationAnswer | null {
   const value = tryParseJson(json)
   const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
   return isAnswer ? (value as OperationAnswer) : null
 }
 
-/** The fields of a change are checked by the node that decides. */
+/** Checks only the outer shape. The leader validates the fields of a plan change. */
 function isRouterRequest(value: unknown): value is RouterRequest {
   if (typeof value !== 'object' || value === null || !('do' in value)) return false
   const { do: what, change, basis, node, group, to, maxBytes } = value as Record<string, unknown>

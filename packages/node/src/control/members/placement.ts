@@ -1,5 +1,5 @@
-// Decides which replica moves to another node next, while this node leads the meta group (docs/internals/shards.md, "Members of a group").
-// A move in this file is one of a replica; slot-placement.ts has those of slots.
+// Decides which replica to move next, while this node leads the meta group (docs/internals/shards.md, "Members of a group"). In this file,
+// a move is always a replica move. Slot moves are in slot-placement.ts.
 import {
   type StartedMove,
   clusterView,
@@ -46,23 +46,26 @@ export class Placement {
   readonly #failureReports = new FailureReportTable()
   readonly #slots: SlotPlacement
   #ticks = 0
-  /** The tick at which each open change was first met. */
+  /** The tick at which each pending membership change was first seen. */
   readonly #seenAt = new Map<number, number>()
-  /** The planned move behind each open change that this node started. */
+  /** The pending membership changes that this node started, each with its reason, by change id. */
   readonly #started = new Map<number, StartedMove>()
-  /** New nodes that get no copies yet, each with the tick up to which it may still tell its labels. */
+  /** New nodes that get no replicas yet, each with its deadline (in ticks) for publishing its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   #proposed: (StartedMove & { readonly group: GroupId }) | null = null
-  /** Moves that are to begin now, in order. */
+  /** The moves to start now, in order. */
   #toStart: PlannedMove[] = []
-  /** The remaining moves of the latest plan. They start as others finish, because replanning each time is too slow in a large cluster. */
+  /**
+   * The planned moves that follow `#toStart`. They start as earlier moves finish, because replanning after every move would be too slow in
+   * a large cluster.
+   */
   #queued: readonly PlannedMove[] = []
-  /** The nodes that were active when the moves were planned. */
+  /** The nodes that were reachable when the queued moves were planned. */
   #activeNodes: readonly DirId[] = []
   #hasCapacity = false
-  /** The tick up to which nothing is planned, as the meta group has refused the newest command: it would refuse it again at once. */
+  /** Planning pauses until this tick after the meta group refuses a command, because an immediate retry would be refused too. */
   #pausedUntil = 0
-  /** The placement is planned once for each second of ticks, as a plan examines all replicas. */
+  /** True if replanning is due. The tick sets it only once per second, because planning visits all replicas. */
   #isDue = false
 
   constructor(deps: PlacementDeps) {
@@ -86,21 +89,21 @@ export class Placement {
   }
 
   /**
-   * Called before adding a node that may have labels. It can publish them only as a member, and until then it would count as a separate
-   * machine. So it gets no replicas until its labels are in the plan or overdue.
+   * Called before adding a node that may have labels. The node can publish them only once it is a member. Until then it appears to be a
+   * separate machine that could host any shard, so it gets no replicas until its labels are in the plan or overdue.
    */
   awaitLabels(node: DirId): void {
     this.#labelsDue.set(node, this.#ticks + LABELS_TICKS)
   }
 
-  /** Called when a change of the group's members was settled: the next one need not wait. */
+  /** Called when a membership change of the group has completed, so that the next change can start immediately. */
   settled(group: GroupId): void {
     this.#failureReports.membersChanged(group)
     if (this.#queued.length === 0) this.replanSoon()
     else this.#hasCapacity = true
   }
 
-  /** Called when something has ended for which the next step may have waited. */
+  /** Discards the planned moves and schedules replanning. Called after an event that may unblock the next step. */
   replanSoon(): void {
     this.#isDue = true
     this.#toStart = []
@@ -112,7 +115,7 @@ export class Placement {
     this.#failureDetector.tickAsFollower()
   }
 
-  /** For how long nodes have been silent, ms; the next leader goes on from there. */
+  /** How long each silent node has been silent, in ms. The next leader continues from these values. */
   get silences(): readonly (readonly [DirId, number])[] {
     return this.#failureDetector.silences
   }
@@ -121,7 +124,7 @@ export class Placement {
     this.#failureDetector.applyLeaderReport(silences)
   }
 
-  /** Resets everything except the nodes' downtimes, when this node gains or loses leadership. */
+  /** Called when this node gains or loses the leadership. Resets the planning state, but keeps the node downtimes. */
   clear(): void {
     this.#failureDetector.roleChanged()
     this.#failureReports.clear()
@@ -156,17 +159,17 @@ export class Placement {
     const stopped = planCancel(
       map,
       views,
-      // For a change that another leader started, it is unknown which nodes are being added.
+      // For a change that another leader started, it is unknown which nodes are joining, so assume that any may be.
       (node, change) => this.#started.get(change)?.coming.includes(node) ?? true,
       (change) => this.#isOpenFor(change, CANCEL_MS),
     )
     if (stopped !== null) return { type: 'cancel', ...stopped }
     const meta = planMetaMembers(map, plan.plan, views)
-    // The size of the meta group depends on the number of machines, which is in doubt while labels are due.
+    // The size of the meta group depends on the number of machines, which is uncertain until all new nodes have published their labels.
     const membersMax =
       this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
     if (meta !== null && meta.length <= membersMax) return { type: 'assign', group: META_GROUP, nodes: meta }
-    // Discard the planned moves if a node has become inactive, because they may remove a replica that is now needed.
+    // Replan if a node has become unreachable, because a planned move might remove a replica that is now needed.
     if (this.#toStart.length + this.#queued.length > 0 && !this.#activeNodes.every(views.isReachable))
       this.replanSoon()
     const next = this.#toStart.shift()
@@ -191,7 +194,7 @@ export class Placement {
     return isNew ? this.#cleanUp(state, views) : null
   }
 
-  /** Called when the newest command of `next` was applied. */
+  /** Called when the last command returned by `next` has been applied. */
   applied({ map, refused }: MetaState): void {
     if (refused !== null) this.#pausedUntil = this.#ticks + PLAN_TICKS
     const proposed = this.#proposed
@@ -200,13 +203,16 @@ export class Placement {
     if (proposed !== null && change != null) this.#started.set(change.id, proposed)
   }
 
-  /** Returns false if this node's own planner started the change. Cancelling it would only start it again. */
+  /**
+   * Returns false if this node's planner started the change automatically. Cancelling such a change is pointless, because it would be
+   * started again.
+   */
   mayBeManual(change: number): boolean {
     const started = this.#started.get(change)
     return started === undefined || started.why === 'ordered'
   }
 
-  /** Returns what operators see; with another `record` than the state's, what they would see after such a change of the plan. */
+  /** Returns the cluster view for operators. Pass a different `record` to preview a change of the plan. */
   view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
     const { self, settings, nodes } = this.#deps
     const { replaceAfterMs } = settings
@@ -243,14 +249,14 @@ export class Placement {
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#failureDetector.isLost(node),
       isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
-      // Older nodes do not infer machines from addresses when they spread replicas.
+      // Older nodes do not spread replicas over machines inferred from addresses, so all active nodes must support this.
       spreadOverMachines: map.nodes.every(
         ({ dirId }) => !nodes.isActive(dirId) || nodes.supportsLevel(dirId, levels.machines),
       ),
     }
   }
 
-  /** Removes the old directories of wiped nodes, and manual moves that are complete. */
+  /** Returns a command that removes leftovers: the old data directory of a wiped node, or manual moves that have completed. */
   #cleanUp({ map, plan }: MetaState, { isLost }: PlacementViews): MetaCommand | null {
     const dirId = planRemoval(map, isLost)
     if (dirId !== null) return { type: 'removeNode', dirId }
@@ -273,11 +279,14 @@ export class Placement {
   }
 }
 
-/** A change that leads to a lost or quarantined replica is given up after this long. */
+/** A membership change whose target includes a lost or quarantined replica is cancelled after this long. */
 const CANCEL_MS = 10_000
 
-/** Ticks between two plans of who hosts the shards: a second. */
+/** The number of ticks between two runs of the replica planner (one second). */
 const PLAN_TICKS = 1_000 / limits.heartbeatMs
 
-/** Ten seconds. A new node needs under a second to tell its labels, but several on a busy machine. */
+/**
+ * How long to wait for a new node's labels: ten seconds. Publishing them usually takes under a second, but several seconds on a busy
+ * machine.
+ */
 const LABELS_TICKS = 10_000 / limits.heartbeatMs

@@ -1,4 +1,4 @@
-// Sends the plan and the open moves of slots to every node, while this node leads the meta group.
+// Broadcasts the plan and the slot moves in progress to every node, while this node leads the meta group.
 import type { MetaState } from '@quorate/cluster'
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
@@ -15,9 +15,9 @@ export interface PlanBroadcastDeps {
   readonly pairs: Pick<PeerTransport, 'send'>
 }
 
-/** Ticks after which the plan is sent again to everybody: a node that has just started, or missed it, knows it then. */
+/** The plan is rebroadcast at this interval, for nodes that have just started or missed it. */
 const PLAN_RESEND_TICKS = 100
-/** The shorter resend interval while slots move, because a restarted node may lead a shard with frozen slots. */
+/** The shorter rebroadcast interval during slot moves, because a node that has just started may lead a shard with frozen slots. */
 const MOVES_RESEND_TICKS = 10
 
 export class PlanBroadcast {
@@ -36,7 +36,10 @@ export class PlanBroadcast {
     this.sendSlotMoves()
   }
 
-  /** Called when a peer connects in either direction. A restarted peer cannot authenticate tokens until it has the plan. */
+  /**
+   * Sends the plan when a peer connects, in either direction. The peer may have just started, and cannot authenticate clients by token
+   * until it has the plan.
+   */
   peerConnected(peer: DirId): void {
     const { epoch, text } = this.#deps.plan.record
     if (epoch > 0 && this.#leadsWithNewestPlan()) this.#deps.pairs.send(peer, { type: 'plan', epoch, text })
@@ -48,7 +51,7 @@ export class PlanBroadcast {
     if (epoch > 0 && this.#leadsWithNewestPlan()) this.#sendToAll({ type: 'plan', epoch, text })
   }
 
-  /** Sends the open moves of slots, if there was ever one. */
+  /** Sends the slot moves in progress, unless no slot has ever moved. */
   sendSlotMoves(): void {
     const { slotMoves, meta } = this.#deps
     const { epoch, moves } = slotMoves
@@ -60,7 +63,10 @@ export class PlanBroadcast {
     for (const { dirId } of map.map?.nodes ?? []) pairs.send(dirId, frame)
   }
 
-  /** Returns true if this node leads the meta group. Its own state is then the newest plan, once it has applied all of its log. */
+  /**
+   * Returns true if this node leads the meta group and has the newest plan. A plan loaded from disk is replaced by the leader's own state
+   * once all committed entries are applied.
+   */
   #leadsWithNewestPlan(): boolean {
     const { plan, meta } = this.#deps
     const { replica } = meta

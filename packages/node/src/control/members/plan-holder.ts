@@ -1,5 +1,5 @@
-// This node's copy of the plan, which the meta leader broadcasts. A plan with tokens or a raised level is also stored in a file, so that it
-// applies after a restart while the meta group has no majority.
+// This node's copy of the plan, which the meta group's leader broadcasts. A plan that has tokens or a raised feature level is also
+// persisted in a small file, so that it still applies if the node starts while the meta group has no quorum.
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
 import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
@@ -9,14 +9,14 @@ import { StateFile, type StateFileDeps } from './state-file.ts'
 const PLAN_FILE = 'plan'
 
 /**
- * Invariant: the epoch never decreases, except from the stored plan to the first plan from a leader. A meta group that was recovered from
- * an old replica has lower epochs.
+ * Invariant: the epoch never decreases, except when the first plan from a leader replaces the plan loaded from disk. A meta group that was
+ * recovered from an old replica may have a lower epoch.
  */
 export class PlanHolder {
   #record: PlanRecord = noPlan
   readonly #listeners: ((record: PlanRecord) => void)[] = []
   readonly #file: StateFile
-  /** True once the file exists. From then on it must be kept up to date. */
+  /** True once the plan file exists. From then on, every update must be written to it, so that it never goes stale. */
   #isPersisted = false
   #isFromDisk = false
 
@@ -28,7 +28,7 @@ export class PlanHolder {
     this.#listeners.push(listener)
   }
 
-  /** Reads the copy on disk. A damaged one counts as none. */
+  /** Loads the plan from disk. A damaged file is ignored. */
   load(): void {
     try {
       const bytes = this.#file.read()
@@ -45,22 +45,25 @@ export class PlanHolder {
     return this.#record
   }
 
-  /** The minimum level of a peer. An older peer would skip log entries that others apply. */
+  /** The minimum feature level for peers. A peer below it would skip log entries that the other nodes apply. */
   get neededLevel(): number {
     return Math.max(LEVEL_MIN, this.#record.plan.level)
   }
 
-  /** True if the plan was only loaded from disk, so a newer one may exist. */
+  /** True if the plan was loaded from disk and has not been confirmed since startup, so a newer plan may exist. */
   get isFromDisk(): boolean {
     return this.#isFromDisk
   }
 
-  /** Returns true if the node is to be emptied. */
+  /** Returns true if the plan marks the node as drained. */
   isDrained(node: DirId): boolean {
     return this.#record.plan.drained.includes(node)
   }
 
-  /** `isNewest` is true if the plan comes from the meta leader. Freshly recovered replicated state may be older than the file. */
+  /**
+   * Adopts `record` if it is newer. With `isNewest`, meaning that it comes from the meta group's leader, it always replaces a plan loaded
+   * from disk. Freshly recovered replicated state may be older than the file.
+   */
   offer(record: PlanRecord, isNewest: boolean = false): void {
     if (record.epoch <= this.#record.epoch && !(isNewest && this.#isFromDisk)) return
     this.#isFromDisk = false

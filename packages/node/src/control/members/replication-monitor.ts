@@ -1,5 +1,5 @@
-// Tracks replicas that are being created. A new node waits for them before it reports ready, and a stopping node waits for its replacements
-// (docs/internals/shards.md, "Rolling replacement").
+// Tracks whether replicas are still being created. A new node waits for them before it reports ready, and a stopping node waits for the
+// replicas that replace its own (docs/internals/shards.md, "Rolling replacement").
 import {
   copiesToAwait,
   nodesWithCopy,
@@ -29,7 +29,7 @@ export interface ReplicationMonitorDeps
   readonly replicas: Pick<Replicas, 'get'>
 }
 
-/** A missing replica is waited for only if it can actually be created. */
+/** A missing replica is worth waiting for only if it is expected to arrive. */
 export const isWaitedFor = ({ prospect }: MissingCopy): boolean =>
   prospect === 'coming' || prospect === 'noMajority' || prospect === 'outage'
 
@@ -38,7 +38,7 @@ export class ReplicationMonitor {
   readonly #views: ReplicationView
   readonly #file: StateFile
   #isFilling = false
-  /** The hosts of each group by the last map in which its members did not change. */
+  /** The hosts of each group in the last map in which the group had no pending membership change. */
   readonly #settled = new Map<GroupId, readonly DirId[]>()
 
   constructor(deps: ReplicationMonitorDeps) {
@@ -67,7 +67,7 @@ export class ReplicationMonitor {
     })
   }
 
-  /** Loads the state that the previous process stored. */
+  /** Loads the `isFilling` flag that the previous process persisted. */
   load(): void {
     try {
       this.#isFilling = this.#file.read()?.[0] === 1
@@ -78,27 +78,27 @@ export class ReplicationMonitor {
   }
 
   /**
-   * True from when this node hosts no shard until it has some and no expected replica is missing. It is stored on disk, because a node that
-   * restarts halfway has some replicas but is still needed for others.
+   * Becomes true when this node hosts no shard, and stays true until it hosts some and no expected replica is missing. The flag is
+   * persisted, because a node that restarts halfway already has some shards while others still need it.
    */
   get isFilling(): boolean {
     return this.#isFilling
   }
 
-  /** Returns true while a replica of the group is being created here. That does not make the node unready. */
+  /** Returns true while a replica of the group is still being copied to this node. The node can be ready without that replica. */
   isArriving(group: MapGroup): boolean {
     const { self } = this.#deps
     const isHost = group.replicas.some(({ node }) => node === self)
     return isHost && !nodesWithCopy(group, this.#membersOf(group.group)).includes(self)
   }
 
-  /** Returns the groups of the cluster with too few live copies, as far as this node hears. */
+  /** Returns the groups that have too few live replicas, as seen from this node. */
   missing(): MissingCopy[] {
     const { map, plan } = this.#deps
     return map.map === null ? [] : missingCopies(map.map, plan.record.plan, this.#views)
   }
 
-  /** Returns the groups for which this node should stay a little longer, though it is to stop. */
+  /** Returns the groups for which this node should delay its shutdown. */
   awaited(): GroupId[] {
     const { map, plan, self } = this.#deps
     return map.map === null ? [] : copiesToAwait(map.map, plan.record.plan, this.#views, self)
@@ -115,7 +115,7 @@ export class ReplicationMonitor {
     const { map, replicas } = this.#deps
     const { voters = [] } = replicas.get(group)?.replica.raft.configuration ?? {}
     const nodes = voters.flatMap((voter) => map.nodeOf(group, voter) ?? [])
-    // A replica that is being copied here may not know yet who votes.
+    // A replica that is still being copied to this node may not know the voters yet.
     return nodes.length > 0 ? nodes : (this.#settled.get(group) ?? null)
   }
 

@@ -1,4 +1,4 @@
-// This node's copy of the open moves of slots. The leader of the meta group sends it; a node that has just started knows none for a moment.
+// This node's copy of the slot moves in progress, which the meta group's leader broadcasts. It is briefly empty after startup.
 import type { SlotMove } from '@quorate/protocol'
 
 /** Invariant: the epoch never goes back. */
@@ -7,12 +7,12 @@ export class SlotMovesHolder {
   #moves: readonly SlotMove[] = []
   readonly #listeners: (() => void)[] = []
 
-  /** Index in the meta log of the last change; 0 = none is known. */
+  /** The meta log index of the last update, or 0 if none is known. */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** In the order in which they were begun. Each change makes a new list. */
+  /** The moves, in the order in which they started. Every update creates a new array. */
   get moves(): readonly SlotMove[] {
     return this.#moves
   }

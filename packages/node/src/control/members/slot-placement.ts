@@ -1,5 +1,5 @@
-// Decides the next command about shards and slots, while this node leads the meta group. All but the waiting is decided from committed state,
-// so that any leader goes on where another one stopped.
+// Decides the next shard or slot command while this node leads the meta group. Everything except delays is derived from committed state, so
+// any leader can continue where another stopped.
 import {
   type Reconciliation,
   emptiedShards,
@@ -17,10 +17,10 @@ import {
 } from '@quorate/cluster'
 import { type GroupId, limits, levels, serializePlan } from '@quorate/protocol'
 
-/** After a rollback, further moves between the same two shards back off for this long, doubling each time. */
+/** After a slot move is rolled back, further moves between the same two shards wait this long. The delay doubles with each rollback. */
 const BACKOFF_MS = 10_000
 const BACKOFF_MS_MAX = 600_000
-/** Ticks between two looks while nothing changes. */
+/** The number of ticks between checks while the state is unchanged. */
 const CHECK_INTERVAL_TICKS = 1_000 / limits.heartbeatMs
 
 /** The fields of a state that decisions are made from. */
@@ -28,21 +28,21 @@ type SlotState = Pick<MetaState, 'map' | 'plan' | 'slots'>
 
 interface Backoff {
   ms: number
-  /** Ticks of this leader. */
+  /** The end of the backoff, in this leader's ticks. */
   until: number
 }
 
 export class SlotPlacement {
   readonly #retireMs: number
   #ticks = 0
-  /** The state for which there was nothing to do, and when that was. */
+  /** The applied index and the tick of the last check that found nothing to do. */
   #idle = { index: -1, ticks: 0 }
-  /** When each shard that is to be retired was first met without slots. */
+  /** For each shard that is to be retired, the tick at which it was first seen without slots. */
   readonly #emptySince = new Map<GroupId, number>()
-  /** The backoffs of shard pairs whose move was rolled back, keyed by both ids. */
+  /** The backoff of each pair of shards whose slot move was rolled back, keyed by `pairOf`. */
   readonly #backoffs = new Map<string, Backoff>()
 
-  /** `retireMs` is how long a retiring shard is kept after losing its last slot. */
+  /** `retireMs` is how long a shard must have been without slots before it is retired. */
   constructor(retireMs: number) {
     this.#retireMs = retireMs
   }
@@ -51,14 +51,17 @@ export class SlotPlacement {
     this.#ticks += 1
   }
 
-  /** This node does not lead any more: the next leader waits anew. */
+  /** Called when this node stops leading. The next leader restarts all delays. */
   clear(): void {
     this.#idle = { index: -1, ticks: 0 }
     this.#emptySince.clear()
     this.#backoffs.clear()
   }
 
-  /** Called when a report was applied. An unrequested rollback means that the slots were frozen for too long. */
+  /**
+   * Updates the backoff after a report is applied. If slots were returned although the move was not cancelled, they had been frozen for too
+   * long.
+   */
   reported(report: MetaReport, { slots }: SlotState): void {
     if (report.type !== 'slotsMoved') return
     const move = slots.moves.find(({ id }) => id === report.move)
@@ -69,7 +72,7 @@ export class SlotPlacement {
       if (before !== undefined && before.until <= this.#ticks) this.#backoffs.delete(pair)
       return
     }
-    // Several reports of one move count once.
+    // Several reports of the same move increase the backoff only once.
     if (before !== undefined && before.until > this.#ticks) return
     const ms = Math.min(BACKOFF_MS_MAX, before === undefined ? BACKOFF_MS : before.ms * 2)
     this.#backoffs.set(pair, { ms, until: this.#ticks + ms / limits.heartbeatMs })
@@ -81,14 +84,14 @@ export class SlotPlacement {
     if (plan.level < levels.slotMoves || !isReadable) return null
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
-    // Keep the oldest nodes out first, because shards that they lead would not report their slots after a recovery.
+    // Write the level into the plan's text first. Otherwise shards led by 0.2.0 nodes would not report their slots after a recovery.
     if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: serializePlan(plan) }
     const command = this.#next(state, views)
     if (command === null) this.#idle = { index: state.appliedIndex, ticks: this.#ticks }
     return command
   }
 
-  /** Says why slots wait that could move; null if nothing is in the way. */
+  /** Returns the reason why pending slot moves are blocked, or null if they are not. */
   waitReason(state: SlotState, views: PlacementViews): string | null {
     const { plan } = state.plan
     if (state.slots.reconciliation !== null) return describeReconciliation(state.slots.reconciliation)

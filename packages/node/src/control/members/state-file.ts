@@ -1,4 +1,5 @@
-// A small file that holds the latest value of some state. Updates during a write are coalesced into one further write.
+// A small file that holds the latest version of some state. Updates that arrive during a write are coalesced, and only the last is written
+// afterwards.
 import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
@@ -13,18 +14,18 @@ export class StateFile {
   #isWriting = false
   #next: (() => Uint8Array) | null = null
 
-  /** `name`: of the file in the data directory. */
+  /** `name` is the name of the file in the data directory. */
   constructor(deps: StateFileDeps, name: string) {
     this.#deps = deps
     this.#name = name
   }
 
-  /** Returns null if there is no file. Throws a `DamageError` for other bytes than were written. */
+  /** Returns null if the file does not exist. Throws a `DamageError` if it is corrupt. */
   read(): Uint8Array | null {
     return this.#deps.storage.readFile(this.#name)
   }
 
-  /** `encode` is called when its turn comes. */
+  /** Schedules a write. `encode` is not called until the write starts. */
   write(encode: () => Uint8Array): void {
     this.#next = encode
     if (!this.#isWriting) this.#writeNext()

@@ -1,4 +1,4 @@
-// Finds the groups that have lost their quorum for good with some nodes, as one surviving directory sees it.
+// Uses one surviving data directory to find the groups that have permanently lost their quorum through the loss of some nodes.
 import {
   decodeConfiguration,
   type DirId,
@@ -10,7 +10,7 @@ import {
 import type { Configuration } from '@quorate/raft'
 import type { RecoveredReplica } from '@quorate/storage'
 
-/** A group of which this directory has a replica, and no quorum is left. */
+/** A group that has a replica in this directory but has lost its quorum. */
 export interface LostGroup {
   /** Number of the shard. */
   readonly group: GroupId
@@ -20,13 +20,13 @@ export interface LostGroup {
   readonly obstacle: string | null
   /** Term of the last log entry. The survivor with the highest term, then the highest `lastIndex`, has the most data. */
   readonly lastTerm: number
-  /** End of its log. */
+  /** Last log index. */
   readonly lastIndex: number
   /** Other surviving nodes that have a replica. */
   readonly others: readonly string[]
 }
 
-/** `lost`: directories that never come back. */
+/** `lost` holds the data directories that are permanently lost. */
 export function lostGroups(
   replicas: readonly RecoveredReplica[],
   map: ShardMap,
@@ -44,7 +44,8 @@ export function lostGroups(
       if (hosts.some((host) => host.incarnation === incarnation)) {
         if (hasQuorum(configuration.voters, gone) && hasQuorum(configuration.outgoing, gone)) return []
       } else if (group !== META_GROUP || hasQuorum(incarnationsOf(hosts), gone)) {
-        // The replica has been replaced. Only an old replica of the meta group is still usable, because the nodes know the latest map.
+        // Skip a replica that the map has replaced. Only an old replica of the meta group can still be used, because the nodes know the
+        // newest map.
         return []
       }
       const others = hosts

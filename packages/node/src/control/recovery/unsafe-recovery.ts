@@ -1,5 +1,5 @@
-// Forces groups to continue with their last surviving replica, by editing its log while the node is stopped (docs/operations/tasks.md,
-// "When most copies are lost").
+// Makes the last replica of a group its only member after all others are permanently lost, by appending entries to its log while the node
+// is stopped (docs/operations/tasks.md, "When most copies are lost").
 import { type BanCommand, banNodes, encodeMetaCommand } from '@quorate/cluster'
 import {
   decodeShardMap,
@@ -29,19 +29,19 @@ import { type LostGroup, lostGroups } from './lost-groups.ts'
 
 /** Options of {@link UnsafeRecovery.open}. */
 export interface RecoveryOptions {
-  /** The node's name, as it was started. */
+  /** The name the node was started with. */
   readonly name: string
   /** The directory of the stopped node. */
   readonly dataDirectory: string
-  /** Names of the nodes that never come back. */
+  /** Names of the permanently lost nodes. */
   readonly lost: readonly string[]
   /** Disk, clock, timers and random numbers. Default: the real ones. */
   readonly runtime?: Pick<Runtime, 'disk' | 'clock' | 'timers' | 'random'>
   /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
   readonly openStateStore?: OpenStateStore
   /**
-   * Fetches the maps of the live nodes, if the directory has a meta replica. `map` is the directory's own. The recovered meta group
-   * continues from the latest map, because nodes delete replicas that are not in the map.
+   * Fetches the maps of the surviving nodes. Called with the directory's own `map` if it has a meta group replica. That replica continues
+   * with the newest map, because nodes delete replicas that the map does not list.
    */
   readonly askOthers?: (map: ShardMap) => Promise<readonly ShardMap[]>
   /** Length of new segments of the log. Default 64 MiB. */
@@ -55,16 +55,18 @@ export class RecoveryRefusedError extends Error {
 }
 
 /**
- * Recovery skips this many terms, so that no node presumed lost can have led in the new term. Two leaders of one term could write different
- * entries that Raft would consider equal.
+ * The number of terms to skip, so that a node presumed lost cannot have led in the recovery's term. Two leaders in one term would write
+ * different entries that Raft treats as identical.
  */
 const TERM_BUMP = 1_048_576
-/** Recovery skips this many versions, which is more than the lost writes can have used. */
+/**
+ * The number of versions to skip. It exceeds the versions that a shard can have assigned to writes that were lost with its other replicas.
+ */
 const VERSION_BUMP = 4_294_967_296
-/** Recovery skips this many epochs, because the lost nodes may have known newer maps. */
+/** The number of map epochs to skip, to supersede any newer map that only the lost nodes received. */
 const EPOCH_BUMP = 1_048_576
 
-/** What a recovery needs to open the directory. */
+/** The options needed to open the data directory for a recovery. */
 type DirectoryOptions = Omit<StorageOptions, 'onSynced' | 'onFailure'>
 
 /**
@@ -74,12 +76,12 @@ type DirectoryOptions = Omit<StorageOptions, 'onSynced' | 'onFailure'>
 export class UnsafeRecovery {
   /** The groups of this directory that have no majority left. */
   readonly groups: readonly LostGroup[]
-  /** The newest shard map that this directory and the nodes that were asked know of. */
+  /** The newest shard map known to this directory or the queried nodes. */
   readonly map: ShardMap
   readonly #storageOptions: DirectoryOptions
   readonly #self: DirId
   readonly #lost: ReadonlySet<DirId>
-  /** Above `limits.moveMax`; null if no slot can ever have moved. */
+  /** Identifies this recovery, and is always above `limits.moveMax`. Null if no slot can ever have moved. */
   readonly #recoveryId: number | null
 
   private constructor(
@@ -97,7 +99,7 @@ export class UnsafeRecovery {
     this.groups = lostGroups(replicas, map, lost, this.#self)
   }
 
-  /** Looks into the directory of a stopped node. Rejects with a `RecoveryRefusedError`, or as `openStorage` does. */
+  /** Inspects the directory of a stopped node. Rejects with a `RecoveryRefusedError`, or as `openStorage` does. */
   static async open(options: RecoveryOptions): Promise<UnsafeRecovery> {
     const { name, dataDirectory: directory, openStateStore = openLevelStateStore, segmentBytes } = options
     const { disk, clock, timers, random } =
@@ -108,19 +110,20 @@ export class UnsafeRecovery {
     const found = await inspectStorage(storageOptions)
     if (found === null) throw new RecoveryRefusedError(`${directory} is not a Quorate data directory`)
     const map = await newestMap(found, options.askOthers)
-    // The id is random, so that an answer to an earlier recovery of the shard cannot match this one.
+    // The id is random, so that a response to an earlier recovery of the same shard is not mistaken for a response to this recovery.
     const recoveryId = limits.moveMax + 1 + Math.floor(random.next() * (limits.moveMax - 2))
     const lost = lostIds(map, options.lost, found.identity.dirId)
     return new UnsafeRecovery(storageOptions, found, map, lost, recoveryId)
   }
 
-  /** Lets these groups go on with their replica here as the only one. Durable when it resolves. */
+  /** Makes the local replica the only member of these groups. Durable when it resolves. */
   async carryOut(groups: readonly GroupId[]): Promise<void> {
     const chosen = this.groups.filter(({ group }) => groups.includes(group))
     const blocked = chosen.find(({ obstacle }) => obstacle !== null)
     if (blocked?.obstacle != null)
       throw new RecoveryRefusedError(`group ${blocked.group} cannot be recovered here: ${blocked.obstacle}`)
-    // Wait for near caches to expire. The lost nodes may have granted keys under a tracking flag that never reached this replica.
+    // Wait for near caches to expire. The lost nodes may have granted cached keys until just now, and the log entry that marks this may
+    // never have reached this replica.
     await new Promise<void>((resolve) => void this.#storageOptions.timers.after(limits.nearWaitMs, resolve))
     let failure: Error | null = null
     const storage = await openStorage({
@@ -141,7 +144,7 @@ export class UnsafeRecovery {
   async #write(storage: Storage, chosen: readonly LostGroup[]): Promise<void> {
     const { log } = storage
     const replicas = storage.replicas.map((one) => one.log)
-    // Check again, because the directory was unlocked since `open` inspected it.
+    // Check again, because the directory was not locked since the inspection and may have changed.
     const now = lostGroups(replicas, this.map, this.#lost, this.#self)
     const isUnchanged = (one: LostGroup): boolean =>
       now.some((other) => JSON.stringify(other) === JSON.stringify(one))
@@ -175,7 +178,7 @@ export class UnsafeRecovery {
     }
   }
 
-  /** Does nothing, because nothing stays open. It exists for programs written against earlier releases. */
+  /** Does nothing. Kept for programs written when `open` left the directory open. */
   async close(): Promise<void> {}
 
   #ban(survivors: readonly LostGroup[]): BanCommand {
@@ -190,8 +193,8 @@ export class UnsafeRecovery {
   }
 
   /**
-   * Stores a map that is newer than all others and includes the recovered meta replica. Otherwise a peer could first send a map in which
-   * the replica was replaced, and it would be deleted.
+   * Writes a map that is newer than all others and contains the recovered meta group replica. Otherwise a peer could send a map in which
+   * that replica was replaced, and the replica would be deleted before it could publish its own map.
    */
   async #persistMap(storage: Storage, ban: BanCommand): Promise<void> {
     if (ban.map === undefined) return
@@ -204,7 +207,10 @@ export class UnsafeRecovery {
 const raiseVersions = (group: GroupId): Uint8Array =>
   encodeSection({ kind: 'raise', group, versions: VERSION_BUMP })
 
-/** The surviving replica may have missed slot moves, so it serves no slots until the meta group has assigned them. */
+/**
+ * The surviving replica may have missed slot moves in either direction, so the shard serves no slot until the meta group has confirmed
+ * which slots it owns.
+ */
 const fenceAllSlots = (group: GroupId, move: number): Uint8Array =>
   encodeSection({
     kind: 'move',
@@ -249,7 +255,7 @@ function lostIds({ nodes }: ShardMap, lost: readonly string[], self: DirId): Rea
   return new Set(ids)
 }
 
-/** Returns the map with this copy of the meta group, also if it has been replaced since. */
+/** Returns a map that contains this meta group replica, even if the replica had been replaced. */
 const withMember = (map: ShardMap, incarnation: number, node: DirId): ShardMap => ({
   ...map,
   groups: map.groups.map((group) =>

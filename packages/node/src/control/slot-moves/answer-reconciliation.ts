@@ -1,5 +1,5 @@
-// A shard leader's side of a reconciliation: it reports the slots that it holds, and receives those that it owns (docs/internals/shards.md,
-// "Slots after a recovery").
+// The shard's side of a reconciliation. Its leader reports which slots it holds, and is then assigned the slots that it owns
+// (docs/internals/shards.md, "Slots after a recovery").
 import {
   type ReconciliationRequest,
   limits,
@@ -18,9 +18,9 @@ type OwnRequest = Extract<ReconciliationRequest, { type: 'own' }>
 
 const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
-/** Returns the id of the shard's recovery; 0 if it was never recovered or has been reconciled since. */
+/** Returns the id of the shard's recovery, or 0 if the shard was not recovered or has been reconciled since. */
 export function recoveryIdOf({ state }: Pick<MovingShard, 'state'>): number {
-  // Checking one slot is enough, because recovery and reconciliation both update all slots.
+  // Checking one slot is enough, because both a recovery and a reconciliation mark all slots.
   const owner = state.slotOwner(0)
   return awaitsReconciliation(owner) ? owner.lastMove : 0
 }
@@ -33,14 +33,14 @@ export async function answerReconciliation(
   if (!shard.leads) return refused('NOT_LEADER')
   if (request.type === 'own') return (await takeOwnership(shard, request, event)) ?? refused('OVERLOADED')
   const doubt = recoveryIdOf(shard)
-  // The requester does not know the latest recovery, so its reconciliation may be outdated.
+  // The requester does not know the latest recovery, so its reconciliation may predate that recovery.
   if (doubt !== 0 && doubt !== request.recoveryId) return refused('NOT_HERE')
   const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
   return { type: 'told', reported: localSlots(shard) }
 }
 
-/** Returns the slots that are served here or still have rows from when they were, grouped by epoch. */
+/** Returns the slots that the shard serves, and the formerly served slots whose rows it still has, grouped by epoch. */
 function localSlots({ state }: MovingShard): ReportedSlots[] {
   const reported = new Map<string, { isServed: boolean; epoch: number; slots: number[] }>()
   for (const slot of allSlots) {
@@ -55,7 +55,7 @@ function localSlots({ state }: MovingShard): ReportedSlots[] {
   return [...reported.values()]
 }
 
-/** Resolves with null if it is to be tried again. */
+/** Resolves with null if the request must be retried. */
 async function takeOwnership(
   shard: MovingShard,
   { move, slots, isAll }: OwnRequest,
@@ -64,7 +64,7 @@ async function takeOwnership(
   const { group, state } = shard
   const isOwned = (slot: number): boolean => state.slotOwner(slot).state === 'owned'
   const coming = slots.filter((slot) => !isOwned(slot))
-  // Rows of slots that were on their way here: some may be missing, and others be old.
+  // Purge slots that were still being copied to this shard, because their rows may be incomplete or outdated.
   const halfCopied = coming.filter(
     (slot) => hasLeftoverRows(shard, slot, move) && state.slotOwner(slot).epoch === 0,
   )
@@ -80,7 +80,7 @@ async function takeOwnership(
   return { type: 'holds', slots, digests: [], lastVersion: 0, clock: 0 }
 }
 
-/** Deletes some rows of these slots. Resolves with true if none is left. */
+/** Deletes one batch of these slots' rows. Resolves with true if no rows remain. */
 async function purged(shard: MovingShard, move: number, slots: readonly number[]): Promise<boolean> {
   if (slots.length === 0) return true
   return (await deleteRows(shard, move, slots))?.length === slots.length
@@ -98,7 +98,7 @@ async function propose(
   return answer?.type === 'applied'
 }
 
-/** Returns ascending slots as `3-9, 12`. */
+/** Formats sorted slots as ranges, such as `3-9, 12`. */
 function rangesOf(slots: readonly number[]): string {
   const ranges: [number, number][] = []
   for (const slot of slots) {

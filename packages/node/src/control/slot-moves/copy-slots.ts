@@ -1,4 +1,4 @@
-// Synchronizes the rows of moving slots from the source shard to the target (docs/internals/shards.md, "Moving slots").
+// Synchronizes the rows of moving slots from the source shard to the target shard (docs/internals/shards.md, "Moving slots").
 import { slotOf, type StagedEntry } from '@quorate/protocol'
 import {
   type MovingShard,
@@ -9,15 +9,15 @@ import {
   type RowVersion,
 } from '../../shard/moving-shard.ts'
 
-/** Pairs of key and version that the source tells at a time. */
+/** The number of key and version pairs that the source returns per page. */
 const VERSIONS_PER_PAGE = 4_000
-/** Keys that are deleted at a time: they fit one section, however long they are. */
+/** The number of keys deleted per batch. They fit in one section even at the maximum key length. */
 const DELETES_PER_BATCH = 2_000
-/** The same beside a page of rows. */
+/** The maximum number of deleted keys that fit in one section alongside a page of rows. */
 const PIGGYBACKED_DELETES_MAX = 90
-/** Single rows that are requested at a time. */
+/** The number of individual rows fetched per request. */
 const ROWS_PER_FETCH = 500
-/** Slots up to 64 KiB are copied again without a comparison, because each extra round trip makes clients wait longer. */
+/** Up to 64 KiB, rows are fetched in full without comparing versions first, because each extra round trip blocks clients for longer. */
 const FULL_COPY_BYTES_MAX = 65_536
 
 export interface PickedEntries {
@@ -27,18 +27,21 @@ export interface PickedEntries {
 
 export interface CopyDeps {
   readonly target: Pick<MovingShard, 'state' | 'versions'>
-  /** These query the source. They resolve with null after a timeout or an unexpected answer. */
+  /** `versions` and `entries` query the source. They resolve with null on timeout or on an unexpected response. */
   readonly versions: (range: RowRange) => Promise<RowPage<RowVersion> | null>
   readonly entries: (range: RowRange) => Promise<RowPage<StagedEntry> | null>
-  /** Fetches from the source the first entry after each cursor. The result says how many cursors were processed. */
+  /**
+   * Fetches from the source the first entry, if any, after each cursor in `places`. The result's `cursors` is the number of cursors
+   * processed.
+   */
   readonly picked: (places: readonly RowCursor[]) => Promise<PickedEntries | null>
-  /** Stages rows through the target's log. Resolves with false if that failed or its outcome is unknown. */
+  /** Writes and deletes rows through the target's log. Resolves with false unless that is known to have succeeded. */
   readonly stage: (entries: readonly StagedEntry[], absent: readonly Uint8Array[]) => Promise<boolean>
 }
 
 /**
- * Copies the slots, and resolves with false if it could not finish. Slots that are empty at the target are copied whole. For others it
- * first compares keys and versions, because an earlier attempt has left most rows.
+ * Copies the slots. Slots that are empty at the target are copied in full. For the others, keys and versions are compared first, because an
+ * earlier leader or an earlier pass has already copied most rows. Resolves with false if the copy could not finish.
  */
 export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
   const isEmpty = (slot: number): boolean => deps.target.state.slotContent(slot).count === 0
@@ -48,7 +51,7 @@ export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promi
 }
 
 async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): Promise<boolean> {
-  // Fetch the next page while the target's log commits this one.
+  // Fetch the next page while the current page is being written to the target's log.
   let staged: Promise<boolean> = Promise.resolve(true)
   for (let range = rangeFrom(slots, null); range !== null;) {
     const page = await entries({ ...range, limit: VERSIONS_PER_PAGE })
@@ -70,7 +73,7 @@ async function compareAll(deps: CopyDeps, slots: readonly number[]): Promise<boo
   return true
 }
 
-/** Stages what differs in a part of the range. Resolves with where the next part begins; with undefined if that failed. */
+/** Stages the differences in one page of the range. Resolves with the cursor of the next page, null at the end, or undefined on failure. */
 type Compare = (deps: CopyDeps, range: Omit<RowRange, 'limit'>) => Promise<RowCursor | null | undefined>
 
 const compareVersions: Compare = async (deps, range) => {
@@ -104,7 +107,9 @@ export function rangeFrom(slots: readonly number[], next: RowCursor | null): Omi
   return { slots: left, after: next?.slot === first ? next.after : noKey }
 }
 
-/** Reads the target's own rows from the beginning of the range up to `end`, with that key; null if the replica has ended. */
+/**
+ * Reads the target's own row versions from the start of the range up to and including `end`. Resolves with null if the replica has closed.
+ */
 async function versionsUpTo(
   target: CopyDeps['target'],
   range: Omit<RowRange, 'limit'>,
@@ -125,7 +130,7 @@ async function versionsUpTo(
   return rows
 }
 
-/** Returns the rows that are not here, or in another version, and the keys that are only here. */
+/** Returns the remote rows that are missing locally or have a different version, and the keys that exist only locally. */
 function differences<Row extends RowVersion>(
   remote: readonly Row[],
   local: Map<string, RowVersion>,
@@ -140,7 +145,7 @@ function differences<Row extends RowVersion>(
   return { wanted, absent }
 }
 
-/** Returns the cursor just before each of these rows, with which the source can find the row. */
+/** Returns, for each of `rows`, the cursor just before it, which the source uses to find the row. */
 function cursorsOf(
   rows: ReadonlySet<RowVersion>,
   remote: readonly RowVersion[],
@@ -156,7 +161,7 @@ function cursorsOf(
   return places
 }
 
-/** Stages what differs between the rows at the source and those here. */
+/** Stages the differences between the source's rows and the local rows. */
 async function repair(
   { picked, stage }: CopyDeps,
   range: Omit<RowRange, 'limit'>,
@@ -169,7 +174,7 @@ async function repair(
   while (wanted.length > 0) {
     const found = await picked(wanted.slice(0, ROWS_PER_FETCH))
     if (found === null || found.cursors === 0) return false
-    // A row that was deleted meanwhile is detected by the next comparison or by the digest.
+    // A row deleted in the meantime is detected by the next comparison, or by the digest check after the freeze.
     if (found.entries.length > 0 && !(await stage(found.entries, []))) return false
     wanted.splice(0, found.cursors)
   }

@@ -1,4 +1,4 @@
-// Executes one slot move at the target shard's leader, until the move ends or leadership is lost.
+// Executes one slot move step by step on the leader of the target shard, until the move ends or this node loses that leadership.
 import {
   type GroupId,
   limits,
@@ -18,17 +18,17 @@ import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, SlotMoveProgress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
-/** Pause before a step is tried again, or the record is examined again. */
+/** The pause before retrying a step or rechecking the move's record. */
 const RETRY_MS = 25
-/** Longest time for an answer of the source, and for an entry of the target. */
+/** The timeout for a response from the source, and for applying a log entry at the target. */
 const TIMEOUT_MS = 500
-/** Pause while the clocks of both shards differ too much. */
+/** The retry interval while the clocks of the two shards differ too much. */
 const CLOCK_SKEW_RETRY_MS = 1_000
-/** How often to check that the source still serves the slots while the target lacks space for them. */
+/** How often to check that the source still serves the slots, while the target has no space for them. */
 const SERVED_POLL_MS = 500
 
 export interface MoveRunDeps extends Pick<NodeContext, 'now' | 'event'> {
-  /** The open moves, as this node knows them. */
+  /** This node's copy of the slot moves in progress. */
   readonly slotMoves: { readonly moves: readonly SlotMove[] }
 }
 
@@ -47,22 +47,22 @@ export class MoveRun {
   readonly #id: number
   readonly #from: GroupId
   readonly #target: MovingShard
-  /** The term in which this node leads the target. The run ends with it. */
+  /** The term in which this node leads the target. This `MoveRun` ends when the term does. */
   readonly #term: number
   readonly #rpc: SlotRpcClient
   readonly #waits: CancellableTimeouts
   readonly #progress = new SlotMoveProgress()
-  /** The version counter and log clock of the source, as its last freeze answered. */
+  /** The source's version counter and log clock, from its last freeze response. */
   #source = { lastVersion: 0, clock: 0 }
-  /** All slots of the move, ascending. The move's record only shrinks, so this stays complete. */
+  /** All slots of the move, in ascending order. They can be cached because the move's record never gains slots. */
   #slots: readonly number[] | null = null
   #hasEnded = false
   #hasLoggedClockSkew = false
-  /** The number of slots moved under this leader, and their longest freeze in ms. */
+  /** The number of slots moved under this leader, and the longest time in ms for which any of them was frozen. */
   #moved = { slots: 0, pauseMs: 0 }
-  /** True if the last fetch found the source's slots in an unexpected state. */
+  /** True if the source refused the last row request because its slots were not in the expected state. */
   #isElsewhere = false
-  /** Resolves with whether the last rows staged during the freeze were committed. */
+  /** Resolves with whether the last batch of rows staged during the freeze was applied. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
 
   constructor(deps: MoveRunDeps, { move, target, rpc, waits }: MoveStart) {
@@ -75,7 +75,7 @@ export class MoveRun {
     this.#waits = waits
   }
 
-  /** Resolves when this node's work on the move is done. Rejects only on a broken invariant. */
+  /** Resolves when this node has no more work for the move. Rejects only on a broken invariant. */
   async run(): Promise<void> {
     await this.#takeOver()
     for (let view = this.#view(); view !== null; view = this.#view()) {
@@ -86,8 +86,9 @@ export class MoveRun {
   }
 
   /**
-   * Takes over slots that an earlier leader was receiving and may have frozen at an unknown time. Only a single slot can be large enough to
-   * justify querying the source: if it is still served, most of it is copied before the freeze.
+   * Takes over slots that an earlier leader left `arriving`. They are assumed frozen, because that leader may have frozen them at any time.
+   * Only a single-slot batch can be large enough to justify querying the source: if the source still serves that slot, most of it is copied
+   * before the freeze.
    */
   async #takeOver(): Promise<void> {
     const view = this.#view()
@@ -104,7 +105,7 @@ export class MoveRun {
     this.#progress.bytes.set(only, size.bytes[0] ?? 0)
   }
 
-  /** Queries whether the source still serves the slot. Resolves with null without an answer. */
+  /** Queries whether the source still serves the slot. Resolves with null if there is no conclusive response. */
   async #isServed(move: number, slot: number): Promise<boolean | null> {
     const request = {
       type: 'versions',
@@ -120,15 +121,18 @@ export class MoveRun {
   }
 
   /**
-   * An `accept` may be applied after this leader has stopped waiting for it. The slots are then no longer frozen, so the freeze deadline is
-   * cleared.
+   * Ends the batch if its `accept` was applied after this leader stopped waiting for it. No slot is frozen then, so the freeze deadline
+   * must not limit later steps.
    */
   #forgetDecided({ move, slots }: MoveView): void {
     if (this.#progress.frozenAt !== null && !slots.some((slot) => this.#isArriving(slot, move.id)))
       this.#endBatch()
   }
 
-  /** Returns the progress to report to the meta group; null if there is none. `isAll` means that no other slot of the move is open. */
+  /**
+   * Returns the progress to report to the meta group, or null if there is none. `isAll` means that the report covers all remaining slots of
+   * the move.
+   */
   pendingReport():
     | {
         readonly type: 'decided'
@@ -147,7 +151,7 @@ export class MoveRun {
     return { type: 'decided', ...decided, isAll }
   }
 
-  /** Returns the newest record of the move; null once it is gone, or the node stops. */
+  /** Returns the latest record of the move, or null once the move has ended or the node is stopping. */
   #record(): SlotMove | null {
     if (this.#waits.isClosed) return null
     return this.#deps.slotMoves.moves.find(({ id }) => id === this.#id) ?? null
@@ -163,7 +167,7 @@ export class MoveRun {
     return { move, slots: this.#slots, ownerOf, sealOf, now: this.#deps.now() }
   }
 
-  /** Returns the open slots, and those decided under earlier leaders, which may still have rows to delete. */
+  /** Returns the move's undecided slots, plus the slots decided under earlier leaders, which may still have rows to delete. */
   #slotsOf({ id, slots }: SlotMove): number[] {
     const { state } = this.#target
     const open = new Set(slots)
@@ -211,8 +215,8 @@ export class MoveRun {
   }
 
   /**
-   * Returns true if neither shard has leftovers of the move. It commits one more entry first, because a deposed leader's state from before
-   * the move would also show nothing to delete.
+   * Returns true if the move has left no rows to delete on either shard. Commits a log entry first, because a leader that does not know it
+   * was deposed may have a state from before the move, which would also show nothing to delete.
    */
   async #isAllGone(): Promise<boolean> {
     const target = this.#target
@@ -257,15 +261,15 @@ export class MoveRun {
   }
 
   /**
-   * Returns true if the two shards' log clocks are close enough. Otherwise entries would expire early here, or this clock would jump
-   * forward. The source read its clock between `requestedAt` and now.
+   * Returns true if the source's log clock is close enough to the target's. Otherwise moved entries would expire early, or the target's
+   * clock would be pushed ahead. The source read its clock between `requestedAt` and now.
    */
   #clocksAgree(clock: number, requestedAt: number): boolean {
     const now = this.#target.leaderTime()
     return clock >= requestedAt - limits.clockSkewMs && clock <= now + limits.clockSkewMs
   }
 
-  /** Reports once that the move waits because the clocks differ. */
+  /** Logs, only once, that clock skew is delaying the move. */
   #logClockSkew(clock: number): void {
     if (this.#hasLoggedClockSkew) return
     this.#hasLoggedClockSkew = true
@@ -288,7 +292,8 @@ export class MoveRun {
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
     const isComplete = await copySlots(this.#copyDeps(move, isFrozen), slots)
-    // This leader has not frozen the slots, but a delayed command of an earlier leader may have. The next step checks that.
+    // Also end the pre-copy if the source no longer serves the slots. A delayed command from an earlier leader may have frozen them, which
+    // the next step will reveal.
     if (isComplete || (!isFrozen && this.#isElsewhere))
       for (const slot of slots) (isFrozen ? copied : preCopied).add(slot)
     this.#isElsewhere = false
@@ -322,9 +327,9 @@ export class MoveRun {
         if (isFrozen && !(await this.#lastStaged)) return false
         const staged = this.#withTimeout(target.propose(section)).then((answer) => answer?.type === 'applied')
         if (!isFrozen) return staged
-        // `accept` can be proposed without waiting, because it takes effect only for slots whose rows match the source's.
+        // Do not wait for the rows. `accept` may follow immediately in the log, because it succeeds only for slots that match the source.
         this.#lastStaged = staged
-        // Avoid an unhandled rejection. The error surfaces later, where the promise is awaited.
+        // Avoid an unhandled rejection. The error surfaces later, when `#lastStaged` is awaited.
         staged.catch(() => undefined)
         return true
       },
@@ -335,7 +340,7 @@ export class MoveRun {
     return this.#remainingMs() > 0 && this.#target.leads && this.#record()?.back === false
   }
 
-  /** Resolves with true once the target can take more rows; with false if it cannot in time, or the copy is over before that. */
+  /** Resolves with true once the target can take more rows, or with false on timeout or if the copy is aborted first. */
   async #waitForSpace(timeoutMs: number = Infinity): Promise<boolean> {
     const { now } = this.#deps
     const until = now() + timeoutMs
@@ -344,8 +349,8 @@ export class MoveRun {
   }
 
   /**
-   * Like `#waitForSpace`, but resolves with false once the source stops serving the entries. A delayed command of an earlier leader may
-   * have frozen them, which blocks clients.
+   * Throttles, then waits for space for these entries as long as the source still serves them. Resolves with false if a delayed command
+   * from an earlier leader has frozen the slots, because clients are then blocked.
    */
   async #waitForSpaceWhileServed(
     entries: readonly StagedEntry[],
@@ -436,7 +441,10 @@ export class MoveRun {
     return type === 'purge' || answer.slots.length > 0 ? 'done' : 'again'
   }
 
-  /** Proposes a move step for the slots in the target's log. Resolves with the number of slots affected; null if none or unknown. */
+  /**
+   * Proposes a step for the slots in the target's log. Resolves with the number of slots for which it succeeded, or null if there are none
+   * or the outcome is unknown.
+   */
   async #propose(step: MoveStep, move: number, slots: readonly number[]): Promise<number | null> {
     const target = this.#target
     const answer = await this.#withTimeout(target.propose(moveSection(target, step, move, slots)))
@@ -444,12 +452,14 @@ export class MoveRun {
     return answer.result.holds.length === 0 ? null : answer.result.holds.length
   }
 
-  /** Queries the source, and resolves with null on a timeout. After a digest mismatch, rows are fetched from another replica. */
+  /** Queries the source, and resolves with null on timeout. After a digest mismatch, rows are fetched from a different replica. */
   async #querySource(request: SlotRequest): Promise<SlotAnswer | null> {
     return this.#rpc.request(this.#from, request, Math.max(1, this.#remainingMs()), this.#progress.mismatches)
   }
 
-  /** Returns the timeout for a step. It never extends past the maximum freeze time, after which the slots must be rolled back. */
+  /**
+   * Returns the timeout for a step. It never extends beyond the maximum freeze time, after which the slots must be returned to the source.
+   */
   #remainingMs(): number {
     const { frozenAt, rollbackReason } = this.#progress
     const move = this.#record()
@@ -457,7 +467,7 @@ export class MoveRun {
     return Math.min(TIMEOUT_MS, frozenAt + move.maxPauseMs - this.#deps.now())
   }
 
-  /** Resolves with null if the entry is not applied in time. It may still be, and then the next examine the slots shows it. */
+  /** Resolves with null if the log entry is not applied in time. If it is applied later, the next check of the slot states detects that. */
   #withTimeout<Result>(result: Promise<Result | null>): Promise<Result | null> {
     return this.#waits.withTimeout(Math.max(1, this.#remainingMs()), result)
   }

@@ -1,23 +1,30 @@
-// Decides what the leader of a move's target does next: from the record of the move, the slots in its own log, and what the source has said
-// (docs/internals/shards.md, "Moving slots").
+// Decides the next task of a slot move's target leader, based on the move's record, the slot states in its own log, and the source's
+// responses (docs/internals/shards.md, "Moving slots").
 import type { SlotMove, SlotDigest } from '@quorate/protocol'
 import { awaitsReconciliation, type SlotOwner } from '@quorate/state-machine'
 
-/** A batch holds about 1 MiB, or a single larger slot. Changes made during its copy are transferred while the slots are frozen. */
+/**
+ * A batch holds about 1 MiB, or a single larger slot. Changes that clients make during its pre-copy must be copied while its slots are
+ * frozen.
+ */
 const BATCH_BYTES = 1_048_576
-/** Slots of one batch, however little they hold. */
+/** The maximum number of slots per batch, however small they are. */
 const BATCH_SLOTS = 4_096
-/** The number of digest mismatches after which a batch is rolled back. */
+/** A batch is rolled back after its copy has failed to match the source this many times. */
 const MISMATCHES_MAX = 3
-/** Slots whose size is requested at a time. */
+/** The number of slots per size query. */
 const SIZE_QUERY_SLOTS = 1_024
 
-/** This leader's volatile progress in a move. A new leader starts empty, and reconstructs it from the two shards' logs. */
+/**
+ * This leader's in-memory progress on a move. All of it can be reconstructed, so the next leader starts empty and relies on the logs of the
+ * two shards.
+ */
 export class SlotMoveProgress {
-  /** Bytes of slots at the source, while it still served them. */
+  /** The size of each slot at the source, measured before the freeze. */
   readonly bytes: Map<number, number> = new Map()
   /**
-   * The digests of the slots that the source has frozen. They stay valid while a slot is `arriving` here, because nothing thaws it earlier.
+   * The digests of the slots that the source has frozen. Each stays valid while its slot is `arriving` at the target, because the slot
+   * cannot be thawed during that time.
    */
   readonly seals: Map<number, SlotDigest> = new Map()
   /** Slots that were copied since they were frozen. */
@@ -26,62 +33,62 @@ export class SlotMoveProgress {
   readonly preCopied: Set<number> = new Set()
   /** Slots that the source serves again. */
   readonly thawed: Set<number> = new Set()
-  /** Slots of which the source holds nothing any more. */
+  /** Slots whose rows the source has completely deleted. */
   readonly purged: Set<number> = new Set()
-  /** The earliest time at which the batch may have been frozen; null if it is not frozen. */
+  /** The time from which the batch's slots may have been frozen, or null if none is frozen. */
   frozenAt: number | null = null
   mismatches = 0
-  /** The reason for rolling back the remaining slots; null if there is no rollback. */
+  /** The reason why the remaining slots are being returned to the source, or null if they are not. */
   rollbackReason: string | null = null
 }
 
 export interface MoveView {
   readonly move: SlotMove
-  /** Slots that the move has touched here, and those that are open in its record, ascending. */
+  /** The slots that the move has touched at the target, plus the undecided slots in its record, in ascending order. */
   readonly slots: readonly number[]
-  /** Returns the slot as the target's log has it. */
+  /** Returns the slot's ownership state according to the target's log. */
   readonly ownerOf: (slot: number) => SlotOwner
-  /** Returns the digest of the slot's rows at the target, for comparison with the source's. */
+  /** Returns the digest of the slot's rows at the target, for comparison with the source's digest. */
   readonly sealOf: (slot: number) => SlotDigest
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: number
 }
 
 export type MoveTask =
-  /** At the source: ask how large slots are. */
+  /** Query the source for the sizes of the slots. */
   | { readonly do: 'look'; readonly slots: readonly number[] }
-  /** In the log of the target. */
+  /** Propose this step in the target's log. */
   | { readonly do: 'expect' | 'accept' | 'drop'; readonly slots: readonly number[] }
-  /** In the log of the target: delete what `move` has left in these slots, this move or an earlier one. */
+  /** Delete, through the target's log, the rows that `move` left in these slots. `move` may be an earlier move. */
   | { readonly do: 'clean'; readonly move: number; readonly slots: readonly number[] }
-  /** In the log of the source. */
+  /** Have the source propose this step in its log. */
   | { readonly do: 'freeze' | 'thaw' | 'purge'; readonly slots: readonly number[] }
   | { readonly do: 'copy'; readonly slots: readonly number[]; readonly isFrozen: boolean }
-  /** Everything is decided, and the record does not show it yet. */
+  /** All slots are decided, but the meta group's record of the move does not reflect that yet. */
   | { readonly do: 'wait' }
-  /** Nothing of the move is left at either side. */
+  /** Neither shard has any work or leftover rows for the move. */
   | { readonly do: 'end' }
 
 type Phase =
   /** No command of the move has reached the slot. */
   | 'new'
-  /** Rows of an earlier move are in the way. */
+  /** Leftover rows from an earlier move must be deleted first. */
   | 'littered'
   | 'arriving'
   | 'accepted'
   /** Dropped, with rows that are still to be deleted. */
   | 'dropped'
   | 'clean'
-  /** The record is older than the log, or the log older than the record. */
+  /** The move's record and the target's log disagree, because one lags the other. */
   | 'other'
 
 /**
- * Returns a slot's phase in the move, according to the target's log. `accepted` and `dropped` are final, and the first of the two commands
- * wins.
+ * Returns a slot's phase in the move, according to the target's log. `accepted` and `dropped` are final: whichever command comes first in
+ * that log decides.
  */
 export function phaseOf(owner: SlotOwner, move: number): Phase {
   const { state, move: own, epoch, lastMove } = owner
-  // What a recovered shard has accepted may never have been committed, and the source may serve the slot again.
+  // A recovered shard's `accept` may never have been committed, and the source may be serving the slot again.
   if (awaitsReconciliation(owner)) return 'other'
   if (epoch === move) return 'accepted'
   if (lastMove > move) return 'other'
@@ -97,7 +104,7 @@ export function nextTask(view: MoveView, progress: SlotMoveProgress): MoveTask {
   const inPhase = (phase: Phase): number[] =>
     slots.filter((slot) => phaseOf(ownerOf(slot), move.id) === phase)
   const dropped = inPhase('dropped')
-  // Clients wait for these: they come first.
+  // Thaw dropped slots first, because clients are blocked on them.
   const frozen = [...dropped, ...inPhase('clean').filter((slot) => open.has(slot))]
     .filter((slot) => !progress.thawed.has(slot))
     .toSorted((left, right) => left - right)
@@ -105,13 +112,13 @@ export function nextTask(view: MoveView, progress: SlotMoveProgress): MoveTask {
   const arriving = inPhase('arriving')
   if (arriving.length > 0) return taskForBatch(view, progress, arriving)
   if (dropped.length > 0) return { do: 'clean', move: move.id, slots: dropped }
-  // Keep the source's rows until the meta group has recorded the accept. Before that, a recovery of this shard may return the slot to its
-  // source.
+  // Purge a slot only after the meta group has recorded its move. Until then, a recovery of this shard may return the slot to the source,
+  // which must still have all its rows.
   const unpurged = inPhase('accepted').filter((slot) => !open.has(slot) && !progress.purged.has(slot))
   if (unpurged.length > 0) return { do: 'purge', slots: unpurged }
   const [withLeftovers] = inPhase('littered')
   if (withLeftovers !== undefined) {
-    // A later move of a slot proves that the earlier one has ended, so the rows that it left here are garbage.
+    // A later move of a slot proves that the earlier move has ended, so the rows that it left on this shard are orphaned.
     const earlier = ownerOf(withLeftovers).move
     return { do: 'clean', move: earlier, slots: slots.filter((slot) => isLeftBy(ownerOf(slot), earlier)) }
   }
@@ -142,7 +149,7 @@ function taskForBatch(
   )
     return { do: 'drop', slots: arriving }
   const unsealed = arriving.filter((slot) => !seals.has(slot))
-  // Copy before the freeze, so that less has to be copied while clients wait.
+  // Copy existing rows before the freeze, so that clients are not blocked while they are copied.
   const early = arriving.filter((slot) => (bytes.get(slot) ?? 0) > 0 && !preCopied.has(slot))
   if (frozenAt === null && early.length > 0) return { do: 'copy', slots: early, isFrozen: false }
   if (unsealed.length > 0) return { do: 'freeze', slots: unsealed }
@@ -154,7 +161,7 @@ function taskForBatch(
 const isEqual = (one: SlotDigest | undefined, other: SlotDigest): boolean =>
   one !== undefined && one.count === other.count && one.low === other.low && one.high === other.high
 
-/** Returns as many of the slots as hold about `BATCH_BYTES`, but at least one. */
+/** Returns the leading slots that together hold up to `BATCH_BYTES`, but at least one slot. */
 function batchOf(slots: readonly number[], bytes: ReadonlyMap<number, number>): number[] {
   const batch: number[] = []
   let sum = 0
@@ -168,7 +175,10 @@ function batchOf(slots: readonly number[], bytes: ReadonlyMap<number, number>): 
   return batch
 }
 
-/** Returns the open slots of the record that are decided; null if there are none. A slot is given back once the source serves it again. */
+/**
+ * Returns the slots that are decided but still listed in the move's record, or null if there are none. A slot is reported as returned only
+ * once the source serves it again.
+ */
 export function decidedSlots(
   { move, ownerOf }: Pick<MoveView, 'move' | 'ownerOf'>,
   { thawed }: SlotMoveProgress,

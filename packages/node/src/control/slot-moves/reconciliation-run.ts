@@ -1,5 +1,5 @@
-// Runs a reconciliation at the meta leader: collects the slots that each shard holds, then assigns ownership (docs/internals/shards.md,
-// "Slots after a recovery").
+// Runs a reconciliation on the meta group's leader: queries the shards for the slots that they hold, then assigns each shard the slots that
+// it owns (docs/internals/shards.md, "Slots after a recovery").
 import {
   type Reconciliation,
   type ReconcilingShard,
@@ -13,16 +13,16 @@ import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** Pause between two rounds. */
 const RETRY_MS = 50
-/** Longest time for an answer: a shard that has no majority does not hold up the others for longer. */
+/** The response timeout. It limits how long a shard without a quorum delays the others. */
 const TIMEOUT_MS = 500
 
 type ReconciliationView = Pick<MetaState, 'map' | 'plan' | 'slots'>
 
-/** The meta group as moves of slots use it. */
+/** The subset of the meta group's interface that slot moves need. */
 export interface MetaAccess {
   /** The newest state while this node leads the meta group; null otherwise. */
   readonly leaderState: ReconciliationView | null
-  /** Tells the meta group. It may be lost. */
+  /** Sends a report to the meta group. The report may be lost. */
   report(report: SlotReport): void
 }
 
@@ -30,7 +30,7 @@ export class ReconciliationRun {
   readonly #meta: MetaAccess
   readonly #rpc: SlotRpcClient
   readonly #waits: CancellableTimeouts
-  /** The shards' reports. They stay valid until the shards are assigned their slots. */
+  /** The slots that each shard has reported. A report stays valid until the shard is assigned its slots. */
   readonly #reported = new Map<
     GroupId,
     { readonly doubt: number; readonly slots: readonly ReportedSlots[] }
@@ -42,7 +42,7 @@ export class ReconciliationRun {
     this.#waits = waits
   }
 
-  /** Resolves when the reconciliation has ended, or another node leads the meta group. */
+  /** Resolves when the reconciliation has ended or this node no longer leads the meta group. */
   async run(): Promise<void> {
     const number = this.#view()?.slots.reconciliation?.number
     for (let now = this.#view(); now !== null; now = this.#view()) {
@@ -68,7 +68,7 @@ export class ReconciliationRun {
     )
     const found = resolveSlotOwners(reconciliation, map, reported)
     for (const [group, some] of found) this.#meta.report({ type: 'slotsFound', move, group, slots: some })
-    // Wait until the decision is in the meta group's log, because another leader could decide differently.
+    // Assign the slots only after the meta log has recorded these decisions, because another leader might decide differently.
     if (found.size > 0) return
     const open = new Set(slots)
     const owned = new Map<GroupId, number[]>(shards.map(({ group }) => [group, []]))

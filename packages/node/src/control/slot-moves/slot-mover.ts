@@ -1,4 +1,5 @@
-// Runs the slot moves whose target shard this node leads, and serves requests for source shards (docs/internals/shards.md, "Moving slots").
+// This node's role in slot moves. It executes the moves whose target shard it leads, and responds to requests for the source shards that it
+// hosts (docs/internals/shards.md, "Moving slots").
 import {
   type DirId,
   type GroupId,
@@ -18,13 +19,13 @@ import { MoveRun, type MoveRunDeps } from './move-run.ts'
 import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
 
-/** Requests of other nodes that are answered at a time. Each may hold a page with a large value. */
+/** The maximum number of peer requests handled concurrently. Each may hold a page with a large value in memory. */
 const IN_FLIGHT_MAX = 32
-/** A report is repeated after this long, until the record shows that it arrived. */
+/** A report is resent at this interval until the move's record reflects it. */
 const REPORT_MS = 250
-/** Clients are told of new owners at most once a second, so that more than one report meanwhile is of no use. */
+/** Clients are notified of new slot owners at most once per second, so more frequent partial reports would be useless. */
 const PARTIAL_REPORT_MS = 1_000
-/** Slots in one report: it has to fit a command of the meta group. */
+/** The maximum number of slots per report, so that the report fits in one meta group command. */
 const REPORTED_SLOTS = 1_000
 
 interface HostedGroup {
@@ -44,7 +45,7 @@ export interface SlotMoverDeps extends SlotRpcClientDeps, MoveRunDeps, Pick<Node
 interface Running {
   readonly run: MoveRun
   reportedAt: number
-  /** The last report said that nothing is left of the move. */
+  /** True if the last report was `moveEnded`. */
   reportedEnded: boolean
 }
 
@@ -63,7 +64,7 @@ export class SlotMover {
     this.#rpc = new SlotRpcClient(deps, this.#waits, (group, request) => this.#answer(group, request))
   }
 
-  /** Called on every tick. Starts the moves that this node must run, and reports their progress. */
+  /** Starts the moves and reconciliations for which this node is responsible, and reports their progress. Called on every tick. */
   tick(): void {
     for (const move of this.#deps.slotMoves.moves) {
       const running = this.#running.get(move.id)
@@ -71,7 +72,7 @@ export class SlotMover {
       else this.#begin(move)
     }
     const meta = this.#deps.meta.leaderState
-    // Older nodes would treat these requests as corrupt frames.
+    // Check the feature level first, because older nodes would treat reconciliation requests as corrupt frames.
     const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
     if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
       this.#beginReconciliation()
@@ -116,7 +117,8 @@ export class SlotMover {
   #begin(move: SlotMove): void {
     const target = this.#shard(move.to)
     if (target?.leads !== true || this.#waits.isClosed) return
-    // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
+    // A recovered shard does not know which slots it has accepted. It would report the move as ended, and the source would never delete its
+    // rows.
     if (recoveryIdOf(target) !== 0) return
     const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
     this.#running.set(move.id, { run, reportedAt: -Infinity, reportedEnded: false })
@@ -137,7 +139,7 @@ export class SlotMover {
       .catch((error: unknown) => halt(asError(error)))
   }
 
-  /** Repeats the reports of recovered shards until a reconciliation has assigned their slots. */
+  /** Keeps reporting each recovered shard to the meta group until a reconciliation has assigned its slots. */
   #reportRecoveries(): void {
     const { now, replicas, meta } = this.#deps
     if (now() - this.#recoveriesReportedAt < REPORT_MS) return

@@ -1,4 +1,4 @@
-// Sends requests to the leader of a move's source shard.
+// Sends requests to the source shard of a slot move, locating its leader as needed.
 import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotRequest } from '@quorate/protocol'
 import { RpcClient, type FrameSender } from '../../base/rpc-client.ts'
 import type { NodeContext } from '../../base/context.ts'
@@ -9,7 +9,7 @@ export interface SlotRpcClientDeps extends Pick<NodeContext, 'self' | 'boot' | '
   readonly pairs: FrameSender
 }
 
-/** Answers a request to this very node. */
+/** Handles a request addressed to this node itself. */
 type LocalHandler = (group: GroupId, request: SlotRequest) => Promise<SlotAnswer>
 
 export class SlotRpcClient {
@@ -17,7 +17,7 @@ export class SlotRpcClient {
   readonly #waits: CancellableTimeouts
   readonly #handleLocally: LocalHandler
   readonly #rpc: RpcClient<SlotAnswer>
-  /** The node that led the group when it was last asked. */
+  /** The presumed leader of each group, based on the last request. */
   readonly #leaders = new Map<GroupId, DirId>()
 
   constructor(deps: SlotRpcClientDeps, waits: CancellableTimeouts, handleLocally: LocalHandler) {
@@ -28,8 +28,8 @@ export class SlotRpcClient {
   }
 
   /**
-   * Resolves with the group leader's answer, or with null on a timeout. Every replica that has applied the freeze has the same rows, so
-   * each `attempt` tries another replica and falls back to the leader.
+   * Resolves with the response of the group's leader, or with null on timeout. All replicas that have applied the freeze have the same
+   * rows, so a row request with `attempt` > 0 tries another replica first and falls back to the leader.
    */
   async request(
     group: GroupId,

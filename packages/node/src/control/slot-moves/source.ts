@@ -1,4 +1,5 @@
-// Serves the target's requests at the source shard of a move. It keeps no state outside the shard's log.
+// Handles the target's requests on the source shard of a slot move. It keeps no state between requests, because the shard's log holds
+// everything needed.
 import {
   type ReconciliationRequest,
   type MoveStep,
@@ -38,7 +39,7 @@ export async function answerTarget(
   }
 }
 
-/** Returns true if this replica has the rows that are requested. A follower may not have applied the freeze yet. */
+/** Returns true if this replica can serve the requested rows. A follower may not have applied the freeze yet. */
 function hasRows({ state }: MovingShard, request: RowsRequest): boolean {
   const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
   return slots.every((slot) => {

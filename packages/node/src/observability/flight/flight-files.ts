@@ -1,10 +1,10 @@
-// Stores flight recordings in the data directory. The newest few are kept, and each is synced before its path is returned.
+// Stores flight recordings in the data directory. Only the newest few are kept, and each is synced before its path is reported.
 import type { Disk } from '@quorate/runtime'
 
 export const FLIGHT_DIRECTORY = 'flight'
-/** Most recordings kept; the oldest makes room. They are read soon after they were made, or not at all. */
+/** The number of recordings to keep. Older ones are deleted, because a recording is read either soon or never. */
 const FILES_MAX = 16
-/** Free bytes required for each byte of a recording: space is for the log and for checkpoints first. */
+/** A recording requires this multiple of its size in free disk space, because the log and checkpoints have priority. */
 const FREE_FACTOR = 4
 
 export class FlightFiles {
@@ -21,7 +21,7 @@ export class FlightFiles {
     this.#isLowOnSpace = isLowOnSpace
   }
 
-  /** Writes a recording; names must sort by age. Resolves with the path. Rejects if space is short, and then leaves nothing behind. */
+  /** Writes a recording and resolves with its path. Names must sort by age. If disk space is short, rejects without leaving a file. */
   async write(name: string, bytes: Uint8Array): Promise<string> {
     const path = `${this.#directory}/${name}`
     if (this.#isLowOnSpace() || this.#disk.freeBytes(this.#dataDirectory) < FREE_FACTOR * bytes.length)

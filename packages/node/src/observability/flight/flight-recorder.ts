@@ -1,4 +1,4 @@
-// Writes a replica's flight recording after a failure or on request (docs/operations/troubleshooting.md, "The flight recorder").
+// Writes a flight recording of a replica, after a failure or on request (docs/operations/troubleshooting.md, "The flight recorder").
 import type { Raft } from '@quorate/raft'
 import type { ReplicaHead, Storage } from '@quorate/storage'
 import type { Checkpointer } from '../../replication/checkpoint/checkpointer.ts'
@@ -11,9 +11,9 @@ import { SharedTapes, FlightRing } from './flight-ring.ts'
 import { encodeRecording, type CoreRecording, type MachineRecording, type StoreRead } from './recording.ts'
 import { recordedStore, runMachine } from './run-machine.ts'
 
-/** Bytes of log entries since the checkpoint that a recording can take. If there are more, it has no machine part. */
+/** The maximum size of the log entries since the last checkpoint. Above it, the recording omits the state machine. */
 const ENTRY_BYTES_MAX = 67_108_864
-/** The most recordings that failures trigger, because a recurring failure shows nothing new. */
+/** Limits the recordings triggered by failures, because a recurring failure reveals nothing new. */
 const FAILURE_RECORDINGS_MAX = 4
 
 export interface RecordedInputsDeps extends Pick<NodeContext, 'clock' | 'timers' | 'disk' | 'event'> {
@@ -43,7 +43,7 @@ export class FlightRecorder {
     return new FlightRing(this.#tapes, raft)
   }
 
-  /** Records a core that broke an invariant at its newest input. The state machine is not recorded, as the node halts. */
+  /** Records a Raft core that violated an invariant on its last input. The state machine is omitted, because the node is halting. */
   recordRaftFailure(replica: RecordedReplica, error: unknown): void {
     const broken = String(error)
     this.#recordFailure(replica, () =>
@@ -66,7 +66,7 @@ export class FlightRecorder {
 
   /** Writes a recording. Resolves with the path of the file. */
   async record(replica: RecordedReplica, reason: string): Promise<string> {
-    // Capture the Raft core and the state machine at the same instant, because both may change while the store is read.
+    // Capture the Raft core before the first await. It must match the recorded state machine, and both may change while the store is read.
     const core = coreOf(replica.flight.flight, replica.raft.image(), null)
     try {
       const machine = await this.#recordMachine(replica)
@@ -82,13 +82,13 @@ export class FlightRecorder {
     const from = (checkpointer.durableHead(group)?.appliedIndex ?? 0) + 1
     const to = state.appliedIndex
     const live = hashOf(state)
-    // Taken now, as the log may delete these entries as soon as this turn ends.
+    // Read the entries now, because the log may delete them as soon as this event loop turn ends.
     const kept = from > to ? [] : journal.entries(group, from, to, ENTRY_BYTES_MAX)
     if (kept === null || (kept.at(-1)?.index ?? to) < to)
       throw new MachineNotRecordedError('there is too much behind the newest checkpoint')
     return checkpointer.exclusively(async () => {
       const head = checkpointer.durableHead(group)
-      // A checkpoint that was in flight may have ended meanwhile.
+      // A checkpoint that was in flight may have completed meanwhile.
       if (head !== null && head.appliedIndex > to)
         throw new MachineNotRecordedError('a checkpoint overtook the recording')
       const reads: StoreRead[] = []

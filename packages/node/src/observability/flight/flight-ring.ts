@@ -1,19 +1,23 @@
-// Keeps the recent inputs of each replica's Raft core and the state before them, in bounded memory, so that they can be replayed.
+// Keeps the recent inputs of each replica's Raft core, and the core's state before the first of them. This is enough for a replay, and uses
+// bounded memory.
 import type { Input, Raft, RaftImage } from '@quorate/raft'
 import type { RecordedInputs, InputRecorder } from '../../replication/group/host.ts'
 import { InputTape } from './input-tape.ts'
 
 /**
- * One tape has 4 MiB, enough for about 60,000 inputs of all replicas. One to two full tapes are kept. Every active replica copies its Raft
- * state for each new tape, so shorter tapes would cost more than they save.
+ * The capacity of one tape: 4 MiB, or about 60,000 inputs across all replicas of a node. Between one and two full tapes are kept. Shorter
+ * tapes would cost more than they save, because every active replica copies its Raft state for each new tape.
  */
 const NUMBERS_PER_TAPE = 524_288
 
-/** The two tapes that all rings of a node share. A replica that is stepped often takes more of their room than a quiet one. */
+/** The two input tapes that all `FlightRing`s of a node share. A busy replica uses more of their capacity than an idle replica. */
 export class SharedTapes {
-  /** The newest two tapes, written in turns. */
+  /** The two most recent tapes, which are reused alternately. */
   readonly #tapes: readonly [InputTape, InputTape]
-  /** For each of the two tapes, the rings that have inputs on it. Each ring has an image of its core from before those inputs. */
+  /**
+   * For each tape, the rings that have inputs on it. Each such ring holds an image of its Raft core from before its first input on that
+   * tape.
+   */
   readonly #rings: readonly [FlightRing[], FlightRing[]] = [[], []]
   #newest = 0
   #owners = 0
@@ -22,31 +26,35 @@ export class SharedTapes {
     this.#tapes = [new InputTape(numbersPerTape), new InputTape(numbersPerTape)]
   }
 
-  /** Returns the number of a new ring. */
+  /** Returns the owner id for a new ring. */
   newOwner(): number {
     this.#owners += 1
     return this.#owners
   }
 
-  /** Writes an input to the newest tape. Returns that tape's number; a ring that is new on it has to take an image. */
+  /**
+   * Writes an input to the newest tape and returns the tape's sequence number. After its first write to a tape, a ring must take an image
+   * of its Raft core.
+   */
   write(ring: FlightRing, input: Input): number {
     if (!this.#tapes[this.#newest % 2 === 0 ? 0 : 1].write(ring.owner, input)) {
       this.#newest += 1
       const index = this.#newest % 2 === 0 ? 0 : 1
       this.#tapes[index].clear()
-      // This includes idle rings. Otherwise each idle replica would keep its last image for ever.
+      // Release the images for the overwritten tape, including those of idle rings. Otherwise every idle replica would keep its last image
+      // forever.
       for (const other of this.#rings[index].splice(0)) other.forgetBefore(this.#newest - 1)
       this.#tapes[index].write(ring.owner, input)
     }
     return this.#newest
   }
 
-  /** Records that the ring has inputs on the newest tape. */
+  /** Notes that the ring has inputs on the newest tape. */
   register(ring: FlightRing): void {
     this.#rings[this.#newest % 2 === 0 ? 0 : 1].push(ring)
   }
 
-  /** Returns the ring's inputs on the tape of that number and on the one after it. */
+  /** Returns the ring's inputs from the tape with this sequence number onwards. */
   inputsSince(tape: number, { owner }: FlightRing): Input[] {
     const [even, odd] = this.#tapes
     const [older, newer] = this.#newest % 2 === 0 ? [odd, even] : [even, odd]
@@ -64,7 +72,7 @@ export class FlightRing implements InputRecorder {
   readonly owner: number
   readonly #sharedTapes: SharedTapes
   readonly #raft: Raft
-  /** If both starts are set, they belong to consecutive tapes. */
+  /** If both `#older` and `#newer` are set, they refer to consecutive tapes. */
   #older: TapeStart | null = null
   #newer: TapeStart | null = null
 
@@ -82,7 +90,7 @@ export class FlightRing implements InputRecorder {
     this.#sharedTapes.register(this)
   }
 
-  /** Forgets the images for tapes below that number, which are overwritten. */
+  /** Drops the images for tapes before `tape`, which have been overwritten. */
   forgetBefore(tape: number): void {
     if (this.#older !== null && this.#older.tape < tape) this.#older = null
     if (this.#newer !== null && this.#newer.tape < tape) this.#newer = null
@@ -90,7 +98,7 @@ export class FlightRing implements InputRecorder {
 
   get flight(): RecordedInputs {
     const start = this.#older ?? this.#newer
-    // No input came since the images were forgotten, so the core is still in the state that an image would show.
+    // No input has arrived since the images were dropped, so the core's current state is the starting point.
     if (start === null) return { image: this.#raft.image(), inputs: [] }
     return { image: start.image, inputs: this.#sharedTapes.inputsSince(start.tape, this) }
   }

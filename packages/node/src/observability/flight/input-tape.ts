@@ -1,12 +1,15 @@
-// Keeps inputs of the core as rows of numbers, since this must cost next to nothing for each input.
+// Stores the Raft core's inputs as rows of numbers, because recording an input must cost almost nothing.
 import type { Configuration, Input } from '@quorate/raft'
 
-/** First numbers of every row: its owner, its length, the kind of input, its time and its random number. The numbers of the kind follow. */
+/** Every row starts with its owner, its length, and the input's kind, time and random number. Kind-specific fields follow. */
 const HEADER_LENGTH = 5
 /** Length of the longest row that is not an append. */
 const ROW_MAX = HEADER_LENGTH + 6
 const INITIAL_LENGTH = 4096
-/** Weight, in numbers, of an input or a configuration that is kept as an object, and of an entry in such an append. */
+/**
+ * The estimated size, in 8-byte numbers, of an input or configuration stored as an object. `ENTRY_WEIGHT` is added for each entry of an
+ * append request stored that way.
+ */
 const OBJECT_WEIGHT = 32
 const ENTRY_WEIGHT = 8
 
@@ -20,20 +23,20 @@ const kind = {
   read: 7,
   appendAccepted: 8,
   appendRequest: 9,
-  /** Inputs that are rare, or hold more than numbers. */
+  /** Inputs that are rare or have non-numeric fields. They are stored as objects. */
   object: 10,
 } as const
 
-/** An append-only buffer of input rows, which is read only after a failure. Each row carries its owner's number. */
+/** An append-only sequence of rows, read only when a recording is made. Each row is tagged with a numeric owner id. */
 export class InputTape {
   readonly #weightMax: number
   #numbers: Float64Array = new Float64Array(INITIAL_LENGTH)
   #end = 0
   #objects: Input[] = []
-  /** The total size of the tape's contents, in units of 8 bytes. */
+  /** The size of the tape's contents, in 8-byte numbers. */
   #weight = 0
 
-  /** The array grows on demand. */
+  /** `weightMax` is the tape's capacity. The array grows only on demand. */
   constructor(weightMax: number) {
     this.#weightMax = weightMax
   }
@@ -44,7 +47,7 @@ export class InputTape {
     this.#weight = 0
   }
 
-  /** Writes an input. Returns false, and writes nothing, if there is no room. An empty tape takes every input. */
+  /** Writes an input. Returns false, without writing, if the tape is full. An empty tape accepts an input of any size. */
   write(owner: number, input: Input): boolean {
     const begin = this.#end
     const numbers = this.#ensureCapacity(begin + rowMax(input))
@@ -93,7 +96,8 @@ function rowMax(input: Input): number {
 }
 
 /**
- * Returns the weight of an input that is kept as an object. Each entry of an append is counted, because peers control how many there are.
+ * Returns the estimated size of an input stored as an object. Peers control the size of an append request, so each of its entries is
+ * included.
  */
 function objectWeight(input: Input): number {
   if (input.type === 'snapshotInstalled') return OBJECT_WEIGHT + configurationWeight(input.configuration)
@@ -108,7 +112,7 @@ function configurationWeight({ voters, outgoing, learners, learnersNext }: Confi
   return OBJECT_WEIGHT + voters.length + outgoing.length + learners.length + learnersNext.length
 }
 
-/** Writes a row and returns its length. Returns 0 for an input that is rare or holds more than numbers. */
+/** Writes a row and returns its length. Returns 0 if the input is rare or has non-numeric fields, and must be stored as an object. */
 function writeRow(out: Float64Array, at: number, input: Input): number {
   out[at + 3] = input.now
   out[at + 4] = input.draw

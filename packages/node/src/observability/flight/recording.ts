@@ -9,11 +9,11 @@ const HEADER_BYTES = MAGIC.length + 4
 
 /** A flight recording: the recent inputs of one replica, which `replayRecording` runs again. */
 export interface Recording {
-  /** Why it was written, in words. */
+  /** Why it was recorded. */
   readonly reason: string
   /** The node's name. */
   readonly node: string
-  /** Wall clock of the node, ms. */
+  /** Wall clock time, in ms. */
   readonly at: number
   /** Number of the shard. */
   readonly group: number
@@ -21,7 +21,7 @@ export interface Recording {
   readonly incarnation: number
   /** Raft's state at the start, its inputs, and its state at the end. */
   readonly core: CoreRecording
-  /** Null if the machine could not be recorded; `machineMissing` says why. */
+  /** Null if the state machine could not be recorded; see `machineMissing`. */
   readonly machine: MachineRecording | null
   /** Why `machine` is null. */
   readonly machineMissing: string | null
@@ -30,7 +30,7 @@ export interface Recording {
 export interface CoreRecording {
   readonly image: RaftImage
   readonly inputs: readonly Input[]
-  /** The state after the last input, or the invariant that it broke. */
+  /** The state after the last input. Null if it violated the invariant in `broken`. */
   readonly end: RaftImage | null
   readonly broken: string | null
 }
@@ -43,13 +43,13 @@ export interface MachineRecording {
     readonly appliedTerm: number
     readonly machine: Uint8Array
   } | null
-  /** Everything that was read from the store, in that order. */
+  /** All reads from the store, in order. */
   readonly reads: readonly StoreRead[]
   /** Committed entries after the checkpoint, in order. */
   readonly entries: readonly LogEntry[]
-  /** The result of applying them again, from that checkpoint, while the recording was made. */
+  /** The result of reapplying `entries` to the checkpoint when the recording was made. */
   readonly end: MachineEnd
-  /** State hash of the machine that was serving; null if apply had stopped in the middle of an entry. */
+  /** The live state machine's hash, or null if it had stopped in the middle of an entry. */
   readonly live: string | null
 }
 
@@ -65,7 +65,7 @@ export interface MachineEnd {
   readonly broken: string | null
 }
 
-/** Thrown if the bytes are not a complete recording. */
+/** Thrown for an invalid or incomplete recording. */
 export class BadRecordingError extends Error {
   /** Always `BadRecordingError`. */
   override readonly name = 'BadRecordingError'

@@ -20,11 +20,11 @@ export interface Replay {
     | (MachineEnd & {
         readonly entries: number
         readonly same: boolean
-        /** True if the serving state machine had this hash too. The error then came from the disk or the log, and not from memory. */
+        /** True if the live state machine had the same hash. Any error then came from the disk or the log, not from memory. */
         readonly asLive: boolean
       })
     | null
-  /** True if the replay gave everything that was recorded. */
+  /** True if the replay reproduced all recorded results. */
   readonly same: boolean
 }
 

@@ -1,16 +1,17 @@
-// Applies committed entries to a state machine, from a checkpoint on. Rows come from the store, to make a recording, or from a recording.
+// Applies committed entries to a state machine, starting from a checkpoint. Rows come from the store while recording, and from the
+// recording during a replay.
 import type { ReplicatedState, RowKey, RowScan } from '@quorate/state-machine'
 import type { LogEntry, StateRow, StateStore } from '@quorate/storage'
 import { rowsBeforeEntries, stateFrom } from '../../control/hosting/restore-state.ts'
 import type { MachineEnd, MachineRecording, StoreRead } from './recording.ts'
 import { BadRecordingError } from './recording.ts'
 
-/** Entries applied before other work gets its turn: a millisecond or two. */
+/** The number of entries applied before yielding to the event loop. They take 1 to 2 ms. */
 const ENTRIES_PER_YIELD = 16
 
 /** The source of the rows that a state machine reads. */
 export interface RowSource {
-  /** Returns the rows in front of the entries. */
+  /** Returns the rows that precede the user entries: slots and sessions, or the map. */
   beginning(): Promise<readonly StateRow[]>
   /** Returns the values, in the order of the keys. */
   rows(keys: readonly RowKey[]): Promise<readonly (Uint8Array | undefined)[]>
@@ -43,7 +44,7 @@ export function recordedStore(
   }
 }
 
-/** Reads a recording in place of the store: each read returns what it returned then. */
+/** Replays recorded reads instead of reading the store. Each read returns its recorded result. */
 export function replayedStore(reads: readonly StoreRead[]): RowSource {
   let at = 0
   const next = <Type extends StoreRead['type']>(type: Type): Extract<StoreRead, { type: Type }> => {
@@ -60,7 +61,7 @@ export function replayedStore(reads: readonly StoreRead[]): RowSource {
   }
 }
 
-/** Applies the entries. Awaits `yieldToEventLoop` now and then, as a live node has other work, too. */
+/** Applies the entries. Awaits `yieldToEventLoop` periodically, so that a live node can do other work. */
 export async function runMachine(
   group: number,
   { clusterId, head, entries }: Pick<MachineRecording, 'clusterId' | 'head' | 'entries'>,
@@ -78,8 +79,8 @@ export async function runMachine(
 }
 
 /**
- * Applies one entry. Returns what the machine threw, null if nothing. Rejects with what the source throws, as that is no fault of the
- * machine.
+ * Applies one entry. Returns the state machine's error message, or null on success. An error from `source` rejects instead, because it is
+ * not the state machine's fault.
  */
 async function applyOne(state: ReplicatedState, entry: LogEntry, source: RowSource): Promise<string | null> {
   let prefetched = tryCatch(() => state.prefetch(entry))

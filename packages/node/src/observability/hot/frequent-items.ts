@@ -1,8 +1,8 @@
-// Finds the names with most weight among any number of them, in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
+// Finds the heaviest items of an unbounded stream in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
 
 /**
- * The table is cut to this size when it reaches twice as many names. A weight may be underestimated by a thousandth of the total, but never
- * overestimated.
+ * The table shrinks to this size when it exceeds twice as many items. An item's weight may be underestimated by up to a thousandth of the
+ * total weight, but is never overestimated.
  */
 const CAPACITY = 1000
 
@@ -25,7 +25,7 @@ export class FrequentItems {
     if (this.#weights.size > 2 * CAPACITY) this.#shrink()
   }
 
-  /** Returns the heaviest first. */
+  /** Returns the `count` heaviest items, heaviest first. */
   top(count: number): WeightedItem[] {
     return [...this.#weights]
       .map(([name, weight]) => ({ name, weight }))
@@ -34,8 +34,8 @@ export class FrequentItems {
   }
 
   /**
-   * Subtracts the same weight from every name, which removes the lightest. More than a thousand names lose that weight, which bounds the
-   * error.
+   * Subtracts the same amount from every item and drops those that reach zero. More than a thousand items lose the full amount, which
+   * bounds the error.
    */
   #shrink(): void {
     const sorted = Float64Array.from(this.#weights.values()).toSorted()

@@ -1,4 +1,4 @@
-// Finds the busiest and largest keys of the shards that this node leads. It has a cost only while a report is being collected.
+// Finds the busiest and the largest keys of the shards that this node leads. It has no cost unless a report has been requested.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeDeps } from '../../lifecycle/node-deps.ts'
@@ -7,11 +7,11 @@ import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
 import { type SampledShard, SizeSample } from './size-sample.ts'
 
-/** Keys and prefixes of each kind that a report names. */
+/** The length of each list of keys or prefixes in a report. */
 const TOP_COUNT = 20
 
 interface LedShard extends SampledShard {
-  /** The size of the shard. */
+  /** The number of entries in the shard. `bytes` is their total size. */
   readonly keys: number
   readonly bytes: number
 }
@@ -19,7 +19,7 @@ interface LedShard extends SampledShard {
 type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
 
 export class HotKeySampler {
-  /** Null unless a sample is running, so that the request path normally pays only a null check. */
+  /** Null while no sample is running, so the servers then pay only for a null check. */
   counts: KeyCounts | null = null
   readonly #deps: HotKeySamplerDeps
   #inFlight: Promise<HotReport> | null = null
@@ -30,7 +30,7 @@ export class HotKeySampler {
     this.#deps = deps
   }
 
-  /** Resolves with a report after `durationMs`. Concurrent callers get the same report at no extra cost. */
+  /** Samples for `durationMs` and resolves with the report. Concurrent callers share the sample in flight, so they add no cost. */
   sample(durationMs: number): Promise<HotReport> {
     this.#inFlight ??= this.#count(durationMs).finally(() => {
       this.#inFlight = null
@@ -38,7 +38,7 @@ export class HotKeySampler {
     return this.#inFlight
   }
 
-  /** Ends a count early: the node must not wait for it. */
+  /** Ends a running sample early, so that it does not delay the shutdown. */
   close(): void {
     this.#isClosed = true
     this.#end()
@@ -61,7 +61,7 @@ export class HotKeySampler {
     sample.end()
     const shards = ledShards(this.#deps)
     const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
-    // The sample stands for all entries.
+    // Extrapolate from the sample to all entries.
     const scale = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
     return {
       seconds: Math.round(now() - startedAt) / 1000,

@@ -1,4 +1,4 @@
-// Counts the keys that clients read and change during a sample.
+// Counts how often clients read and write each key during a hot key sample.
 import { CommandCursor, isCommandSection } from '@quorate/protocol'
 import { FrequentItems } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
@@ -13,7 +13,7 @@ export class KeyCounts {
     for (const key of keys) this.#add(key)
   }
 
-  /** `section` was validated. */
+  /** `section` must already have been validated. */
   changed(section: Uint8Array): void {
     if (!isCommandSection(section, 0)) return
     cursor.attach(section)

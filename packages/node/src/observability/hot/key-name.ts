@@ -1,11 +1,11 @@
-// Names of keys for counting: strings with one letter for each byte, whatever the bytes are.
+// Converts keys to Latin-1 strings (one character per byte), so that arbitrary bytes can serve as map keys.
 
 export const nameOf = (key: Uint8Array): string =>
   Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
 
 export const keyOf = (name: string): Uint8Array => Buffer.from(name, 'latin1')
 
-/** Returns the beginnings of a name up to its first and its second `:` or `/`, by which people group their keys. */
+/** Returns the prefixes of a name up to its first and second `:` or `/`, the separators by which keys are usually grouped. */
 export function prefixesOf(name: string): string[] {
   const first = separatorIn(name, 0)
   if (first === -1) return []

@@ -1,5 +1,5 @@
-// Samples the entries of the shards that this node leads, starting at a random slot. Keys are hashed to slots, so the first few thousand
-// entries are representative.
+// Samples the entries of the shards that this node leads, starting at a random slot. Keys are assigned to slots by hash, so the first few
+// thousand entries are representative.
 import { type Answer, type GroupId, limits, type ScannedEntry, type ScanCursor } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
@@ -8,12 +8,12 @@ import type { ReadRequest } from '../../base/requests.ts'
 import { FrequentItems, type WeightedItem } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
 
-/** Entries of one page: less than a millisecond of the event loop, unless values are large. */
+/** A page of this many entries blocks the event loop for less than 1 ms, unless the values are large. */
 const PAGE_ENTRIES = 100
-/** After each page the sample rests, for longer if values are large: it needs less than a twentieth of the event loop. */
+/** The pause after each page, extended for large values, keeps the sample below 5 % of the event loop's time. */
 const PAUSE_MS = 20
 const BYTES_PER_MS = 20_000
-/** The list of largest keys is cut to this length when it grows twice as long. */
+/** The list of largest keys is trimmed to this length whenever it exceeds twice that length. */
 const KEPT = 100
 
 export interface SampledShard {
@@ -22,14 +22,14 @@ export interface SampledShard {
     /** Answers once, with a page of entries or a refusal. */
     read(read: ReadRequest): void
   }
-  /** The slots that it owns. */
+  /** The slots that the shard owns. */
   readonly slots: readonly number[]
 }
 
 type SampleDeps = Pick<NodeContext, 'timers' | 'random'>
 
 interface ScanRange extends Pick<SampledShard, 'group' | 'shard'> {
-  /** Bits of the slots that are left. */
+  /** A bitmap of the slots that remain to be scanned. */
   readonly slots: Uint8Array
   readonly after: Uint8Array
 }
@@ -61,7 +61,7 @@ export class SizeSample {
     this.#next()
   }
 
-  /** Entries that were examined, and their bytes. */
+  /** The number of entries sampled. `bytes` is their total size. */
   get entries(): number {
     return this.#entries
   }
@@ -79,7 +79,7 @@ export class SizeSample {
     this.#pauseTimer?.cancel()
   }
 
-  /** Reads a page of the shard whose turn it is. */
+  /** Reads one page from the next range, in round-robin order. */
   #next(): void {
     const range = this.#left.shift()
     if (range === undefined || this.#hasEnded) return
@@ -98,7 +98,7 @@ export class SizeSample {
           this.#left.push({ ...range, slots: bitsFrom(range.slots, cursor.slot), after: cursor.after })
         ended()
       },
-      // The shard has another leader now, has lost slots, or is overloaded.
+      // Skip this range. The shard has a new leader, has lost slots, or is overloaded.
       refused: ended,
     })
   }
@@ -130,7 +130,7 @@ function bitsOf(slots: readonly number[]): Uint8Array {
   return bits
 }
 
-/** Returns the bits without those of slots before `slot`. */
+/** Returns a copy of the bitmap with all slots before `slot` cleared. */
 function bitsFrom(bits: Uint8Array, slot: number): Uint8Array {
   const left = bits.slice().fill(0, 0, slot >> 3)
   left[slot >> 3] = (left[slot >> 3] ?? 0) & (0xff << (slot & 7))

@@ -248,7 +248,7 @@ export class SnapshotSender {
   }
 
   /**
-   * Resends the first unacknowledged chunk when the receiver goes silent, because a connection may have lost the whole window. The other
+   * Resends the first unacknowledged chunk when the receiver falls silent, because a connection may have lost the whole window. The other
    * chunks are resent one by one as acknowledgements arrive.
    */
   #arm(outgoing: OutgoingSnapshot): void {

@@ -165,7 +165,7 @@ export class HeartbeatReceiver {
   }
 
   /**
-   * Called on every tick. When a peer goes silent, the groups that it led start their own election timers, measured from its last
+   * Called on every tick. When a peer falls silent, the groups that it led start their own election timers, measured from its last
    * heartbeat.
    */
   checkTimeouts(): void {

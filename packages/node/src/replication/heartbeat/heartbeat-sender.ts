@@ -99,7 +99,7 @@ export interface HeartbeatSenderDeps {
  *
  * A record is *confirmed* while its peer's newest answer confirms the group. Further answers then do not step the group's leader. Instead,
  * each peer's newest answer is replayed with its arrival time before the leader's next step (`missed`). Only two confirmations step the
- * leader immediately: the first, and the last before the peer stops confirming the group or goes silent.
+ * leader immediately: the first, and the last before the peer stops confirming the group or falls silent.
  */
 export class HeartbeatSender {
   readonly #pairs = new Map<DirId, ReceiverState>()
@@ -234,7 +234,7 @@ export class HeartbeatSender {
   }
 
   /**
-   * Called on every tick. When a peer goes silent, passes its last confirmation to the local leaders before they check whether they still
+   * Called on every tick. When a peer falls silent, passes its last confirmation to the local leaders before they check whether they still
    * have a quorum.
    */
   checkTimeouts(): void {

@@ -17,7 +17,10 @@ export interface LedGroupsDeps {
   readonly self: DirId
 }
 
-/** Groups with the same voter nodes share one of these, so that the age of their last quorum confirmation is computed only once. */
+/**
+ * A voter configuration shared by all groups with the same voter nodes, so that the age of their last quorum confirmation is computed only
+ * once.
+ */
 interface SharedVoterConfig extends VoterConfig {
   readonly key: string
   groups: number

@@ -1,4 +1,4 @@
-// The accepting side of links, which verifies a peer's identity before it accepts any frame (docs/internals/shards.md, "Identity").
+// The accepting side of peer links. Verifies a caller's identity before accepting its frames (docs/internals/shards.md, "Identity").
 import {
   negotiateProtocol,
   type DirId,
@@ -24,7 +24,7 @@ import { type KnownPeer, KnownPeers, type KnownPeersDeps } from './known-peers.t
 import { PeerFault } from '../heartbeat/message-validation.ts'
 import { uncertifiedName } from './certificate-names.ts'
 
-/** Connections of peers that have not said hello. The oldest makes room for the next. */
+/** Maximum number of peer connections that have not sent a hello yet. Beyond this, the oldest is closed. */
 export const PENDING_HANDSHAKES_MAX = 1_024
 
 export type { InboundPeer } from './inbound-link.ts'
@@ -39,31 +39,31 @@ export interface LocalIdentity {
 
 export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 'timers' | 'event'> {
   readonly map: {
-    /** Returns null if the map does not name the directory. */
+    /** Returns null if the directory is not in the map. */
     node(dirId: DirId): MapNode | null
     isRemoved(dirId: DirId): boolean
   }
-  /** `neededLevel` is the level without which a peer cannot take part. */
+  /** `neededLevel` is the minimum feature level that a peer must support. */
   readonly plan: { readonly neededLevel: number }
   readonly journal: Pick<Journal, 'whenSynced'>
   identity(): LocalIdentity
 }
 
 export interface AcceptorListener {
-  /** Called with each frame of a caller that was welcomed. */
+  /** Called for each frame from a caller that has completed the handshake. */
   received(from: InboundPeer, frame: PeerFrame): void
   arrived(caller: InboundPeer): void
-  /** Called when the caller's link ended and no newer one took its place. */
+  /** Called when the caller's link has closed and no newer link replaced it. */
   left(caller: InboundPeer): void
 }
 
-/** The number of connections is bounded: `PENDING_HANDSHAKES_MAX` that have not said hello, and three for each known directory. */
+/** The number of connections is bounded: `PENDING_HANDSHAKES_MAX` waiting for a hello, plus three per known peer. */
 export class PeerAcceptor {
   readonly #deps: AcceptorDeps
   readonly #listener: AcceptorListener
   readonly #known: KnownPeers
   readonly #audit: AuditLog
-  /** Connections that have not said hello, oldest first, with the ticks that they have been here. */
+  /** Connections that have not sent a hello yet, oldest first, each with its age in ticks. */
   readonly #awaitingHello = new Map<Connection, number>()
   #timer: Timer | null = null
   #closed = false
@@ -111,19 +111,19 @@ export class PeerAcceptor {
     )
   }
 
-  /** Returns the newest hello of that directory; undefined if it is not connected. */
+  /** Returns the peer's newest hello, or undefined if the peer is not connected. */
   helloOf(dirId: DirId): PeerHello | undefined {
     return this.#known.get(dirId)?.caller?.hello
   }
 
-  /** Returns the newest boot of that directory that was met here; 0 if none was. */
+  /** Returns the newest boot number seen from the peer, or 0 if the peer is unknown. */
   bootOf(dirId: DirId): number {
     return this.#known.get(dirId)?.boot ?? 0
   }
 
   /**
-   * Returns the level from the peer's latest hello; null if it is not connected. With `boot`, the hello must be of that boot, because a
-   * crashed process can appear connected for some seconds.
+   * Returns the feature level from the peer's newest hello, or null if the peer is not connected. If `boot` is given, the hello must be
+   * from that boot, because a process that died silently appears connected for a few more seconds.
    */
   levelOf(dirId: DirId, boot?: number): number | null {
     const hello = this.helloOf(dirId)
@@ -132,13 +132,13 @@ export class PeerAcceptor {
       : levelFromFeatures(hello.features)
   }
 
-  /** Called when the cluster's level rises. Disconnects peers that do not support it. */
+  /** Called when the cluster's required feature level changes. Disconnects callers that do not support it. */
   levelChanged(): void {
     for (const { link } of this.#known.all())
       if (link !== null && this.#isTooOld(link.caller.hello)) link.refuse('PROTOCOL_VERSION', TOO_OLD)
   }
 
-  /** Called when the map changed: remembers its members, and refuses callers that were removed. */
+  /** Called when the map changes. Persists the members' run ids, and disconnects callers that were removed. */
   mapChanged(): void {
     this.#known.persist()
     for (const { link } of this.#known.all())
@@ -160,7 +160,7 @@ export class PeerAcceptor {
     this.#deliver(link, hello, frame, length)
   }
 
-  /** A message that no correct peer sends ends the link, and not this node. The peer has to call again. */
+  /** Delivers a frame. A protocol violation closes the link instead of crashing this node, and the peer has to reconnect. */
   #deliver(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
     try {
       link.frame(hello.channel, frame, length)
@@ -175,7 +175,7 @@ export class PeerAcceptor {
     const refusal = this.#refusal(connection, hello)
     if (refusal !== null) return this.#refuse(connection, ...refusal)
     const before = this.#known.get(hello.dirId)
-    // This attempt was given up by its sender: a newer one exists, or has existed.
+    // Detect a connection attempt that the sender has abandoned: its link was superseded or has already closed.
     const isLate =
       before?.boot === hello.boot &&
       (hello.link < before.linkNumber || (hello.link === before.linkNumber && before.link === null))
@@ -204,7 +204,7 @@ export class PeerAcceptor {
     return link
   }
 
-  /** Returns why a caller is refused; null if it is welcome. */
+  /** Returns the reason for refusing a caller, or null to accept it. */
   #refusal({ remote, nodeNames }: Connection, hello: PeerHello): [PeerRefusal, string] | null {
     const own = this.#deps.identity()
     const known = this.#known.get(hello.dirId)
@@ -240,7 +240,7 @@ export class PeerAcceptor {
     return levelFromFeatures(features) < this.#deps.plan.neededLevel
   }
 
-  /** Begins a newer link of a directory, which ends the one before. */
+  /** Starts a new link from the peer, and closes the previous link. */
   #begin(known: KnownPeer, hello: PeerHello): InboundLink {
     known.link?.end()
     if (hello.boot > known.boot) this.#leave(known)
@@ -291,7 +291,10 @@ export class PeerAcceptor {
     return null
   }
 
-  /** Checks callers for silence. It counts ticks, not time: if this process stalls, its callers are not silent. */
+  /**
+   * Periodically checks for silent callers. Silence is measured in ticks rather than time, so that a local stall is not blamed on the
+   * callers.
+   */
   #arm(): void {
     this.#timer = this.#deps.timers.after(fixed.callerTickMs, () => {
       for (const [connection, ticks] of this.#awaitingHello)
@@ -312,15 +315,19 @@ function tryDecode(bytes: Uint8Array): PeerFrame | null {
 }
 
 /**
- * Returns true if the peer's directory is an old copy of one seen before: its boot is lower, it lacks the run that was seen, or its log at
- * the next start ended before the position known to be synced. Later starts prove nothing, because every start lengthens the log.
+ * Returns true if the caller runs on an old copy of a known data directory. Any of these proves it:
+ *
+ * - Its boot number is lower than the last one seen.
+ * - It does not know the run id that was last seen.
+ * - At its first start after that run, its log ended before the position known to be synced. Later starts prove nothing, because each start
+ *   extends the copy's log.
  */
 function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
   if (hello.boot === known.boot) return hello.runId !== known.runId
   if (hello.boot < known.boot) return true
   const { earlierRuns } = hello
   const seenIndex = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
-  // A directory lists only its latest runs, so after many restarts the run that was seen is no longer listed.
+  // A hello lists only the most recent runs, so after many restarts the last run seen may legitimately be missing.
   const isForgotten = earlierRuns.length >= limits.earlierRuns && known.boot < (earlierRuns.at(-1)?.[0] ?? 0)
   if (seenIndex === -1) return !isForgotten
   const recoveredLog = hello.earlierRuns[seenIndex - 1]?.[2] ?? hello.recoveredLog

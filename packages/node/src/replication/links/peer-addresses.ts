@@ -1,16 +1,16 @@
-// The addresses at which one peer may be. None is trusted: the node that answers must have the peer's directory (docs/internals/shards.md,
-// "Finding a peer").
+// The candidate addresses of one peer. No address is trusted: the responding node must present the peer's directory id
+// (docs/internals/shards.md, "Finding a peer").
 
-/** Source of an address: the shard map, the peer's own hello, another member's address hint, or a dial that reached the peer. */
+/** Source of an address: the shard map, the peer's own hello, another member's address gossip, or a dial that reached the peer. */
 type Source = 'map' | 'peer' | 'addressHint' | 'dial'
 
-/** Failed addresses that are remembered, with the reason. */
+/** Maximum number of failed addresses to remember. */
 const TRIED_MAX = 64
 
 export class PeerAddresses {
   /** The newest address of each source, oldest first; never empty. */
   readonly #bySource: Map<Source, string>
-  /** Failed addresses with the reason, in the order in which they were tried last. */
+  /** Failure reasons by address, least recently tried first. */
   readonly #tried = new Map<string, string>()
   #dials = 0
 
@@ -28,7 +28,7 @@ export class PeerAddresses {
     return this.#tried
   }
 
-  /** Returns the address for the next dial: the likely ones in turn. */
+  /** Returns the address for the next dial, cycling through the candidates. */
   next(): string {
     const { candidates } = this
     const address = candidates[this.#dials % candidates.length]
@@ -37,7 +37,7 @@ export class PeerAddresses {
     return address
   }
 
-  /** Records an address, which is dialled next. Returns false, and changes nothing, if that source has named it before. */
+  /** Records an address and makes it the next to dial. Returns false and changes nothing if it is already this source's current address. */
   add(source: Exclude<Source, 'dial'>, address: string): boolean {
     if (this.#bySource.get(source) === address) return false
     this.#put(source, address)

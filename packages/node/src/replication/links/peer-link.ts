@@ -1,4 +1,4 @@
-// The dialling side of a link: opens three connections to one peer and only sends on them. If one breaks, it dials all of them again.
+// The dialling side of a link. Opens three send-only connections to one peer, and redials all three if any of them breaks.
 import {
   type Channel,
   channelOf,
@@ -18,16 +18,19 @@ import type { Turn } from '../../base/turn.ts'
 import { AppendQueue } from './append-queue.ts'
 import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
 
-/** The backoff between two dials doubles from the minimum to the maximum. */
+/** Exponential backoff between attempts to reach a peer, doubling from min to max. */
 const REDIAL_MS_MIN = 20
 const REDIAL_MS_MAX = 500
-/** Longest time from the dial to the third welcome. */
+/** Time allowed from the dial until all three connections have completed the handshake. */
 const HANDSHAKE_TIMEOUT_MS = 1_000
-/** Up to 16 MiB may be buffered on a peer's control connection. Further frames are dropped, because all control frames are retried. */
+/**
+ * Send buffer limit for a peer's control connection (16 MiB). Further frames are dropped, which is safe because all control frames are
+ * retried.
+ */
 const CONTROL_BUFFER_BYTES = 16_777_216
-/** Up to 16 MiB of appends may wait for one peer's credit. Beyond that some are dropped, and Raft resends them. */
+/** Limit on the appends waiting for a peer's flow control credit (16 MiB). Beyond it some are dropped, and Raft resends them. */
 export const APPEND_QUEUE_BYTES = 16_777_216
-/** Up to 8 MiB may be buffered on a peer's bulk connection. Further frames are dropped, and are requested or sent again later. */
+/** Send buffer limit for a peer's bulk connection (8 MiB). Further frames are dropped, and are later requested again or resent. */
 const BULK_BUFFER_BYTES = 8_388_608
 
 export interface PeerLinkDeps {
@@ -37,20 +40,23 @@ export interface PeerLinkDeps {
   readonly timers: Timers
   readonly random: Random
   readonly turn: Turn
-  /** Makes a hello for each dial, since each has a link number of its own, and the map's epoch changes. */
+  /** Builds a fresh hello for each dial, because each dial has its own link number and the map epoch may have changed. */
   readonly hello: () => PeerHello
-  /** Returns why the responding node is not the expected peer, or null. `certificateNames` are the names that its certificate covers. */
+  /**
+   * Returns null if the responding node is the expected peer, otherwise the reason. `certificateNames` are the node names that its
+   * certificate covers.
+   */
   readonly verifyPeer?: (welcome: Welcome, certificateNames: readonly string[] | undefined) => string | null
-  /** Called when all three connections are welcomed. */
+  /** Called when all three connections have completed the handshake. */
   readonly welcomed: (welcome: Welcome) => void
-  /** Called when the peer refuses this node. It is dialled again later all the same. */
+  /** Called when the peer refuses this node. The link still redials later. */
   readonly refused: (code: PeerRefusal, message: string) => void
   readonly lost: (reason: string) => void
   /** Called when a dial failed. */
   readonly dialFailed?: (reason: string) => void
 }
 
-/** The three connections of one dial. They are a link once all of them are welcomed (`ready`). */
+/** The three connections of one dial. `ready` is set once all three have completed the handshake. */
 interface ChannelSet {
   readonly connections: Readonly<Record<Channel, OutboundChannel>>
   ready: boolean
@@ -61,7 +67,7 @@ export class PeerLink {
   readonly #deps: PeerLinkDeps
   #channelSet: ChannelSet | null = null
   #backoffMs: number = REDIAL_MS_MIN
-  /** Runs until the next dial. */
+  /** Timer for the next dial. */
   #timer: Timer | null = null
   #ticks = 0
   #address = ''
@@ -81,24 +87,24 @@ export class PeerLink {
     return this.#address
   }
 
-  /** The boot of the peer that answers; null while none does. */
+  /** The connected peer's boot number, or null while the link is down. */
   get boot(): number | null {
     return this.#channelSet?.ready === true
       ? (this.#channelSet.connections.control.welcome?.boot ?? null)
       : null
   }
 
-  /** True if the peer is alive: all three connections were welcomed, and each of them answers. */
+  /** True if all three connections have completed the handshake and are responsive. */
   get ready(): boolean {
     return this.#channelSet?.ready === true
   }
 
-  /** True while a dial is in flight. */
+  /** True while a dial is in progress. */
   get isDialling(): boolean {
     return this.#channelSet?.ready === false
   }
 
-  /** Sends a frame at the end of the turn, messages of all groups together. It is lost if the peer cannot be reached. */
+  /** Sends a frame at the end of the turn, batching the messages of all groups. The frame is dropped if the peer is unreachable. */
   send(frame: PeerFrame): void {
     if (!this.ready) return
     if (frame.type === 'messages')
@@ -110,17 +116,17 @@ export class PeerLink {
     this.#deps.turn.at('peers', this.#flush)
   }
 
-  /** Called when the peer has answered the heartbeat of that sequence. */
+  /** Called when the peer has answered the heartbeat with this sequence number. */
   answered(sequence: number): void {
     this.#channelSet?.connections.control.answered(sequence)
   }
 
-  /** Queues a frame until the next urgent frame is sent. */
+  /** Queues a frame without scheduling a flush, so that it is sent with the next urgent frame. */
   sendLater(frame: PeerFrame): void {
     if (this.ready) this.#control.push(frame)
   }
 
-  /** Called at every tick of the node, `now` in monotonic ms. A timer for each link would wake an idle process more often. */
+  /** Called on every tick of the node, because a timer per link would wake an idle process more often. `now` is monotonic time in ms. */
   tick(now: number): void {
     this.#ticks += 1
     if (this.#channelSet === null || this.#ticks % fixed.probeTicks !== 0) return
@@ -128,7 +134,7 @@ export class PeerLink {
     if (silent !== null) this.#broken(this.#channelSet, silent)
   }
 
-  /** Called when the peer is at another address, or was restarted: ends the link and dials again at once. */
+  /** Closes the link and redials immediately. Called when the peer has changed address or restarted. */
   redial(): void {
     if (this.#closed) return
     const wasReady = this.ready
@@ -151,7 +157,7 @@ export class PeerLink {
     for (const frame of this.#bulk.splice(0)) if (bulk.bufferedBytes <= BULK_BUFFER_BYTES) bulk.send(frame)
   }
 
-  /** Control frames are all retried eventually, so they are dropped instead of buffered if the peer does not read. */
+  /** All control traffic is eventually retried, so it is dropped rather than buffered if the peer is not reading. */
   #flushControl(control: OutboundChannel): void {
     const [frames, messages] = [this.#control.splice(0), this.#messages.splice(0)]
     if (control.bufferedBytes > CONTROL_BUFFER_BYTES) return
@@ -228,7 +234,7 @@ export class PeerLink {
     const { control, append, bulk } = channelSet.connections
     const [first, second, third] = [control.welcome, append.welcome, bulk.welcome]
     if (channelSet !== this.#channelSet || first === null || second === null || third === null) return
-    // Another process may have taken over the address between two welcomes.
+    // Another process may have taken over the address between the handshakes of two connections.
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
       return this.#broken(channelSet, 'the connections of one link reached different nodes')
     for (const { nodeNames } of [control, append, bulk]) {
@@ -241,7 +247,7 @@ export class PeerLink {
     this.#deps.welcomed(first)
   }
 
-  /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
+  /** Returns the reason if the handshake or any of the three connections has timed out, otherwise null. */
   #checkTimeout(channelSet: ChannelSet, now: number): string | null {
     channelSet.probes += 1
     if (!channelSet.ready)

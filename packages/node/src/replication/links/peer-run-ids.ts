@@ -1,5 +1,5 @@
-// Stores the last run id seen of each member. With it, this node recognizes an old copy of a directory even if all nodes were restarted at
-// the same time (rule 10).
+// Persists the last run id seen from each other member. This lets the node recognise an old copy of a data directory even if all nodes
+// restarted at the same time (rule 10).
 import { BadFrameError, type DirId } from '@quorate/protocol'
 import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
@@ -24,7 +24,10 @@ export class PeerRunIds {
     this.#deps = deps
   }
 
-  /** Reads the file. A damaged one counts as empty, as the members will be met again. Throws a `BadFrameError` if it has another format. */
+  /**
+   * Reads the file. A damaged file is treated as empty, because the run ids are learned again when the members reconnect. Throws a
+   * `BadFrameError` for an unsupported format.
+   */
   read(): readonly PeerRunId[] {
     try {
       const bytes = this.#deps.storage.readFile(PEER_RUN_IDS_FILE)
@@ -35,14 +38,14 @@ export class PeerRunIds {
     }
   }
 
-  /** Writes the run ids to be remembered from now on, if they have changed. */
+  /** Writes the run ids to the file if they have changed. */
   persist(runIds: readonly PeerRunId[]): void {
     const serialized = JSON.stringify(runIds)
     if (serialized === this.#written) return
     this.#written = serialized
     this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
       if (!isDiskFullError(error)) return this.#deps.halt(error)
-      // On a full disk, continue and retry at the next opportunity. Until then, the older run ids detect fewer old copies.
+      // A full disk is not fatal: retry on the next call. Until then, the outdated file detects fewer old copies.
       if (this.#written === serialized) this.#written = null
     })
   }

@@ -1,16 +1,16 @@
-// Searches for a missing peer by dialling candidate addresses one after another.
+// Searches for a peer whose address is unknown, by dialling candidate addresses one at a time.
 import type { PeerHello, PeerRefusal } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
 import { OutboundChannel, type Welcome } from './outbound-channel.ts'
 
-/** Ticks between two requests: 0.2 s. */
+/** Minimum ticks between two dial attempts (0.2 s). */
 const PAUSE_TICKS = 4
-/** Ticks until an address that does not answer is given up: 1 s. */
+/** Timeout for one dial attempt, in ticks (1 s). */
 const TIMEOUT_TICKS = 20
 
 export interface PeerSearchDeps {
   readonly network: Network
-  /** Makes a hello that names the peer. Any other directory refuses it, and nothing changes there. */
+  /** Builds a hello addressed to the peer. Any other node refuses it without side effects. */
   readonly hello: () => PeerHello
   /** Returns the address to try next; null if there is none. */
   readonly next: () => string | null
@@ -22,14 +22,14 @@ export interface PeerSearchDeps {
 export class PeerSearch {
   readonly #deps: PeerSearchDeps
   #attempt: { readonly address: string; readonly channel: OutboundChannel } | null = null
-  /** Ticks since the last request was sent. */
+  /** Ticks since the last dial attempt started. */
   #ticks = 0
 
   constructor(deps: PeerSearchDeps) {
     this.#deps = deps
   }
 
-  /** Called at every tick of the node. There is one request at a time, and a pause between two. */
+  /** Called on every tick of the node. Runs one dial attempt at a time, with a pause between attempts. */
   tick(): void {
     this.#ticks += 1
     const attempt = this.#attempt

@@ -1,4 +1,4 @@
-// Manages this node's outbound links, inbound links and heartbeats for each of its peers.
+// Manages this node's outbound links, inbound connections and heartbeats for all of its peers.
 import {
   type DirId,
   levelFromFeatures,
@@ -24,12 +24,12 @@ import { AddressGossip } from './address-gossip.ts'
 import { type AcceptorDeps, type InboundPeer, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
-/** Calls from the links to the node. */
+/** Callbacks from the peer transport to the node. */
 export interface PeerTransportListener {
   arrived(caller: InboundPeer): void
-  /** Called for every frame that is not about heartbeats. */
+  /** Called for every frame other than heartbeats and their answers. */
   received(caller: InboundPeer, frame: PeerFrame): void
-  /** Called when a link to the peer has opened, to send there what the peer must know. */
+  /** Called when a link to the peer opens, so that the node can bring the peer up to date. */
   linked(peer: DirId, mapEpoch: number): void
   /** Called when a peer refuses this node, for example because its directory is an old copy. */
   refused(code: PeerRefusal, message: string): void
@@ -44,7 +44,7 @@ export interface PeerTransportDeps
     'receiver' | 'heartbeats' | 'prepareHeartbeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
   >
   readonly peerHealth: PeerHealth
-  /** The state of this node's disk, as peers are told. */
+  /** The state of this node's disk, as reported to peers. */
   readonly eligibility: { readonly reported: LeaderEligibility }
   readonly listener: PeerTransportListener
 }
@@ -60,7 +60,7 @@ export class PeerTransport {
   #stopped = false
   readonly #idleSchedule: IdleHeartbeatSchedule
   readonly #readQuorum: ReadQuorum
-  /** True if the newest heartbeats said that nothing happens here. */
+  /** True if the most recent heartbeats reported this node as idle. */
   #wasIdle = false
 
   constructor(deps: PeerTransportDeps) {
@@ -80,7 +80,7 @@ export class PeerTransport {
     this.#missing = new MissingPeers(deps, this.#peers)
   }
 
-  /** Keeps links to exactly these nodes, wherever each of them is. */
+  /** Opens and closes links so that exactly these nodes are peers, whatever their current addresses. */
   setNodes(nodes: readonly MapNode[]): void {
     this.acceptor.mapChanged()
     const wanted = new Set(nodes.map(({ dirId }) => dirId))
@@ -102,8 +102,9 @@ export class PeerTransport {
   }
 
   /**
-   * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map). Log data is also dropped if the
-   * peer's level is too low, because an older version would skip it and count it as applied.
+   * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map). Replication frames are also
+   * dropped unless the peer has announced the required feature level, because an older version would skip unknown commands and treat them
+   * as applied.
    */
   send(peer: DirId | null, frame: PeerFrame): void {
     const known = peer === null ? undefined : this.#peers.get(peer)
@@ -117,15 +118,15 @@ export class PeerTransport {
     return peerLevel !== null && peerLevel >= this.#deps.plan.neededLevel
   }
 
-  /** Called when another member says that it reaches the peer at this address. */
+  /** Called when another member reports that it reaches the peer at this address. */
   addressHintReceived(peer: DirId, address: string): void {
     this.#peers.get(peer)?.addressHintReceived(address)
   }
 
-  /** Returns the level that the peer reported; null if it is not connected. */
+  /** Returns the feature level that the peer announced, or null if it is not connected. */
   readonly levelOf = (peer: DirId): number | null => this.acceptor.levelOf(peer)
 
-  /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
+  /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
   linkedBoot(peer: DirId, level: number): number | null {
     const boot = this.#peers.get(peer)?.link.boot ?? null
     return boot !== null && (this.acceptor.levelOf(peer, boot) ?? -1) >= level ? boot : null
@@ -135,7 +136,7 @@ export class PeerTransport {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }
 
-  /** Sends a non-urgent frame to all peers, without waking idle nodes. */
+  /** Broadcasts a non-urgent frame. If the nodes are idle, it waits for the next outgoing frame, to avoid waking them. */
   broadcastLater(frame: PeerFrame): void {
     for (const { link } of this.#peers.values())
       if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
@@ -150,8 +151,8 @@ export class PeerTransport {
   }
 
   /**
-   * Sends heartbeats now, which starts the next read round. With `forReads` they are sent early and only to a minimal quorum, skipping
-   * peers so slow that the heartbeat's record would be dropped before they answer.
+   * Sends heartbeats now, which starts the next read round. With `forReads`, they are sent ahead of schedule and only to as many peers as
+   * the quorums need. That excludes a peer so slow that its answer would arrive after the heartbeat is no longer tracked.
    */
   sendHeartbeats(forReads = false): void {
     if (this.#stopped) return
@@ -159,7 +160,7 @@ export class PeerTransport {
     const { receiver, heartbeats } = quiet
     const { confirmedAge, isIdle: isLocalIdle } = quiet.prepareHeartbeat()
     const round = rounds.begin()
-    // While the node was idle, answers were delayed on purpose, so they do not show which peers are fast.
+    // Contact all peers after an idle period. Their answers were deliberately delayed then, so it is unknown which peers are fastest.
     if (forReads && !this.#wasIdle) this.#readQuorum.begin()
     else this.#readQuorum.beginFull()
     this.#wasIdle = isLocalIdle
@@ -179,7 +180,7 @@ export class PeerTransport {
         wallMs: clock.wallMs(),
         confirmedAge,
         allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,
-        // An answer to an earlier run of the peer would be useless to it.
+        // Drop a deferred answer from before the peer restarted, because the peer could not use it.
         confirms:
           deferredAnswer !== null &&
           deferredAnswer.boot === answersBoot &&
@@ -215,7 +216,7 @@ export class PeerTransport {
       this.#gossip.peerConnected(node.dirId)
     })
     this.#peers.set(node.dirId, peer)
-    // The member may have called before the map named it, and from another address than the map has.
+    // The member may have connected before it appeared in the map, and from an address other than the map's.
     const hello = this.acceptor.helloOf(node.dirId)
     if (hello !== undefined && hello.peerAddress !== node.peerAddress) peer.helloReceived(hello)
   }
@@ -250,7 +251,7 @@ export class PeerTransport {
     else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.sendHeartbeats()
   }
 
-  /** Handles a heartbeat that is also the answer to one of this node's. */
+  /** Handles the answer that a peer piggybacked on its own heartbeat. */
   #confirmed(peer: DirId, { answersBoot: boot, answers: sequence, wallMs }: PairHeartbeat): void {
     const setNumber = this.#deps.quiet.heartbeats.setNumberOf(peer, sequence)
     if (setNumber === null) return
@@ -269,7 +270,7 @@ export class PeerTransport {
     const { quiet, rounds, turn, peerHealth, boot } = this.#deps
     peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
     peerHealth.recordEligibility(peer, answer.eligibility)
-    // An answer to an earlier run of this node confirms nothing now.
+    // An answer to a heartbeat from before this node restarted confirms nothing.
     if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)
     if (!quiet.heartbeats.answered(peer, answer)) return
@@ -278,10 +279,7 @@ export class PeerTransport {
     if (rounds.due) turn.at('read', this.sendHeartbeatsIfDue)
   }
 
-  /**
-   * Returns when this node sent the heartbeat with that boot and sequence, which is a lower bound for the time of its answer; -Infinity if
-   * unknown.
-   */
+  /** Returns when this node sent the given heartbeat, or -Infinity if unknown. Any answer to it must have been produced after that time. */
   #sentAt(peer: DirId, boot: number, sequence: number): number {
     if (boot !== this.#deps.boot) return -Infinity
     return this.#deps.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
@@ -295,14 +293,14 @@ export class PeerTransport {
       if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
         return
     rounds.completeRound()
-    // A peer of the minimal quorum did not confirm some group, so fall back to all peers.
+    // Reads are still waiting because a contacted peer did not confirm their group, so contact all peers.
     if (this.#readQuorum.isPartial) this.sendHeartbeats()
   }
 }
 
 /**
- * Returns true if the answer can be piggybacked on the next heartbeat: the peer allows a delay, and nothing has changed, so a single bit is
- * enough.
+ * Returns true if the answer can be piggybacked on the next heartbeat. The peer must allow the delay, and the answer must be a plain
+ * confirmation that a single bit can express.
  */
 const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolean =>
   heartbeat.allowsDelayedAck &&
@@ -311,8 +309,8 @@ const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolea
   answer.eligibility === 'fit'
 
 /**
- * Translates the eligibility for a peer with these features. Older versions do not know `stopping`, and get `fit` because the node works
- * until it has stopped.
+ * Converts the eligibility to a value that a peer with these features understands. Older versions lack `stopping` and receive `fit`,
+ * because a stopping node keeps working until it has stopped.
  */
 export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
   fitness === 'stopping' && levelFromFeatures(features) < levels.stoppingNodes ? 'fit' : fitness

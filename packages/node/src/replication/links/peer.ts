@@ -13,17 +13,17 @@ export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | '
   readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
 
-/** The most distinct refusals that are logged until the peer is reached. */
+/** Maximum number of distinct refusals to log until the peer is reached. */
 const REFUSALS_MAX = 16
 
 export class Peer {
   readonly addressBook: PeerAddresses
   readonly link: PeerLink
-  /** True once the peer has sent a heartbeat on this link. Only then may it delay its answers to this node's heartbeats. */
+  /** True once the peer has sent a heartbeat since the link opened. Only then may it delay its answers to this node's heartbeats. */
   hasSentHeartbeat = false
-  /** True if the peer, too, has nothing to do. */
+  /** True if the peer reports that it is idle. */
   isIdle = false
-  /** An answer that waits for the next heartbeat to the peer. */
+  /** An answer waiting to be piggybacked on the next heartbeat to the peer. */
   deferredAnswer: HeartbeatAnswer | null = null
   readonly #deps: PeerDeps
   readonly #acceptor: PeerAcceptor
@@ -55,20 +55,20 @@ export class Peer {
     })
   }
 
-  /** The peer as the shard map has it. */
+  /** The peer's record in the shard map. */
   get node(): MapNode {
     return this.#node
   }
 
-  /** Called when the map changed. A link on which the peer answers stays, whatever address the map has. */
+  /** Called when the map changes. A working link is kept even if the map has a different address. */
   update(node: MapNode): void {
     this.#node = node
     if (this.addressBook.add('map', node.peerAddress) && !this.link.ready) this.link.redial()
   }
 
   /**
-   * Called when the peer has connected to this node and named its address. Dials it at once if there is no link yet, or one to an earlier
-   * run of the peer.
+   * Called when the peer connects to this node and announces its address. Dials back immediately if there is no link yet, or if the link
+   * predates the peer's restart.
    */
   helloReceived({ boot, peerAddress }: PeerHello): void {
     const isNewAddress = this.addressBook.add('peer', peerAddress)
@@ -76,12 +76,12 @@ export class Peer {
     if (ready ? (linked ?? 0) < boot : isNewAddress || !isDialling) this.link.redial()
   }
 
-  /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
+  /** Called when another member reports that it reaches the peer at this address. A working link is kept. */
   addressHintReceived(address: string): void {
     if (this.addressBook.add('addressHint', address) && !this.link.ready) this.link.redial()
   }
 
-  /** Called when a node answered for the peer at an unknown address. */
+  /** Called when the search for the peer gets a response from a new address. */
   answeredAt(address: string, welcome: Welcome): void {
     const mismatch = this.#identityMismatch(welcome)
     if (mismatch !== null) return this.addressBook.failed(address, mismatch)
@@ -93,8 +93,8 @@ export class Peer {
   }
 
   /**
-   * Returns why the node that answered is not the peer: it has another directory, or an older copy than the one that was met. Null if it is
-   * the peer.
+   * Returns null if the responding node is this peer. Otherwise returns the reason: it has a different directory id, or an older boot
+   * number than was already seen.
    */
   #identityMismatch({ dirId, boot }: Welcome): string | null {
     if (dirId !== this.#node.dirId) return `a different node answered (directory id ${dirId})`
@@ -118,7 +118,7 @@ export class Peer {
     this.addressBook.reached(this.link.address)
   }
 
-  /** Reports each refusal once, as the peer is dialled again and again. */
+  /** Logs each distinct refusal only once, because the peer is redialled repeatedly. */
   #refused(code: PeerRefusal, message: string): void {
     const { dirId: peer } = this.#node
     const { address } = this.link

@@ -1,4 +1,4 @@
-// Sends a read round to a minimal quorum of peers, and hedges to all peers if the answer is late.
+// Limits a read round to the peers that its quorums need, and falls back to all peers if the answers are slow.
 import { type DirId, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
@@ -7,19 +7,22 @@ import type { HeartbeatSender } from '../heartbeat/heartbeat-sender.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Peer } from './peer.ts'
 
-/** A round is hedged after twice the last round trip plus this margin, in ms. */
+/** A read round falls back to all peers after twice the last round-trip time plus this margin. */
 const HEDGE_MARGIN_MS = 2
 
 export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
   readonly rounds: Pick<ReadRounds, 'awaited'>
   readonly quiet: {
     readonly heartbeats: Pick<HeartbeatSender, 'lags' | 'latencyOf'>
-    /** The quorums of the groups led here: the same list as long as they are the same. */
+    /** The voter configurations of the groups that this node leads. Stays the same array until they change. */
     readonly voterConfigs: readonly VoterConfig[]
   }
 }
 
-/** Where nodes share CPUs, each extra peer costs a read two wake-ups and a quarter more time. It helps only if the other peers are slow. */
+/**
+ * Contacting an extra peer costs each read two wake-ups, and a quarter more time when nodes share CPUs. It helps only if the other peers
+ * are slow.
+ */
 export class ReadQuorum {
   readonly #deps: ReadQuorumDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
@@ -27,7 +30,7 @@ export class ReadQuorum {
   #chosen: ReadonlySet<DirId> = new Set()
   #voterConfigs: readonly VoterConfig[] | null = null
   #hedgeDelayMs = 0
-  /** True if the latest round was not sent to all peers. */
+  /** True if the newest round contacts only some of the peers. */
   #isPartial = false
   #startedAt = 0
   #timer: Timer | null = null
@@ -42,18 +45,18 @@ export class ReadQuorum {
     return this.#isPartial
   }
 
-  /** True if the latest round includes the peer. */
+  /** True if the newest round contacts the peer. */
   includes(peer: DirId): boolean {
     return !this.#isPartial || this.#chosen.has(peer)
   }
 
-  /** Starts a round with all peers. The next read round chooses its quorum again, from the latencies that this round measures. */
+  /** Starts a round that contacts all peers. The next read round chooses its peers again, using the latencies from these answers. */
   beginFull(): void {
     this.#isPartial = false
     this.#voterConfigs = null
   }
 
-  /** Begins a round for reads. */
+  /** Starts a read round that contacts only the peers needed for a quorum. */
   begin(): void {
     const { quiet, now } = this.#deps
     if (
@@ -85,7 +88,7 @@ export class ReadQuorum {
     this.#chosen = minimalQuorum(ranked, this.#voterConfigs, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
-    // The next regular heartbeat goes to all peers anyway.
+    // Cap the delay at the heartbeat interval, because the next regular heartbeat contacts all peers anyway.
     this.#hedgeDelayMs = Math.min(HEDGE_MARGIN_MS + 2 * slowest, limits.heartbeatMs)
     this.close()
   }

@@ -1,5 +1,5 @@
-// Stores the run ids of the processes that have used this data directory. Peers use them to recognize an old copy of the directory, however
-// often it has been started (rule 10).
+// Persists the run ids of the processes that have used this data directory. Peers use them to recognise an old copy of the directory, no
+// matter how often the copy has been started (rule 10).
 import { BadFrameError, type RunRecord, limits } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
@@ -10,15 +10,15 @@ const FORMAT = 1
 const packr = new Packr({ useRecords: false })
 
 /**
- * Returns the run ids, newest first. Throws `DamageError` or `BadFrameError`, since without its run ids peers would take the directory for
- * a copy.
+ * Returns the recorded runs, newest first. Throws `DamageError` or `BadFrameError` for an unreadable file, because without its run ids
+ * peers would mistake the directory for an old copy.
  */
 export function readRunIds(storage: Pick<Storage, 'readFile'>): readonly RunRecord[] {
   const bytes = storage.readFile(RUN_IDS_FILE)
   return bytes === null ? [] : decodeRunIds(bytes)
 }
 
-/** Writes the run ids. Nothing may be sent to a peer before the promise resolves, because only then are they durable. */
+/** Writes the run ids. Nothing may be sent to a peer until the promise resolves, because only then are they durable. */
 export async function writeRunIds(
   storage: Pick<Storage, 'writeFile'>,
   runs: readonly RunRecord[],

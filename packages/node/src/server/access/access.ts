@@ -1,4 +1,4 @@
-// Authenticates clients: it admits either everyone, or only clients with a token from the plan.
+// Authenticates clients. Depending on the options, admits either all clients or only clients with a token listed in the cluster's plan.
 import { createHmac } from 'node:crypto'
 import type { PlanRecord } from '@quorate/cluster'
 import { type ErrorCode, rights, tokenHash } from '@quorate/protocol'
@@ -7,15 +7,15 @@ import type { Caller } from './caller.ts'
 import { isLocalConnection } from './local-connection.ts'
 
 export interface AccessOptions {
-  /** True if every client needs a token. */
+  /** Whether every client must present a token. */
   readonly isRequired: boolean
-  /** A secret that lets its owner administer the cluster through this node; null for none. */
+  /** A secret that grants admin rights through this node, or null for none. */
   readonly adminToken: string | null
-  /** True if clients without a token may administer the cluster from other machines too. */
+  /** Whether clients without a token may also administer the cluster from other machines. */
   readonly allowAdmin: boolean
 }
 
-/** The reason why a client is refused. */
+/** The reason why a client is denied access. */
 export interface Denial {
   readonly code: Extract<ErrorCode, 'NOT_ALLOWED' | 'NO_LEADER'>
   readonly message: string
@@ -23,7 +23,7 @@ export interface Denial {
 
 type ConnectionCredentials = Pick<Connection, 'remote' | 'listensAt' | 'token'>
 
-/** A client without a token, on a node that requires none. */
+/** A client without a token, on a node that does not require tokens. */
 const anonymous: Caller = { name: null, signingKey: null, rights: new Set(['read', 'write']), prefixes: null }
 export const anonymousAdmin: Caller = { ...anonymous, rights: new Set(rights) }
 const nodeAdmin: Caller = {
@@ -39,10 +39,10 @@ export class AccessControl {
   readonly #isCurrent: () => boolean
   readonly #adminTokenHash: string | null
   #callers: ReadonlyMap<string, Caller> = new Map()
-  /** The plan from which `#callers` was built. */
+  /** The plan record from which `#callers` was built. */
   #known: PlanRecord | null = null
 
-  /** `isCurrent`: false while the plan may lack a new token. */
+  /** `isCurrent` returns false while the local plan may be missing a newly created token. */
   constructor(options: AccessOptions, plan: () => PlanRecord, isCurrent: () => boolean = () => true) {
     this.#options = options
     this.#isCurrent = isCurrent
@@ -54,7 +54,10 @@ export class AccessControl {
     return this.#options.isRequired
   }
 
-  /** Returns the authenticated caller, or the reason for refusing it. The result can change, because a token may be revoked at any time. */
+  /**
+   * Returns the authenticated caller, or the reason for denying access. The result can change with the plan, because a token may be revoked
+   * at any time.
+   */
   callerOf({ token, ...from }: ConnectionCredentials): Caller | Denial {
     const { isRequired, allowAdmin } = this.#options
     const known = token === undefined ? undefined : this.#callerByToken(token)
@@ -62,7 +65,7 @@ export class AccessControl {
     if (!isRequired) return allowAdmin || isLocalConnection(from) ? anonymousAdmin : anonymous
     if (token === undefined)
       return { code: 'NOT_ALLOWED', message: 'this cluster does not accept connections without a token' }
-    // A node that has just started hears the plan a moment later.
+    // A node that has just started may not have received the current plan yet, so the token may still be valid.
     if (this.#plan().epoch === 0 || !this.#isCurrent())
       return {
         code: 'NO_LEADER',
@@ -88,7 +91,7 @@ export class AccessControl {
       ])
       this.#callers = new Map(callers)
     }
-    // Look the token up by its hash, so that the timing reveals nothing about the stored secrets.
+    // Look the token up by its hash, so that the lookup's timing reveals nothing about valid tokens.
     const hash = tokenHash(token)
     return hash === this.#adminTokenHash ? nodeAdmin : this.#callers.get(hash)
   }

@@ -1,14 +1,15 @@
-// The audit log. Refusals are rate-limited, because a refused client may retry in a tight loop.
+// The audit log of clients' operations and refused attempts. Refusal lines are rate-limited, because a refused client may retry immediately
+// and indefinitely.
 import type { NodeEvent } from '../../event.ts'
 
-/** The burst size and the sustained rate of logged refusals. */
+/** Rate limit for refusal lines: the burst size and the sustained lines per second. */
 const BURST = 100
 const PER_SECOND = 10
 
 export interface AuditEvent extends NodeEvent {
-  /** The name of a token; null for somebody without one. */
+  /** The token's name, or null for a client without a token. */
   readonly by: string | null
-  /** Where the connection comes from. */
+  /** The connection's remote address. */
   readonly from: string
 }
 
@@ -19,13 +20,14 @@ export class AuditLog {
   #refilledAt: number
   #suppressed = 0
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic time in ms. */
   constructor(now: () => number, event: (event: NodeEvent) => void) {
     this.#now = now
     this.#event = event
     this.#refilledAt = now()
   }
 
+  /** Logs a refusal, subject to the rate limit. */
   logRefusal(event: AuditEvent): void {
     const now = this.#now()
     this.#allowance = Math.min(BURST, this.#allowance + ((now - this.#refilledAt) / 1_000) * PER_SECOND)
@@ -44,12 +46,12 @@ export class AuditLog {
   operation(json: string, by: string | null, from: string): void {
     const operation = parseOperation(json)
     if (operation === null || operation['do'] === 'view') return
-    // Bypass the rate limit, so that a flood of refusals cannot suppress these lines.
+    // Operations bypass the rate limit, so that a flood of refusals cannot suppress them.
     this.#event({ code: 'operation', by, from, operation })
   }
 }
 
-/** Token hashes are not secret, but they are useless in a log. */
+/** Token hashes are not secret, but they are useless to a reader of the log. */
 const withoutHashes = (name: string, value: unknown): unknown => (name === 'hash' ? undefined : value)
 
 function parseOperation(json: string): Record<string, unknown> | null {

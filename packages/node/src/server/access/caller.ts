@@ -1,4 +1,4 @@
-// The authorization checks. Every server calls these before it accepts a request, and no other module decides on rights.
+// Checks a caller's permissions. Every server port uses these checks before admitting a request, and no other code makes that decision.
 import {
   CommandCursor,
   mainKeyOf,
@@ -9,12 +9,12 @@ import {
 } from '@quorate/protocol'
 
 export interface Caller {
-  /** The token's display name; null for a caller that needs no token. */
+  /** The token's display name, or null for a client that needs no token. */
   readonly name: string | null
   readonly rights: ReadonlySet<Right>
-  /** Signs the caller's session grants; null for a caller without a token. */
+  /** The key that signs the caller's session grants, or null for a client without a token. */
   readonly signingKey: Uint8Array | null
-  /** The key prefixes that the caller may read and write; null for all keys. */
+  /** The key prefixes that the caller may read and write, or null for all keys. */
   readonly prefixes: readonly Uint8Array[] | null
 }
 
@@ -44,8 +44,8 @@ export function haveSameReadAccess(one: Caller, other: Caller): boolean {
 }
 
 /**
- * Returns true if the caller may propose this section, which was validated. Sessions belong to writers: a right to write anything is enough to
- * have one.
+ * Returns true if the caller may propose this section, which must already be validated. Session commands require only the write right,
+ * regardless of key prefixes.
  */
 export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): boolean {
   if (!rights.has('write')) return false
@@ -62,7 +62,7 @@ export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): b
   return isAllowed
 }
 
-/** A right to a key includes the keys that features store on its behalf. */
+/** Permission for a key also covers the auxiliary keys that features store on its behalf. */
 const isWithin = (key: Uint8Array, prefixes: readonly Uint8Array[]): boolean =>
   hasPrefix(key, prefixes) || hasPrefix(mainKeyOf(key), prefixes)
 

@@ -1,4 +1,4 @@
-// Keeps new kinds of commands out of the logs until every node supports them.
+// Keeps commands that older versions cannot decode out of the logs until every node supports them.
 import type { PlanRecord } from '@quorate/cluster'
 import { levels, type Operation, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
@@ -9,14 +9,14 @@ export interface LevelCheckDeps extends Pick<NodeContext, 'now'> {
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-/** After an older node has blocked a level, the next attempt to raise it waits this long. */
+/** If an older node prevents raising the feature level, the next attempt waits at least this long. */
 const RETRY_MS = 1_000
 
 export class LevelCheck {
   readonly #deps: LevelCheckDeps
-  /** The levels for which a raise is in flight. */
+  /** The feature levels for which a raise request is in flight. */
   readonly #raising = new Set<number>()
-  /** By level: an older node may know one level and not the next. */
+  /** Tracked per feature level, because an older node may support one level but not the next. */
   readonly #refusedUntil = new Map<number, number>()
 
   constructor(deps: LevelCheckDeps) {
@@ -24,7 +24,8 @@ export class LevelCheck {
   }
 
   /**
-   * Returns null if a command that needs this level may be proposed now. A cluster's first such command waits while the level is raised.
+   * Returns null if a command that needs this feature level may be proposed now. A cluster's first such command has to wait briefly while
+   * the level is raised.
    */
   refusal(level: number): Rejection | null {
     const { plan, now } = this.#deps
@@ -34,15 +35,15 @@ export class LevelCheck {
     return 'not_ready'
   }
 
-  /** Has the meta group's leader raise the level, which keeps older versions out from then on. */
+  /** Requests that the meta group's leader raise the feature level, which locks out older versions from then on. */
   async #raise(level: number): Promise<void> {
     const { router, now } = this.#deps
     this.#raising.add(level)
-    // The meta leader may run 0.2.0, which knows this level only as `transactions`.
+    // The meta group's leader may run 0.2.0, which understands this level only as `transactions`.
     const change = level === levels.transactions ? { transactions: true as const } : { level }
     const answer = await router.operate({ do: 'change', change })
     this.#raising.delete(level)
-    // An older version that leads the meta group does not know the level.
+    // `BAD_REQUEST` means that the meta group's leader runs an older version that does not know this level.
     const isOlder = !answer.ok && (answer.code === 'MIXED_VERSIONS' || answer.code === 'BAD_REQUEST')
     if (isOlder) this.#refusedUntil.set(level, now() + RETRY_MS)
   }

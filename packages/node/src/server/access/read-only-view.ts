@@ -1,7 +1,7 @@
-// Gives remote callers without a token a read-only view of the cluster. They can read every node's status anyway.
+// Lets clients without a token view the cluster from machines that may not change it. Such clients can already read every node's status.
 import type { Operation, OperationAnswer } from '@quorate/protocol'
 
-/** Returns true if the JSON describes a read-only operation. Anything about tokens requires the right to change them. */
+/** Returns true if `json` is a read-only operation. Views that involve tokens are excluded, because they require admin rights. */
 export function isReadOnlyView(json: string): boolean {
   const operation = fieldsOf(json) as Partial<Extract<Operation, { do: 'view' }>>
   return operation.do === 'view' && operation.onlyLooks === true && operation.change?.tokens === undefined

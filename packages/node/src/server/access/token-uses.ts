@@ -8,10 +8,10 @@ interface TokenUse {
 export class TokenUses {
   readonly #now: () => number
   readonly #startedAt: number
-  /** By the names of tokens, of which the plan has a bounded number. */
+  /** Keyed by token name. The map is bounded because the plan limits the number of tokens. */
   readonly #usedAt = new Map<string, number>()
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic time in ms. */
   constructor(now: () => number) {
     this.#now = now
     this.#startedAt = now()
@@ -26,7 +26,7 @@ export class TokenUses {
     for (const name of this.#usedAt.keys()) if (!names.has(name)) this.#usedAt.delete(name)
   }
 
-  /** `knownMs`: for how long uses have been noted. */
+  /** `knownMs` is how long token uses have been recorded. */
   report(): { readonly knownMs: number; readonly used: readonly TokenUse[] } {
     const now = this.#now()
     return {

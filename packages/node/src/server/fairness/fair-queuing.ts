@@ -1,4 +1,4 @@
-// Fair queuing for all clients of a node, on both of its ports (docs/internals/node.md, "Fair queuing").
+// Fair queuing for all clients of a node, on both the native and the Redis port (docs/internals/node.md, "Fair queuing").
 import type { CommandFlow } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { HeldClient, ShareMeasures } from '../../status.ts'
@@ -7,7 +7,7 @@ import { type Backlog, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'
 import { type PortQueue, Flow } from './flow.ts'
 
-/** The length of the scheduler's periods. A request counts for one to two of them. */
+/** Length of a scheduler period. An unanswered request stops being treated as in flight after one to two periods. */
 export const PERIOD_MS = 250
 
 export interface FairQueuingDeps extends Pick<NodeContext, 'now' | 'event'> {
@@ -48,7 +48,7 @@ export class FairQueuing {
   }
 
   get metrics(): ShareMeasures {
-    // The Redis port stops reading at a throttled command, so each waiting connection counts as one request.
+    // The Redis port stops reading from a throttled connection, so each such connection adds one waiting command.
     return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#throttled.tokens }
   }
 
@@ -62,7 +62,7 @@ export class FairQueuing {
       this.#throttled.countsOf(flow.token).waited += 1
       resume()
     })
-    // The next command has not been read yet, so it is expected to be like the last one.
+    // The next command has not been read yet, so assume that it costs the same as the previous command.
     let lastCost = 1
     return {
       get heldMs() {

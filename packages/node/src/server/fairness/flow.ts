@@ -1,36 +1,38 @@
-// One connection in the fair queue: its scheduler state, and the time for which it was throttled.
+// One connection in the fair queue: its state in the port's scheduler, and how long it has been throttled.
 import type { HeldClient } from '../../status.ts'
 import type { ThrottledClients } from './throttled-clients.ts'
 import { FlowState, type Scheduler } from './scheduler.ts'
 
-/** A client is reported to operators once it was throttled for one second out of two, so a short burst is not reported. */
+/** A client is reported to operators if it was throttled for one second within a two-second window, so a short burst is not reported. */
 const REPORT_THRESHOLD_MS = 1_000
 const REPORT_WINDOW_MS = 2_000
 
-/** What the connections of one port have in common. */
+/** The fair queuing state shared by all connections of one port. */
 export interface PortQueue {
   readonly protocol: HeldClient['protocol']
   readonly scheduler: Scheduler
   readonly throttled: ThrottledClients
-  /** The connections that are throttled. */
+  /** The connections that are currently throttled. */
   readonly waiting: Set<Flow>
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
   /** Calls `Scheduler.serve` at the end of this turn, or of the next. */
   readonly serveSoon: () => void
-  /** A stopped node has no more turns, so nothing may wait. The port for Redis clients may outlive it. */
+  /**
+   * Disables throttling once the node has stopped, because nothing would resume a waiting connection. The Redis port may outlive the node.
+   */
   isStopped: boolean
 }
 
 export class Flow {
-  /** For how long this connection was throttled, ms. */
+  /** Total time for which this connection has been throttled, in ms. */
   heldMs = 0
   readonly #port: PortQueue
   readonly #address: string
   readonly #client: FlowState
-  /** While the connection is throttled, `heldMs` includes the time up to this instant. */
+  /** While the connection is throttled, `heldMs` is up to date as of this time. */
   #accountedUntil = 0
-  /** The present span of `REPORT_WINDOW_MS`: when it began, and `heldMs` at that time. */
+  /** The current reporting window (`REPORT_WINDOW_MS`): its start time, and the value of `heldMs` at that time. */
   #span = { since: -Infinity, heldMs: 0 }
 
   /** After `mayBegin` has returned false, `resume` is called once, unless `stopWaiting` comes first. */
@@ -48,7 +50,7 @@ export class Flow {
     return this.#client.token === '' ? null : this.#client.token
   }
 
-  /** The part of the port that the connection is entitled to. */
+  /** The fraction of the port's capacity that the connection is entitled to. */
   get fraction(): number {
     return this.#port.scheduler.fractionOf(this.#client)
   }
@@ -66,9 +68,10 @@ export class Flow {
     return false
   }
 
-  /** Counts a request, and returns the period that `end` needs. */
+  /** Records a request as in flight, and returns the period to pass to `end`. */
   begin(cost: number): number {
-    // A stopped node has no ticks, so the scheduler would never drop the connection. Return a period so early that `end` ignores it.
+    // A stopped node has no ticks, so the scheduler would keep the connection forever. Bypass it, and return a period so old that `end`
+    // ignores it.
     if (this.#port.isStopped) return -Infinity
     return this.#port.scheduler.begin(this.#client, cost)
   }
@@ -84,14 +87,14 @@ export class Flow {
     this.#client.resume()
   }
 
-  /** Called when the connection has nothing left to begin. May be called again. */
+  /** Called when the connection has no more waiting requests. Idempotent. */
   stopWaiting(): void {
     if (!this.#port.waiting.delete(this)) return
     this.#port.scheduler.stopWaiting(this.#client)
     this.recordThrottled(this.#port.now())
   }
 
-  /** Adds the time for which the connection has been throttled since the last call. */
+  /** Accounts for the time that the connection has been throttled since the last call. */
   recordThrottled(now: number): void {
     const { throttled, protocol, scheduler } = this.#port
     const from = this.#accountedUntil
@@ -100,7 +103,7 @@ export class Flow {
     this.heldMs += now - from
     throttled.countsOf(this.token).heldMs += now - from
     const spanMs = this.heldMs - this.#span.heldMs
-    // A bulk job without competitors delays no other client, so it is not reported.
+    // A bulk job that is the only active client delays no other client, so it is not reported.
     if (spanMs < REPORT_THRESHOLD_MS || scheduler.isAlone) return
     throttled.report({ address: this.#address, protocol, token: this.token }, spanMs)
     this.#span = { since: now, heldMs: this.heldMs }

@@ -1,29 +1,32 @@
-// The FIFO queue of one connection's throttled requests (rule 31).
+// Queues the requests of one throttled connection, in arrival order (rule 31).
 import { limits } from '@quorate/protocol'
 import { type PortQueue, Flow } from './flow.ts'
 
 /**
- * A request that has waited for this long is refused as OVERLOADED. After a third of its timeout the client would send the request again,
- * and both copies would wait and be served.
+ * A request that has waited this long is refused as OVERLOADED. The client resends a request after a third of its timeout, so with a longer
+ * wait both copies would be queued and served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
-/** Once 64 MiB of requests are queued on the node, a connection may only add requests within its own fraction of that amount. */
+/** Once the node's queued requests reach this size (64 MiB), a connection may queue only up to its fair fraction of it. */
 export const BACKLOG_BYTES = 67_108_864
 
 /** A request that has to wait. Exactly one of its methods is called, once (rule 19). */
 export interface Queued {
   readonly cost: number
-  /** The memory that the request takes while it waits. */
+  /** Memory that the request uses while queued. */
   readonly bytes: number
-  /** Monotonic ms. */
+  /** Monotonic arrival time in ms. */
   readonly since: number
-  /** Must count the request with `Flow.begin`. */
+  /** Starts the request. The implementation must account for it with `Flow.begin`. */
   begin(): void
-  /** Called if the request has waited too long, the queue is full, or its connection has closed. */
+  /** Called when the request has waited too long, the queue is full, or the connection has closed. */
   refuse(): void
 }
 
-/** The queued requests of all connections. Invariant: `queues` holds exactly the non-empty queues, and the numbers are their totals. */
+/**
+ * The queued requests of all connections of a node. Invariant: `queues` holds exactly the non-empty queues, and `requests` and `bytes` are
+ * their totals.
+ */
 export interface Backlog {
   readonly queues: Set<RequestQueue>
   requests: number
@@ -35,7 +38,7 @@ interface Link {
   next: Link | null
 }
 
-/** Invariant: between calls, the queue is non-empty exactly while its flow is throttled. */
+/** Invariant: between calls, the queue is non-empty if and only if its flow is throttled. */
 export class RequestQueue {
   readonly flow: Flow
   readonly #port: Pick<PortQueue, 'throttled'>
@@ -79,7 +82,7 @@ export class RequestQueue {
     }
   }
 
-  /** Refuses the requests that wait. May be called again. */
+  /** Refuses all queued requests. Idempotent. */
   close(): void {
     while (this.#first !== null) this.#take(this.#first).refuse()
   }

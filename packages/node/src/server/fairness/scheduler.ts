@@ -1,26 +1,29 @@
 // Applies backpressure by limiting the work that one port's connections have in flight (docs/internals/node.md, "Fair queuing"). Each
-// connection queues its own waiting requests. The scheduler has no clock or timer.
+// connection stores its own waiting requests. The scheduler has no clock and no timer.
 import assert from 'node:assert/strict'
 
-/** The total cost allowed in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster and would delay other clients. */
+/** Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. */
 export const CAPACITY = 4_096
-/** A connection that is alone delays nobody, and may need more to fill a slow network. This bound only keeps the node's turns short. */
+/**
+ * Capacity when only one connection is active. It delays no other client, and may need more in flight to saturate a slow network. This
+ * bound only keeps event loop turns short.
+ */
 export const CAPACITY_ALONE: number = 8 * CAPACITY
-/** What each round adds to the credit of a waiting connection, as in deficit round robin. */
+/** Credit that a waiting connection gains per round, as in deficit round robin. */
 export const QUANTUM = 64
 
-/** One connection. Only the scheduler changes it. */
+/** The scheduling state of one connection. Only the scheduler modifies it. */
 export class FlowState {
-  /** Wakes the connection so that it calls `mayBegin` again. */
+  /** Notifies the connection that it may call `mayBegin` again. */
   readonly resume: () => void
-  /** The name of its token; empty without one. */
+  /** The name of the connection's token, or empty if it has none. */
   token = ''
-  /** The cost of its in-flight requests that started in the current period and in the previous one. */
+  /** Cost of the in-flight requests that began in the current period and in the previous period. */
   current = 0
   previous = 0
-  /** The last period in which the connection made a request; null while it is inactive. */
+  /** The last period in which the connection made a request, or null while it is inactive. */
   lastActivePeriod: number | null = null
-  /** The cost that the connection may start ahead of waiting connections. Its last request may make this negative. */
+  /** The cost that this connection may start ahead of waiting connections. Its last request may overdraw the credit. */
   credit = 0
   isWaiting = false
 
@@ -29,15 +32,15 @@ export class FlowState {
   }
 }
 
-/** Connections by token, both in the order in which they were added. Invariant: no set is empty. */
+/** Connections grouped by token name, with both in insertion order. Invariant: no set is empty. */
 type ByToken = Map<string, Set<FlowState>>
 
 /**
- * A request counts as in flight only in the period in which it starts and in the next. After that it is waiting for something other than
- * CPU time, such as a quorum, and must not delay requests to other shards (rule 20).
+ * A request uses capacity only during the period in which it begins and the next. After that it must be waiting for something other than
+ * this node, such as a quorum, and must not block requests to other shards (rule 20).
  */
 export class Scheduler {
-  /** The connections that are waiting or made a request in the last two periods. No other connection has any cost in flight. */
+  /** Connections that are waiting, or made a request in the current or previous period. Only these can have cost in flight. */
   readonly #active: ByToken = new Map()
   /** Invariant: after `serve`, this is empty or the port is full. */
   readonly #waiting: ByToken = new Map()
@@ -56,14 +59,14 @@ export class Scheduler {
   }
 
   /**
-   * Returns the fraction of the port that an active connection is entitled to. Capacity is divided equally among tokens, and then among
-   * each token's connections.
+   * Returns the fraction of the port's capacity that an active connection is entitled to. Capacity is divided equally among tokens, and
+   * then among each token's connections.
    */
   fractionOf({ token }: FlowState): number {
     return 1 / this.#active.size / (this.#active.get(token)?.size ?? 1)
   }
 
-  /** Returns false if the request must wait. The connection must not call again until `serve` resumes it. */
+  /** Returns false if the request has to wait. The connection must then not call this again until `serve` resumes it. */
   mayBegin(client: FlowState, cost: number): boolean {
     this.#activate(client)
     const isServed = !this.hasWaiting || client.credit > 0
@@ -74,7 +77,7 @@ export class Scheduler {
     return false
   }
 
-  /** Counts a request, and returns the period that `end` needs. */
+  /** Records a request as in flight, and returns the period to pass to `end`. */
   begin(client: FlowState, cost: number): number {
     this.#activate(client)
     client.current += cost
@@ -91,7 +94,7 @@ export class Scheduler {
     assert(client.current >= 0 && client.previous >= 0, 'a request was completed twice')
   }
 
-  /** Resumes waiting connections while the port has capacity, round-robin over tokens and then over each token's connections. */
+  /** Resumes waiting connections while the port has capacity, round-robin across tokens and then across each token's connections. */
   serve(): void {
     while (this.#hasCapacity) {
       const [clients] = this.#waiting.values()
@@ -107,7 +110,7 @@ export class Scheduler {
     }
   }
 
-  /** Removes a connection from the queue. Its in-flight requests still count against the capacity. */
+  /** Removes a connection from the wait queue. Its in-flight requests still use capacity. */
   stopWaiting(client: FlowState): void {
     client.isWaiting = false
     remove(this.#waiting, client)
@@ -151,7 +154,7 @@ function add(index: ByToken, client: FlowState): void {
   index.set(client.token, (index.get(client.token) ?? new Set<FlowState>()).add(client))
 }
 
-/** Returns false if the connection was not there. */
+/** Returns false if the connection was not in the index. */
 function remove(index: ByToken, client: FlowState): boolean {
   const clients = index.get(client.token)
   if (clients?.delete(client) !== true) return false

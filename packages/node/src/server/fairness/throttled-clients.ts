@@ -1,4 +1,4 @@
-// Statistics of fair queuing for operators: counters per token, and the clients that were throttled for a long time.
+// Fair queuing statistics for operators: counters per token, and the clients that were throttled for a long time.
 import type { NodeContext } from '../../base/context.ts'
 import type { HeldClient, HeldToken } from '../../status.ts'
 import { RecentClients, TokenCounts } from '../../base/client-records.ts'
@@ -21,7 +21,7 @@ export class ThrottledClients {
     return this.#tokens.list()
   }
 
-  /** Returns the token's mutable counters. */
+  /** Returns the token's counters, for the caller to increment. */
   countsOf(token: string | null): { heldMs: number; waited: number; refused: number } {
     return this.#tokens.of(token)
   }
@@ -29,7 +29,7 @@ export class ThrottledClients {
   report(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {
     const { address, protocol, token } = client
     const known = this.#recent.find(address)
-    // Log once per token. Otherwise a program with more connections than the list holds would flood the log.
+    // Log only once per token. Otherwise a program with more connections than the recent list can hold would flood the log.
     if (!this.#recent.list().some((one) => one.token === token))
       this.#event({ code: 'client_held_back', by: token, from: address, protocol })
     this.#recent.note({ ...client, heldMs: (known?.heldMs ?? 0) + Math.round(heldMs) })

@@ -1,4 +1,4 @@
-// Validates a write before it reaches its shard: its encoding, the caller's rights and its deadline.
+// Validates a write before it reaches its shard: it must be well-formed, authorized, and have an acceptable deadline.
 import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
 import { type Caller, mayPropose } from '../access/caller.ts'
 import type { Service } from '../service.ts'
@@ -7,15 +7,15 @@ import type { Rejection } from '../../base/overloads.ts'
 export type Admission =
   | { readonly type: 'admitted'; readonly header: SectionHeader }
   | { readonly type: 'refused'; readonly code: Rejection }
-  /** The caller's token does not allow it. */
+  /** The caller's token does not allow the write. */
   | { readonly type: 'denied' }
-  /** The deadline is out of range. The refusal carries the leader's time, so that the client can correct it. */
+  /** The deadline is out of range. The refusal carries the leader's log clock, so that the client can correct it. */
   | { readonly type: 'late'; readonly leaderTime: number }
 
 export interface WriteContext {
   readonly group: GroupId
   readonly caller: Caller
-  /** The leader's log time; null if another replica leads, in which case that leader checks the deadline. */
+  /** The leader's current log clock, or null if another replica leads and will check the deadline itself. */
   readonly leaderTime: number | null
   readonly service: Pick<Service, 'levelRefusal'>
 }
@@ -42,9 +42,9 @@ function headerOf(section: Uint8Array): SectionHeader | null {
 }
 
 /**
- * Returns false if `notAfter` is more than 60 s plus the clock skew ahead. An overdue command is accepted, because only apply knows whether
- * it is a retry. An overdue `openSession` is refused: a client that does not know the log time yet sends 0, and learns the time from the
- * refusal.
+ * Returns false if the section's deadline is unacceptable. `notAfter` may be at most 60 s ahead, plus the tolerated clock skew. An expired
+ * command is passed on, because only apply knows whether it is a retry. An expired `openSession` is refused, because it is never a retry: a
+ * client that does not know the leader's time yet sends 0, and learns the time from the refusal.
  */
 function isDeadlineValid({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
   if (notAfterMax > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs) return false

@@ -1,4 +1,4 @@
-// Accepts the connections of clients, and closes those that are idle for long.
+// Accepts client connections, and closes connections that stay idle for too long.
 import { describeOverload, encodeServerFrame } from '@quorate/protocol'
 import type { Connection, Timer, Timers } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
@@ -10,18 +10,18 @@ import { RequestBudget } from './request-budget.ts'
 import type { TokenUses } from '../access/token-uses.ts'
 import type { ClientReport } from '../../status.ts'
 
-/** Connections of clients at one time. One more is refused as OVERLOADED. */
+/** Maximum number of concurrent client connections. Further connections are refused as OVERLOADED. */
 const CLIENT_CONNECTIONS = 10_000
-/** A connection that has not said hello after this long is closed. */
+/** A connection is closed if it sends no hello within this time. */
 export const HELLO_TIMEOUT_MS = 5_000
-/** A connection without requests for this long is closed, at most `CLIENT_SWEEP_MS` later; its session ends as well. */
+/** A connection with no requests for this long is closed within another `CLIENT_SWEEP_MS`. Its session ends as well. */
 const CLIENT_IDLE_MS = 600_000
 const CLIENT_SWEEP_MS = 60_000
-/** A client that waits for an answer gets a keep-alive within one to two of these intervals. Clients tolerate half a second of silence. */
+/** A client waiting for an answer receives a keepalive after one to two of these intervals. Clients tolerate half a second of silence. */
 const KEEPALIVE_MS = 200
-/** The node-wide limits on unanswered requests and on the size of their sections and keys (256 MiB). */
+/** Node-wide limit on unanswered requests, and on the size of their sections and keys (256 MiB). */
 const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
-/** The node-wide limits on lock waiters. */
+/** Node-wide limit on requests that are waiting to acquire a lock. */
 const NODE_WAITERS = { requests: 262_144, bytes: 268_435_456 }
 
 export interface ClientAcceptorDeps extends Omit<
@@ -43,7 +43,7 @@ export class ClientAcceptor {
   /** Pushes newer shard maps to the clients. */
   readonly maps: MapPushes
   #sweep: Timer | null = null
-  /** Null while no request is open, so that an idle node needs no timer. */
+  /** Null while no request is pending, because most nodes are idle most of the time. */
   #keepaliveTimer: Timer | null = null
 
   constructor(deps: ClientAcceptorDeps) {
@@ -69,12 +69,12 @@ export class ClientAcceptor {
     return this.#clients.size
   }
 
-  /** Describes the clients that have said hello. */
+  /** Describes the clients that have completed the handshake. */
   reports(): ClientReport[] {
     return [...this.#clients].flatMap((client) => client.report ?? [])
   }
 
-  /** Reports when these tokens were last used. The use by disconnected clients was recorded when they disconnected. */
+  /** Reports when these tokens were last used. Uses by disconnected clients were already recorded at disconnect. */
   tokenReport(tokens: readonly { readonly name: string }[]): ReturnType<TokenUses['report']> {
     const { tokenUses } = this.#deps
     for (const client of this.#clients) client.recordTokenUse(tokenUses)
@@ -82,7 +82,7 @@ export class ClientAcceptor {
     return tokenUses.report()
   }
 
-  /** Called when the plan has changed, and with it maybe the tokens. */
+  /** Called when the plan changes, because its tokens may have changed. */
   checkAccess(): void {
     for (const client of this.#clients) client.checkAccess()
   }
@@ -117,7 +117,7 @@ export class ClientAcceptor {
     }
   }
 
-  /** Sends keep-alives to waiting clients for as long as any request is open. */
+  /** Sends keepalives to waiting clients for as long as any request is pending. */
   #scheduleKeepalives(): void {
     if (this.#budget.idle) return
     this.#keepaliveTimer ??= this.#deps.timers.after(KEEPALIVE_MS, () => {
@@ -128,7 +128,7 @@ export class ClientAcceptor {
     })
   }
 
-  /** Periodically closes idle connections, because a vanished client cannot be distinguished from a silent one. */
+  /** Periodically closes idle connections, because a vanished client cannot otherwise be distinguished from a silent client. */
   #arm(): void {
     this.#sweep = this.#deps.timers.after(CLIENT_SWEEP_MS, () => {
       const before = this.#deps.service.now() - CLIENT_IDLE_MS

@@ -1,4 +1,4 @@
-// One client's connection: first a hello, then requests to any group. Each is answered exactly once (rule 19).
+// One client's connection: a handshake, followed by requests to any group. Each request is answered exactly once (rule 19).
 import assert from 'node:assert/strict'
 import {
   negotiateProtocol,
@@ -53,12 +53,15 @@ import type { RequestCounts } from '../../observability/request-counts.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
 import { Refusals } from './refusals.ts'
 
-/** One connection's limits on unanswered requests and their size (64 MiB). Further requests are refused as OVERLOADED. */
+/**
+ * Per-connection limit on unanswered requests, and on the size of their sections and keys (64 MiB). Further requests are refused as
+ * OVERLOADED.
+ */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
 type WriteRequest = Extract<ClientRequest, { type: 'write' }>
 
-/** How a request ends; one of these is called, once. */
+/** Callbacks that complete a request. Exactly one of them is called, once. */
 interface Responder {
   readonly reply: (reply: ClientReply) => void
   readonly refused: (code: Rejection) => void
@@ -69,7 +72,7 @@ export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps
   readonly service: Service
   readonly watches: WatchRequestsDeps['watches']
   readonly turn: Turn
-  /** The budget of all connections of this node. */
+  /** The request budget shared by all connections of this node. */
   readonly budget: RequestBudget
   readonly counts: RequestCounts
   readonly overloads: OverloadCounts
@@ -95,13 +98,13 @@ export class ClientConnection {
   #slotForm: SlotEncoding = 'runs'
   #readsPinned = false
   readonly #sessions = new SessionOwnership()
-  /** Null until the client requests a shard copy, which most never do. */
+  /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
-  /** Null until the client requests a lock. */
+  /** Null until the client sends a lock request. */
   #locks: LockRequests | null = null
   /** Null until the client uses a near cache. */
   #near: NearRequests | null = null
-  /** Null until it has said hello. */
+  /** Null until the client has completed the handshake. */
   #caller: Caller | null = null
   readonly #connectedAt: number
   #done = 0
@@ -123,7 +126,7 @@ export class ClientConnection {
     this.#connectedAt = this.#lastReceivedAt
   }
 
-  /** Null before it has said hello. */
+  /** Null until the client has completed the handshake. */
   get report(): ClientReport | null {
     if (this.#caller === null) return null
     return {
@@ -136,12 +139,12 @@ export class ClientConnection {
     }
   }
 
-  /** Records the time of the client's last frame as the last use of its token. */
+  /** Records the arrival of the client's last frame as a use of its token. */
   recordTokenUse(uses: TokenUses): void {
     uses.record(this.#caller?.name ?? null, this.#lastReceivedAt)
   }
 
-  /** When the last frame arrived, in monotonic ms; null while a request is unanswered or a watch is open. */
+  /** Monotonic time in ms of the last received frame, or null while a request is unanswered or a watch is open. */
   get idleSince(): number | null {
     return this.#budget.idle && this.#watches.isIdle ? this.#lastReceivedAt : null
   }
@@ -181,8 +184,8 @@ export class ClientConnection {
   }
 
   /**
-   * Sends a keep-alive if the client waits for an answer and was sent nothing since `before`. Otherwise all clients of a busy node would
-   * consider it dead and reconnect at once.
+   * Sends a keepalive if the client is waiting for an answer and nothing was sent to it since `before`. Otherwise the client would consider
+   * a busy node dead, disconnect, and compete with all other clients for a new connection.
    */
   sendKeepalive(before: number): void {
     if (!this.#budget.idle && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
@@ -193,7 +196,7 @@ export class ClientConnection {
     this.#outbox.sendBytes(this.#deps.frames.push(map, this.#slotForm))
   }
 
-  /** Called when tokens have changed. Closes the connection if its token is no longer valid. */
+  /** Called when tokens change. Closes the connection if its token is no longer valid. */
   checkAccess(): void {
     if (this.#caller === null || this.#outbox.isClosed) return
     const before = this.#caller
@@ -207,7 +210,7 @@ export class ClientConnection {
     this.#deps.turn.at('clients', this.#flush)
   }
 
-  /** Called when the client is gone: later answers are dropped. */
+  /** Called when the client has disconnected. Later answers are dropped. */
   ended(): void {
     this.#outbox.close()
     this.#throttle.close()
@@ -227,8 +230,8 @@ export class ClientConnection {
     const map = this.#deps.service.map()
     const protocol = negotiateProtocol(hello.protocolMin, hello.protocolMax)
     if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
-    // Check the cluster before the token, because a rebuilt cluster does not know the token. The caller is still unauthenticated, so the
-    // message must not reveal the cluster's id.
+    // Check the cluster id before the token, because a rebuilt cluster would not know the token. The client is not authenticated yet, so
+    // the message must not reveal the id.
     if (hello.clusterId !== null && clusterId !== null && hello.clusterId !== clusterId)
       return this.#refuse('WRONG_CLUSTER', 'this node belongs to another cluster')
     const caller = this.#admit()
@@ -247,7 +250,7 @@ export class ClientConnection {
     this.#outbox.sendBytes(this.#deps.frames.welcome(welcome, this.#slotForm))
   }
 
-  /** Authenticates the client. Closes the connection and returns null if that fails. */
+  /** Authenticates the client. If access is denied, closes the connection and returns null. */
   #admit(): Caller | null {
     const { access, audit } = this.#deps
     const found = access.callerOf(this.#connection)
@@ -264,7 +267,7 @@ export class ClientConnection {
     return found
   }
 
-  /** Logs a request that the caller's token does not allow, without naming any key. */
+  /** Logs that the caller attempted something its token does not allow. Keys are not logged. */
   #denied({ name }: Caller, right: Right): void {
     this.#deps.audit.logRefusal({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
@@ -339,10 +342,10 @@ export class ClientConnection {
     else this.#overloaded(request, this.#budget.reasonFor(bytes))
   }
 
-  /** Ends a request that has not begun, and never will. */
+  /** Refuses a request that fair queuing dropped before it began. */
   #shed({ request, bytes }: Arrival): void {
     this.#budget.release(bytes)
-    // The requests of a disconnected client are dropped too, but must not be counted as overload.
+    // A disconnected client's requests are also dropped this way, but must not be reported as overload.
     if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
   }
 
@@ -350,7 +353,7 @@ export class ClientConnection {
     this.#reply(kindOf(type), { type: 'refused', requestId, ...this.#refusals.report(reason), leader: null })
   }
 
-  /** Hands a request to its shard, with the rights that the token has now: they may have changed while the request waited. */
+  /** Dispatches a request to its shard, using the token's current rights, which may have changed while the request was queued. */
   #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
     const caller = this.#caller
     assert(caller !== null, 'a request started on a refused connection')
@@ -410,7 +413,7 @@ export class ClientConnection {
         leaderTime: admission.leaderTime,
       })
     const { header } = admission
-    // Only the leader checks who owns the session. A follower redirects the client anyway.
+    // Only the leader checks session ownership. Any other node redirects the client to the leader, which checks it then.
     if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
       return refused('SESSION_EXPIRED')
     if (leaderTime !== null) this.#deps.hot.counts?.changed(section)
@@ -450,7 +453,7 @@ export class ClientConnection {
     this.#throttle.endReplied()
   }
 
-  /** Sends the queued replies, preceded by the hints and grants that the client needs to process them. */
+  /** Sends the queued replies, preceded by the slot hints and session grants that the client needs to process them. */
   #sendReplies(): void {
     const hints = this.#hints?.take() ?? []
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })

@@ -1,4 +1,4 @@
-// Handles one client's requests for shard copies, including their access checks and their cleanup.
+// Handles one client's requests for shard copies: checks permissions, tracks the client's open copies, and closes them.
 import {
   type CopyAnswer,
   type ShardCopyRequest,
@@ -20,20 +20,20 @@ type Raise = Extract<ShardCopyRequest, { type: 'raise' }>
 
 export interface CopyRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'copyShard' | 'raiseVersions'>
-  /** Logs a request that the caller's token does not allow. */
+  /** Logs that the caller attempted something its token does not allow. */
   readonly denied: (caller: Caller, right: Right) => void
-  /** Logs that a caller copies a whole shard or raises its versions. */
+  /** Writes an audit line when the caller copies a whole shard or raises its versions. */
   readonly audit: (caller: Caller, request: Begin | Raise) => void
   /** Sends the newest shard map, unless the client has it. */
   readonly sendMap: () => void
   readonly overloads: OverloadCounts
-  /** Explains why a caller without a token may not change the cluster. */
+  /** Returns the message that explains why a remote client without a token cannot change the cluster. */
   readonly localOnlyMessage: () => string
 }
 
 type Refused = Extract<CopyAnswer, { type: 'refused' }>
 
-/** The copies of one connection. They end with it. */
+/** The shard copies of one connection. They are closed when the connection closes. */
 export class CopyRequests {
   readonly #deps: CopyRequestsDeps
   readonly #copies = new Map<number, ShardCopy>()
@@ -44,7 +44,7 @@ export class CopyRequests {
     this.#deps = deps
   }
 
-  /** Never rejects: what went wrong is in the answer. */
+  /** Never rejects: errors are returned in the answer. */
   async answer(request: ShardCopyRequest, caller: Caller): Promise<CopyAnswer> {
     try {
       if (request.type === 'begin') return await this.#begin(request, caller)
@@ -54,7 +54,7 @@ export class CopyRequests {
         return refusal('ARGUMENT_INVALID', 'no such shard copy is open on this connection')
       if (request.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
       this.#end(request.copy, copy)
-      // The rights of a token may change while a copy is read.
+      // A `next` request reaches this point only if the token lost its rights while the copy was being read.
       return request.type === 'next' ? this.#deny(caller) : { type: 'ended' }
     } catch (error) {
       const code = codeIn(error)
@@ -93,7 +93,7 @@ export class CopyRequests {
     this.#lastCopyId += 1
     const id = this.#lastCopyId
     this.#copies.set(id, copy)
-    // The client may have gone while the copy began.
+    // The client may have disconnected while the copy was being opened.
     if (this.#isClosed) this.#end(id, copy)
     const { clock, lastVersion, slots, count, bytes } = copy.content
     return { type: 'begun', copy: id, index: copy.index, clock, lastVersion, slots, count, bytes }
@@ -113,7 +113,8 @@ export class CopyRequests {
     this.#deps.audit(caller, request)
     const raised = await this.#deps.service.raiseVersions(request.group, request.ahead)
     if (typeof raised === 'string') return this.#refuseWithLeaderHint(request.group, raised)
-    // Send the map, so that the client also raises the shards that received slots from this one before the bump.
+    // Slots may have moved away before the versions were raised. The client needs the new map to raise the versions of their new shards
+    // too.
     this.#deps.sendMap()
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
   }
@@ -141,8 +142,8 @@ const messages: Readonly<Partial<Record<Rejection, string>>> = {
 }
 
 /**
- * Resolves with null once the node has proved that it leads the shard, and has applied everything that was acknowledged before; else with
- * the code of the refusal. That is a linearizable read of no key.
+ * Performs a linearizable read of no keys. Resolves with null once the node has confirmed its leadership of the shard and applied all
+ * previously acknowledged writes, or otherwise with the refusal code.
  */
 const confirmLeadership = (shard: ServedShard): Promise<Rejection | null> =>
   new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }, null))
@@ -154,7 +155,7 @@ const refusal = (code: PlainErrorCode, message: string): Refused => ({
   message,
 })
 
-/** Maps an error to a protocol code. Errors of Node and LevelDB also have a `code`, but clients do not know those. */
+/** Maps an error to a code that clients understand. Node.js and LevelDB errors also have a `code`, which must not be passed on. */
 function codeIn(error: unknown): Rejection {
   const given = isError(error) && 'code' in error ? String(error.code) : ''
   if (isOverloadReason(given)) return given

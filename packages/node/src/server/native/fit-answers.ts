@@ -1,15 +1,16 @@
-// Fits the answers to one request into one frame. If they are too large, answers to commands drop optional values, and reads are refused.
+// The answers to one request must fit in one frame. If they do not, optional values are omitted from command answers, and reads are
+// refused.
 import { type Answer, clientReplyBytesMax, limits, REPLIES_HEADER_BYTES } from '@quorate/protocol'
 
-/** Returns the length of a frame with these answers and nothing else. */
+/** Returns the size of a frame that contains only these answers. */
 export const answersFrameBytes = (answers: readonly Answer[]): number =>
   REPLIES_HEADER_BYTES + clientReplyBytesMax({ type: 'answers', requestId: 0, leaderTime: 0, answers })
 
 const fits = (answers: readonly Answer[]): boolean => answersFrameBytes(answers) <= limits.frameBytes
 
 /**
- * Shortens the answers to commands, which must be sent because the commands were executed. Answers to failed conditions drop the value that
- * was found, last answer first, just as replayed answers over 1 KiB do (docs/internals/sessions.md).
+ * Shrinks command answers to fit a frame. They cannot be refused, because the commands were already executed. Starting with the last
+ * answer, this omits the current value from failed conditional writes, as replayed answers over 1 KiB also do (docs/internals/sessions.md).
  */
 export function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
   if (fits(answers)) return answers

@@ -1,4 +1,4 @@
-// The requests of one client about locks: checks each, hands it to its shard, and sends the answers of a turn together.
+// Handles one client's lock requests: checks each request, dispatches it to its shard, and batches the answers of each turn.
 import {
   describeOverload,
   type GroupId,
@@ -21,9 +21,9 @@ import { SlotHints } from './slot-hints.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { Refusals } from './refusals.ts'
 
-/** One connection's limits on lock waiters. Beyond them, `lock` fails as OVERLOADED. */
+/** Per-connection limit on requests waiting to acquire a lock. Beyond it, `lock` fails as OVERLOADED. */
 const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
-/** The approximate memory of a renewal, excluding its key. */
+/** Approximate memory used by a renewal, excluding its key. */
 const RENEWAL_BYTES = 256
 
 const notAllowed = (key: Uint8Array): string => `the token is not allowed to write the key ${quotedKey(key)}`
@@ -31,14 +31,17 @@ const notAllowed = (key: Uint8Array): string => `the token is not allowed to wri
 export interface LockRequestsDeps {
   readonly service: Service
   readonly turn: Turn
-  /** The node-wide budget for lock waiters. It is separate, because waiters would crowd out requests and need no keep-alives. */
+  /**
+   * The node-wide budget for lock waiters. It is separate from the request budget, because waiters would crowd out requests and need no
+   * keepalives.
+   */
   readonly waiterBudget: RequestBudget
 }
 
 export class LockRequests {
   readonly #deps: LockRequestsDeps
   readonly #outbox: Pick<Outbox, 'send'>
-  /** The connection's budget of requests. */
+  /** The connection's request budget. */
   readonly #budget: RequestBudget
   readonly #refusals: Refusals
   readonly #connection: LockConnection
@@ -59,7 +62,7 @@ export class LockRequests {
     this.#hints = new SlotHints(deps.service)
   }
 
-  /** Returns false if the caller lacked the right for a request. */
+  /** Returns false if the caller lacked permission for any of the requests. */
   receive(requests: readonly LockRequest[], caller: Caller): boolean {
     this.#connection.markActive()
     if (requests.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
@@ -78,7 +81,7 @@ export class LockRequests {
     return isAllowed
   }
 
-  /** Fails the waiters whose keys the caller may no longer write. A lock holder finds out at its next renewal. */
+  /** Fails the waiters whose keys the caller may no longer write. A lock holder is refused at its next renewal. */
   checkAccess(caller: Caller): void {
     for (const waiter of this.#connection.waiters) {
       if (mayWrite(caller, waiter.key)) continue
@@ -87,7 +90,7 @@ export class LockRequests {
     }
   }
 
-  /** Locks that the client holds stay: it may still be working, and renew them over another connection. */
+  /** Cancels the client's waiters. Held locks are kept, because the client may still be working and renew them over another connection. */
   closed(): void {
     for (const waiter of this.#connection.waiters) waiter.leave()
   }

@@ -1,13 +1,13 @@
-// Encodes frames that carry the shard map: once for all clients, as a large map takes milliseconds.
+// Encodes the frames that carry the shard map once for all clients, because encoding a large map takes milliseconds.
 import { encodeServerFrame, type ServerFrame, type ShardMap, type SlotEncoding } from '@quorate/protocol'
 
 type Welcome = Extract<ServerFrame, { readonly type: 'welcome' }>
 
-/** The frames of one node with its newest map. Connections share the bytes. */
+/** Caches the encoded frames for the node's newest map. All connections share the bytes. */
 export class MapFrames {
   #map: ShardMap | null = null
   readonly #pushes = new Map<SlotEncoding, Uint8Array>()
-  /** Keyed by slot encoding and protocol version, which are the only differences between one node's welcome frames. */
+  /** Keyed by slot encoding and protocol version, the only ways in which one node's welcome frames differ. */
   readonly #welcomes = new Map<string, Uint8Array>()
 
   push(map: ShardMap, form: SlotEncoding): Uint8Array {

@@ -1,22 +1,26 @@
-// Sends clients the shard map when they need a newer one, and not at every step of a change (docs/internals/shards.md, "The map at the
-// clients").
+// Pushes the shard map to clients only when they need a newer version, rather than at every step of a change (docs/internals/shards.md,
+// "The map at the clients").
 import { isRoutingEquivalent } from '@quorate/cluster'
 import type { ShardMap } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 
-/** Shortest time between two maps to one client, ms. Meanwhile an older map costs it a redirect. */
+/** Minimum interval between two map pushes to one client. In the meantime, an outdated map only costs the client a redirect. */
 export const MAP_PUSH_MS = 1_000
-/** Nodes stagger their pushes by up to this many ms, so that a client can report a map from one node before the next node sends it too. */
+/**
+ * Nodes stagger their pushes by up to this delay, according to their position in the map. A client that got the map from one node then has
+ * time to report its new epoch to the others.
+ */
 const SPREAD_MS = 250
-/** The minimum interval between scans for clients that are due a map, because there may be thousands of clients. */
+/** Minimum interval between scans for clients that are due a map, because there may be thousands of clients. */
 const RECHECK_MS = 25
 
 /**
- * A new map, with a cache of which older maps are equivalent for clients. Most clients have the same older map, so each is compared once.
+ * A new map, with a cache of which older maps route requests equally well. Most clients have the same older map, so each map is compared
+ * only once.
  */
 class NewMap {
   readonly map: ShardMap
-  /** No change of members is open. */
+  /** True if no membership change is in progress. */
   readonly isSettled: boolean
   readonly #compared = new Map<ShardMap, boolean>()
 
@@ -36,20 +40,20 @@ class NewMap {
 
 /** The map that one client has, as far as this node knows. */
 export class ClientMapState {
-  /** Null before the welcome, and if the client has a map from elsewhere which this node does not have. */
+  /** Null before the handshake, or if another node sent the client a map that this node does not have. */
   #map: ShardMap | null = null
   #epoch = 0
   #receivedAt = -Infinity
 
   /**
-   * The epoch that replies carry; 0 before the welcome. Never above that of the client's map: a client that reads a higher one makes a
-   * connection to fetch the map.
+   * The epoch to send with replies, or 0 before the handshake. It never exceeds the epoch of the client's map, because a higher epoch makes
+   * the client open a connection to fetch the map.
    */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** When the client last received a map after its welcome, from any node, in monotonic ms. */
+  /** Monotonic time in ms at which the client last received a map from any node, not counting the handshake. */
   get receivedAt(): number {
     return this.#receivedAt
   }
@@ -64,7 +68,7 @@ export class ClientMapState {
     this.#receivedAt = now
   }
 
-  /** Called with the epoch that came with requests. `own` is this node's map. */
+  /** Called with the map epoch that the client sent with its requests. `own` is this node's map. */
   reported(epoch: number, own: ShardMap | null, now: number): void {
     if (epoch <= this.#epoch) return
     this.#map = own?.epoch === epoch ? own : null
@@ -77,7 +81,7 @@ export class ClientMapState {
     if (this.#epoch === map.epoch) this.#map = map
     if (this.#epoch === 0 || this.#epoch >= map.epoch) return false
     if (this.#map === null || !given.isServedBy(this.#map)) return true
-    // The maps are equivalent. Drop the older one, or every long-lived connection would keep a map in memory.
+    // The two maps are equivalent. Drop the older map, or every long-lived connection would keep its own in memory.
     if (isSettled) this.#map = map
     return false
   }
@@ -93,7 +97,7 @@ export interface MapPushesDeps {
   readonly service: {
     identity(): { readonly name: string }
     map(): ShardMap | null
-    /** Monotonic ms. */
+    /** Monotonic time in ms. */
     now(): number
   }
   readonly clients: Iterable<Client>
@@ -109,7 +113,7 @@ export class MapPushes {
     this.#deps = deps
   }
 
-  /** Called for every new map: sends it to the clients that need it, at once or as soon as they may get one again. */
+  /** Called for every new map. Sends it to each client that needs it, as soon as that client's rate limit allows. */
   readonly changed = (): void => {
     const { service, timers } = this.#deps
     this.close()
@@ -126,7 +130,9 @@ export class MapPushes {
     if (dueAt < Infinity) this.#timer = timers.after(Math.max(dueAt - now, RECHECK_MS), this.changed)
   }
 
-  /** Sends the map to all that wait for it: clients of a node that stops must know who hosts its shards now. */
+  /**
+   * Sends the map to all outdated clients immediately, because the clients of a stopping node must learn which nodes now host its shards.
+   */
   flush(): void {
     const map = this.#deps.service.map()
     if (map !== null) for (const client of this.#outdatedClients(map)) client.pushMap(map)

@@ -1,4 +1,4 @@
-// Handles the frames of one client's near cache other than reads: renewals, invalidation acknowledgements and releases.
+// Handles the near cache requests of one client, other than reads: renewals, invalidation confirmations and releases.
 import { levels, type NearFrame } from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { Holder } from '../../shard/near/holder.ts'
@@ -23,7 +23,9 @@ export class NearRequests {
     this.#deps = deps
   }
 
-  /** Tracking is disabled while any node is too old, because as the next leader that node would not wait for near caches. */
+  /**
+   * Keys are not tracked while any node is too old to support near caches, because that node would not wait for them if it became leader.
+   */
   caller(wantsTracking: boolean): NearCaller {
     return {
       client: this.client,
@@ -48,8 +50,9 @@ export class NearRequests {
   }
 
   /**
-   * A renewal is an empty lease read. It proves that this node still led the shard after the request arrived, and that every change
-   * committed by then is applied and invalidated. Each shard answers separately, so that a stuck shard delays no other (rule 20).
+   * A renewal is a lease read of no keys. It proves that this node still led the holder's shard after the request arrived, and that every
+   * change committed by then was applied and its invalidation sent. Each shard responds separately, so a stuck shard delays no other (rule
+   * 20).
    */
   #renew(holder: Holder, renewal: number): void {
     const shard = this.#deps.service.shard(holder.group)

@@ -1,4 +1,4 @@
-// Handles one client's admin requests: cluster operations, and the membership changes that tests make.
+// Handles one client's operator requests: cluster operations, and the membership changes that tests make.
 import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { AuditLog } from '../access/audit.ts'
@@ -10,7 +10,7 @@ import type { Outbox } from './outbox.ts'
 
 export interface OperatorRequestsDeps {
   readonly service: Pick<Service, 'operate'>
-  /** Executes a change of members. Resolves with its id, rejects with the reason. Null if clients may not request changes. */
+  /** Executes a membership change. Resolves with the change's id, or rejects with the reason. Null if clients may not request changes. */
   readonly admin: ((request: AdminRequest) => Promise<number>) | null
   readonly audit: Pick<AuditLog, 'logRefusal' | 'operation'>
 }
@@ -30,7 +30,7 @@ export class OperatorRequests {
     const answer = (change: number | null, reason: string): void =>
       this.#outbox.send({ type: 'admin', requestId, change, reason })
     const { admin } = this.#deps
-    // Tests do this from other machines, too, and have no token.
+    // Callers without a token are allowed, because tests send these requests without a token, even from other machines.
     if (admin === null || (name !== null && !rights.has('admin'))) return answer(null, 'NOT_ALLOWED')
     admin(request).then(
       (change) => answer(change, ''),
@@ -49,7 +49,8 @@ export class OperatorRequests {
     }
     const message =
       caller.name === null ? localOnlyMessage(listensAt) : 'the token does not have the admin right'
-    // Only a caller without a token gets a read-only view without the `admin` right. Where tokens exist, their rights decide.
+    // Only a caller without a token may view the cluster without the `admin` right. When tokens are used, the operator's choice of rights
+    // applies.
     if (caller.name === null && isReadOnlyView(json)) {
       void service.operate(json).then((text) => answer(redactView(text, message)))
       return
@@ -59,6 +60,6 @@ export class OperatorRequests {
   }
 }
 
-/** If the port is bound to one specific address, the hint must name it instead of 127.0.0.1. */
+/** Suggests 127.0.0.1 only if the port listens on all addresses, because a port bound to a specific address is not reachable there. */
 export const localOnlyMessage = (listensAt: string | undefined): string =>
   `this node accepts cluster changes only from its own machine: ${listensAt === undefined ? 'connect to 127.0.0.1 on that machine' : 'connect from that machine'}, or start the node with --allow-admin`

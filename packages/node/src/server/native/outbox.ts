@@ -1,4 +1,5 @@
-// The outgoing replies and notices of one client. It keeps their order and applies backpressure if the client reads slowly.
+// The outgoing queue for one client. Sends replies and notices in the order in which they were created, and applies backpressure if the
+// client reads too slowly.
 import {
   type Answer,
   type ClientReply,
@@ -13,9 +14,9 @@ import {
 import type { Connection } from '@quorate/runtime'
 import { answersFrameBytes } from './fit-answers.ts'
 
-/** Up to 32 MiB of read results may be buffered for one client. Further reads are refused as OVERLOADED. */
+/** Limit on unsent read answers per client (32 MiB). Beyond it, reads are refused as OVERLOADED. */
 const READ_ANSWER_BYTES = 33_554_432
-/** Up to 64 MiB may be buffered for one client in total. Beyond that, its connection is closed. */
+/** Limit on unsent answers of all kinds per client (64 MiB). Beyond it, the connection is closed. */
 const CLIENT_BUFFER_BYTES = 67_108_864
 
 export type Outgoing = ClientReply | NearNotice
@@ -30,7 +31,7 @@ export class Outbox {
   readonly #connection: Connection
   readonly #owner: OutboxOwner
   readonly #clock: { now(): number }
-  /** Replies and notices leave in this order, on which near caches rely. */
+  /** Replies and notices are sent in queue order. Near caches rely on this. */
   readonly #replies: Outgoing[] = []
   /** Bytes that reads have added to `#replies`. */
   #readBytes = 0
@@ -44,7 +45,7 @@ export class Outbox {
     this.#lastSentAt = clock.now()
   }
 
-  /** When something was last sent, monotonic ms. */
+  /** Monotonic time of the last send, in ms. */
   get lastSentAt(): number {
     return this.#lastSentAt
   }
@@ -58,20 +59,20 @@ export class Outbox {
     return this.#connection.bufferedBytes === 0
   }
 
-  /** Discards the queued replies and all later ones. */
+  /** Drops the queued replies and all future replies. */
   close(): void {
     this.#isClosed = true
     this.#replies.length = 0
   }
 
-  /** Keeps a reply for the next `flush`. */
+  /** Queues a reply for the next `flush`. */
   queue(reply: Outgoing): void {
     if (!this.#isClosed) this.#replies.push(reply)
   }
 
   /**
-   * Reserves buffer space for a read's answers. Returns a reason if they exceed one frame or the buffer limit. The read is then refused,
-   * and the client retries with fewer keys.
+   * Reserves buffer space for a read's answers. Returns the overload reason if they exceed the frame limit or the limit on unsent answers.
+   * The read is then refused, and the client requests fewer keys at a time.
    */
   reserve(answers: readonly Answer[]): OverloadReason | null {
     const bytes = answersFrameBytes(answers)
@@ -82,7 +83,7 @@ export class Outbox {
     return null
   }
 
-  /** Sends all replies that wait in one frame, or in more if they exceed its limit. */
+  /** Sends all queued replies in one frame, or in several if they exceed the frame limit. */
   flush(): void {
     this.#readBytes = 0
     let batch: Outgoing[] = []
@@ -110,7 +111,8 @@ export class Outbox {
 
   sendBytes(frame: Uint8Array): void {
     if (this.#isClosed) return
-    // A client that never reads its answers would fill this node's memory, so disconnect it. The outcome of its requests is then unknown.
+    // A client that sends requests but never reads the answers would exhaust this node's memory, so disconnect it. The client then treats
+    // the outcome of its requests as unknown.
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
     this.#lastSentAt = this.#clock.now()
     this.#connection.send(frame)

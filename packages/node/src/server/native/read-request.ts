@@ -1,4 +1,4 @@
-// Hands the reads of clients to their shards.
+// Dispatches client reads to their shards.
 import type { Answer, ClientReply, ClientRequest, NearGrant, OverloadReason } from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
@@ -6,7 +6,10 @@ import type { Rejection } from '../../base/overloads.ts'
 
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
-/** Copies the bytes of a scan, because the connection reuses the frame's buffer after this turn. Keys were already copied when decoded. */
+/**
+ * Copies a scan's bytes, because the connection reuses the frame's buffer after this turn. A plain read's keys were already copied during
+ * decoding.
+ */
 export function cloneRead(request: ClientRead): ClientRead {
   if (request.type === 'read') return request
   const { slots, after, prefix, ...rest } = request.section
@@ -16,7 +19,7 @@ export function cloneRead(request: ClientRead): ClientRead {
   }
 }
 
-/** Passes the read to its shard. `request` must not refer to the frame's buffer. */
+/** Dispatches the read to its shard. `request` must not reference the frame's buffer. */
 export function beginRead(
   shard: ServedShard,
   request: ClientRead,
@@ -24,7 +27,7 @@ export function beginRead(
   end: {
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: Rejection) => void
-    /** Reserves room for the answers until they are sent. Returns null, or the reason why there is none. */
+    /** Reserves buffer space for the answers until they are sent. Returns null on success, otherwise the overload reason. */
     readonly reserve: (answers: readonly Answer[]) => OverloadReason | null
     /** Whether the client announced `FEATURE_PINNED_IN_PAGES`. */
     readonly readsPinned: boolean
@@ -56,14 +59,18 @@ export function beginRead(
   else shard.relaxedRead({ keys, answers, refused }, how, nearCaller)
 }
 
-/** Leaves the value out of a hit whose version the client has. A version of a key never stands for two values. */
+/**
+ * Omits the value from a hit if the client already has that version. This is safe because a key's version uniquely identifies its value.
+ */
 function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
     return answer
   return { ...answer, result: { type: 'unchanged', version: known } }
 }
 
-/** Removes the pinned flags from a page. An older client would misread a flag as an oversized key length, and close the connection. */
+/**
+ * Removes the pinned flags from a scan page. An older client would misread the flag as an oversized key length, and close the connection.
+ */
 function withoutPinned(answer: Answer): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'page') return answer
   const entries = answer.result.entries.map(({ key, version, value, expiresAt }) => {
@@ -72,5 +79,5 @@ function withoutPinned(answer: Answer): Answer {
   return { ...answer, result: { ...answer.result, entries } }
 }
 
-/** Returns the leader's time, or the log clock if leadership was lost since the answer was made. */
+/** Returns the leader's current time, or the applied log clock if leadership was lost after the answer was produced. */
 export const timeOf = ({ leaderTime, clock }: ServedShard): number => leaderTime ?? clock

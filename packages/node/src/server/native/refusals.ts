@@ -1,9 +1,9 @@
-// Turns the refusals of one connection into the codes that its client reads, and counts the overloads among them.
+// Converts one connection's refusals into codes that its client understands, and counts the refusals caused by overload.
 import { type CodeWithReason, isOverloadReason } from '@quorate/protocol'
 import type { OverloadCounts, Rejection } from '../../base/overloads.ts'
 
 export class Refusals {
-  /** Whether the client announced `FEATURE_OVERLOAD_REASONS`. Any other client would close the connection at a code with a reason. */
+  /** Whether the client announced `FEATURE_OVERLOAD_REASONS`. Other clients close the connection if an error code includes a reason. */
   readsReasons = false
   readonly #counts: OverloadCounts
 
@@ -11,7 +11,7 @@ export class Refusals {
     this.#counts = counts
   }
 
-  /** Call it once for each refusal that is sent. */
+  /** Call exactly once for each refusal sent, because this updates the overload counters. */
   report(rejection: Rejection): CodeWithReason {
     if (!isOverloadReason(rejection)) return { code: rejection }
     this.#counts.add(rejection)

@@ -1,26 +1,26 @@
-// Counts the requests that are not answered yet: those of one connection, and those of all connections together.
+// Limits unanswered requests, per connection and across all connections.
 import type { OverloadReason } from '@quorate/protocol'
 
 export interface RequestLimits {
   readonly requests: number
-  /** Bytes of their sections and keys, which wait in memory. */
+  /** Limit on the bytes that the requests' sections and keys occupy in memory. */
   readonly bytes: number
 }
 
-/** Invariant: each successful `take` is released exactly once, even if the client has disconnected. */
+/** Invariant: every successful `take` is matched by exactly one `release`, even if the client has disconnected. */
 export class RequestBudget {
   readonly #limits: RequestLimits
   readonly #parent: RequestBudget | null
   #requests = 0
   #bytes = 0
 
-  /** `parent` is the budget of the node, if this one belongs to a connection. */
+  /** For a connection's budget, `parent` is the node-wide budget. */
   constructor(limits: RequestLimits, parent: RequestBudget | null = null) {
     this.#limits = limits
     this.#parent = parent
   }
 
-  /** How many are not answered yet. */
+  /** Number of unanswered requests. */
   get requests(): number {
     return this.#requests
   }
@@ -29,7 +29,7 @@ export class RequestBudget {
     return this.#requests === 0
   }
 
-  /** Returns false if the request has to be refused. If no other is open, it is admitted whatever its size. */
+  /** Returns false if the request has to be refused. If no other request is pending, it is admitted regardless of its size. */
   take(bytes: number): boolean {
     if (this.#isFull(bytes)) return false
     if (this.#parent !== null && !this.#parent.take(bytes)) return false
@@ -38,7 +38,7 @@ export class RequestBudget {
     return true
   }
 
-  /** Returns why the budget of a connection has just refused to `take` these bytes. */
+  /** After a failed `take`, returns whether the connection's limit or the node's limit was exceeded. */
   reasonFor(bytes: number): OverloadReason {
     return this.#isFull(bytes) ? 'client_requests' : 'node_requests'
   }

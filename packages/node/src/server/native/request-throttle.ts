@@ -1,4 +1,4 @@
-// Starts the requests of one connection when fair queuing allows it (docs/internals/node.md, "Fair queuing").
+// Starts one connection's requests when fair queuing allows it (docs/internals/node.md, "Fair queuing").
 import {
   type Answer,
   answerBytesMax,
@@ -14,33 +14,37 @@ import type { Flow } from '../fairness/flow.ts'
 import type { Service } from '../service.ts'
 import { cloneRead } from './read-request.ts'
 
-/** The memory overhead charged for each queued request. It keeps their number within half of the node's budget. */
+/** Memory overhead charged per queued request. This value keeps the number of queued requests within half of the node's request budget. */
 const WAITING_BYTES = 1_024
-/** The memory overhead of each key of a queued read. */
+/** Memory overhead charged per key of a queued read, because each key is a separate object. */
 const WAITING_KEY_BYTES = 128
 /**
- * The most misdirected requests that are refused immediately in one turn. Further ones are queued, or a single frame could block the node.
+ * Maximum number of misdirected requests refused immediately per turn. The rest pass through fair queuing, or a single frame of them could
+ * block the node.
  */
 export const IMMEDIATE_REFUSALS_MAX = 1_024
 /**
- * Replies are sent early only from about 100 small reads. Early replies split the client's next reads into two batches, and smaller batches
- * are not worth a read round each.
+ * Minimum unanswered cost for replying early: about 100 small reads. An early reply splits the client's next reads into two batches, and
+ * smaller batches are not worth a read round each.
  */
 const EARLY_REPLY_COST_MIN = 192
-/** Requests differ in size, so the first half of the answers needs only this fraction of the cost of the second. */
+/**
+ * Replies are sent early once the answered cost reaches this fraction of the unanswered cost. It is below 1 because requests differ in
+ * size.
+ */
 const EARLY_REPLY_RATIO = 0.8
-/** The weight of the newest answer in the expected size of the next ones. */
+/** Weight of the newest answer in the moving average of answer sizes. */
 const ANSWER_WEIGHT = 1 / 4
 
 /** A request that has been charged to the connection's budget. */
 export interface Arrival {
   readonly request: ClientRequest
   readonly bytes: number
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly arrivedAt: number
 }
 
-/** The cost that a started request holds in the fair queue. */
+/** The fair queuing capacity that a started request holds. */
 export interface Ticket {
   readonly cost: number
   readonly period: number
@@ -48,7 +52,7 @@ export interface Ticket {
 
 /** For each arrival, exactly one of these is called, once. */
 export interface RequestHandler {
-  /** `ticket` is null for a request that is not counted. */
+  /** `ticket` is null for a request that bypasses fair queuing. */
   begin(arrival: Arrival, ticket: Ticket | null): void
   overloaded(arrival: Arrival): void
 }
@@ -60,11 +64,11 @@ export class RequestThrottle {
   readonly #handler: RequestHandler
   /** The requests that were answered in this turn. */
   readonly #replied: Ticket[] = []
-  /** The expected answer size per key. A read of large values is expensive although the request is small. */
+  /** Expected answer size per key, in bytes. It is part of a read's cost, because a small request can fetch large values. */
   #answerBytes = 0
-  /** The misdirected requests that were refused at once in this turn. */
+  /** Number of misdirected requests refused immediately in this turn. */
   #immediateRefusals = 0
-  /** The cost of the reads that have begun and have no reply, and of those that were answered in this turn. */
+  /** Total cost of the reads in flight, and of the reads answered in this turn. */
   #unansweredCost = 0
   #answeredCost = 0
   /**
@@ -81,8 +85,8 @@ export class RequestThrottle {
   }
 
   /**
-   * True if about half of many reads are answered. If their replies leave now, the client works on them while this node answers the rest.
-   * Writes do not count, because each half would need log entries and syncs of its own (decision 50).
+   * True once about half of a large batch of reads is answered. Sending those replies now lets the client process them while this node
+   * answers the rest. Writes are excluded, because each half would need its own log entries and syncs (decision 50).
    */
   get shouldSendEarly(): boolean {
     return (
@@ -127,8 +131,8 @@ export class RequestThrottle {
   }
 
   /**
-   * Releases the cost of answered requests at the end of the turn. Releasing it immediately would let a client fill one turn with any
-   * number of lease reads.
+   * Releases the capacity of answered requests at the end of the turn. If it were released immediately, a client could fill one turn with
+   * any number of lease reads.
    */
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.flow.end(cost, period)
@@ -138,7 +142,7 @@ export class RequestThrottle {
     this.#maySendEarly = true
   }
 
-  /** Refuses the requests that wait. */
+  /** Refuses all queued requests. */
   close(): void {
     this.#queue.close()
   }
@@ -160,7 +164,10 @@ export class RequestThrottle {
     return requestCost(length, bytes + Math.min(limits.frameBytes, length * this.#answerBytes))
   }
 
-  /** Returns true if the request needs a leader that is not here. Its refusal does not wait, so that the client finds the leader at once. */
+  /**
+   * Returns true if the request needs a leader that is not on this node. Its refusal skips the queue, so that the client finds the leader
+   * quickly.
+   */
   #isMisdirected(request: ClientRequest): boolean {
     const shard = this.#service.shard(groupOf(request))
     return shard === null || (shard.leaderTime === null && !isStaleRead(request))

@@ -1,27 +1,27 @@
-// Tracks the sessions that one connection may use. A session belongs to the token that opened it. Another token could otherwise read its
-// answers and use up its sequence numbers, so that its writes would be acknowledged but never executed. The node that opens a session signs
-// a grant, which the client presents to other nodes, so ownership need not be replicated.
+// Tracks the sessions that one connection may use. A session belongs to the token that opened it. Otherwise another client could read the
+// session's answers, or use up its sequence numbers so that the owner's writes were acknowledged but never executed. The node that opens a
+// session signs a grant, which the client presents to other nodes, so ownership is stored in neither the log nor the state.
 import { createHmac } from 'node:crypto'
 import { GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 import type { Caller } from '../access/caller.ts'
 
-/** Grants and sessions that one connection may keep. Beyond, the oldest are forgotten, and their sessions count as expired. */
+/** Maximum number of grants and sessions per connection. Beyond it the oldest are evicted, and their sessions are treated as expired. */
 const SESSIONS_MAX = 10_000
-/** A signature has 128 bits, so that it cannot be guessed. */
+/** A signature has 128 bits, so it cannot be guessed. */
 const SIGNATURE_DIGITS = 32
 
 type Signer = Pick<Caller, 'signingKey'>
 
 export class SessionOwnership {
-  /** The sessions that were opened on this connection or proved with a grant. */
+  /** Sessions that were opened on this connection, or whose grant has been verified. */
   readonly #own = new Map<string, SessionId>()
-  /** The signatures that the client has presented, by session. Each is verified when its session is first used. */
+  /** Grant signatures that the client has presented, by session. Each is verified when its session is first used. */
   readonly #presented = new Map<string, string>()
   readonly #grants: SessionGrant[] = []
-  /** The key with which the sessions in `#own` were last signed. */
+  /** The signing key most recently used for the sessions in `#own`. */
   #signingKey: Uint8Array | null = null
 
-  /** Records that the client has opened a session here. */
+  /** Records that the client has opened a session on this connection. */
   opened(session: SessionId, { signingKey }: Signer): void {
     this.#own.set(nameOf(session), session)
     forgetOldest(this.#own)
@@ -29,7 +29,7 @@ export class SessionOwnership {
     if (signingKey !== null) this.#grants.push({ session, seal: signatureOf(session, signingKey) })
   }
 
-  /** Called if the node learns the client's token only after admitting the client. Issues grants for the sessions opened meanwhile. */
+  /** Issues grants for the sessions opened so far, if the node learned of the client's token only after admitting the client. */
   authenticated({ signingKey }: Signer): void {
     if (signingKey === null || this.#signingKey !== null) return
     this.#signingKey = signingKey
@@ -37,7 +37,7 @@ export class SessionOwnership {
       this.#grants.push({ session, seal: signatureOf(session, signingKey) })
   }
 
-  /** Yields the pending grants, one frame at a time. They must be sent before the answers that open their sessions. */
+  /** Yields the pending grants in frame-sized batches. They must be sent before the answers that open their sessions. */
   *takeGrants(): Iterable<readonly SessionGrant[]> {
     while (this.#grants.length > 0) yield this.#grants.splice(0, GRANTS_MAX)
   }

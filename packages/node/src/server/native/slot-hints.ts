@@ -1,5 +1,5 @@
-// Sends a client the new shard of each refused slot, so that it need not fetch a map (docs/internals/sessions.md, "Clients while slots
-// move").
+// Sends one client the new owners of slots that a local shard refused, so that the client does not need to fetch a map
+// (docs/internals/sessions.md, "Clients while slots move").
 import {
   type Answer,
   BadFrameError,
@@ -29,7 +29,7 @@ export class SlotHints {
     for (const [at, answer] of answers.entries()) if (isMoved(answer)) this.#note(group, slots[at])
   }
 
-  /** Records all slots of a request that was refused as a whole. The request may be malformed. */
+  /** Records all slots of a request that was refused as a whole. The request may not have been validated, so it can be malformed. */
   refused(group: GroupId, request: ClientRequest): void {
     try {
       for (const slot of slotsOf(request)) this.#note(group, slot)
@@ -43,8 +43,8 @@ export class SlotHints {
   }
 
   /**
-   * Returns and clears the hints for the refused slots. It includes the slots that moved with them, which saves the client one refusal for
-   * each.
+   * Returns the known new owners of the recorded slots, and clears the records. The hints also cover slots that moved along with them,
+   * which saves the client one refusal per slot.
    */
   take(): readonly SlotHint[] {
     if (this.#refused.size === 0) return []
@@ -81,7 +81,7 @@ export class SlotHints {
 
 const isMoved = (answer: Answer): boolean => answer.type === 'refused' && answer.code === 'MOVED'
 
-/** Returns the request's slots in the order of its answers. For a scan, that is the slot in which the page starts. */
+/** Returns the request's slots, in the order of its answers. For a scan, returns only the first slot, where the page would begin. */
 function slotsOf(request: ClientRequest): readonly number[] {
   if (request.type === 'read') return request.section.keys.map(slotOf)
   if (request.type === 'scan') {

@@ -1,4 +1,4 @@
-// Handles one client's watch streams: access checks, flow control and termination (docs/internals/watch.md).
+// Manages one client's watch streams: permissions, flow control and termination (docs/internals/watch.md).
 import {
   type GroupId,
   isOverloadReason,
@@ -19,9 +19,9 @@ import type { ServedShard, Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
-/** One request gives a stream at most 4 MiB of credit. */
+/** Maximum flow control credit per watch request (4 MiB), regardless of how much the client requests. */
 const STREAM_CREDIT_BYTES = 4_194_304
-/** With more than 8 MiB unread on a connection, its streams end. The client resumes them later from the history window. */
+/** A connection's streams end if it has more than 8 MiB unread. The client later resumes from the shard's window of recent changes. */
 const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
@@ -117,7 +117,10 @@ export class WatchRequests {
     for (const stream of this.#streams.values()) this.#forget(stream)
   }
 
-  /** Reports how far each shard has come. Without that, the position of a quiet prefix would fall out of a busy shard's window. */
+  /**
+   * Reports each watched shard's progress to the client. Otherwise the cursor of a rarely changing prefix would fall out of a busy shard's
+   * window of recent changes.
+   */
   tick(): void {
     const shards = new Map<GroupId, WatchProgress & { group: GroupId }>()
     for (const { group, shard } of this.#streams.values()) {
@@ -141,7 +144,7 @@ export class WatchRequests {
     this.#ended(stream.id, stream.group, why)
   }
 
-  /** The frame carries no overload reason, because a client silently retries after `OVERLOADED`, and `full` needs no explanation. */
+  /** The frame carries no overload reason, because clients silently retry after `OVERLOADED`, and `full` is already specific. */
   #ended(stream: number, group: GroupId, end: WatchEnd): void {
     if (end === 'full') this.#deps.overloads.add('watch_limit')
     if (isOverloadReason(end)) this.#deps.overloads.add(end)

@@ -1,4 +1,4 @@
-// One connection's use of pub/sub: its subscriptions, and the checks of its rights and of the bounds.
+// The pub/sub state of one connection: its subscriptions, with permission and limit checks.
 import {
   type ChannelMessage,
   Glob,
@@ -20,10 +20,13 @@ import type { Job } from './jobs.ts'
 import { topicMessage } from './cluster-bus.ts'
 import { idOf, type Receiver, type Topic } from './topics.ts'
 
-/** Bounds a connection's subscriptions of one kind, and the names in one call, because the node checks them all in one turn. */
+/**
+ * Maximum subscriptions of one kind per connection, and maximum names per call. The limit exists because the node checks them all in one
+ * event loop turn.
+ */
 const NAMES_MAX = 50_000
 
-/** Stands for a token that the node does not know, or no longer knows. */
+/** The caller used for an unknown or revoked token. */
 const unauthenticated: Caller = { name: null, signingKey: null, rights: new Set(), prefixes: [] }
 
 const noTopics = (): Readonly<Record<TopicKind, Map<string, Topic>>> => ({
@@ -51,10 +54,13 @@ export class BrokerClient implements PubSubClient {
   readonly #access: Pick<AccessControl, 'callerOf'>
   readonly #listener: PubSubListener
   #own = noTopics()
-  /** Stands for this client in the topics of `#own`. `unsubscribeAll` replaces it; the old receiver ignores messages until a job removes it. */
+  /**
+   * The receiver registered for this client in the topics of `#own`. `unsubscribeAll` replaces it, and the old receiver ignores messages
+   * until a job removes it.
+   */
   #receiver = this.#newReceiver()
   #token: string | undefined
-  /** The rights by which messages are delivered. Invariant: current while the client has subscriptions. */
+  /** The rights that are checked when a message is delivered. Invariant: they are up to date while the client has subscriptions. */
   #reader = unauthenticated
 
   constructor(
@@ -116,7 +122,7 @@ export class BrokerClient implements PubSubClient {
   unsubscribeAll(): void {
     if (!this.#broker.subscribers.delete(this)) return
     const topics = topicKinds.map((kind) => this.#own[kind].values())
-    // Unsubscribe in a job, because there may be too many topics for one turn.
+    // Unsubscribe in a background job, because there may be too many topics for one event loop turn.
     this.#broker.jobs.add(this.#leave(topics, this.#receiver), 0)
     this.#own = noTopics()
     this.#receiver = this.#newReceiver()
@@ -170,7 +176,8 @@ export class BrokerClient implements PubSubClient {
   async setEvents(events: number): Promise<void> {
     const before = await this.events()
     if (maySetEvents(this.#caller())) return this.#broker.setEvents(events)
-    // Libraries send `CONFIG SET` at each start, with a program's token. The command succeeds if an operator has made the same setting.
+    // Libraries send `CONFIG SET` at every start, using the application's token. Let it succeed if an operator has already configured the
+    // same value.
     if (events !== before) throw notAllowed('configure keyspace notifications')
   }
 

@@ -1,4 +1,5 @@
-// Pub/sub of one node: gives each message to the subscribers here, and to the peers that have subscribers (docs/internals/pubsub.md).
+// A node's pub/sub broker. Delivers each message to local subscribers, and forwards it to the peers that have subscribers
+// (docs/internals/pubsub.md).
 import {
   type ChannelMessage,
   type DirId,
@@ -18,13 +19,19 @@ import { busMessageBytes } from './bus-stream.ts'
 import { type Topic, Topics } from './topics.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
-/** 64 MiB of messages may wait in a node for their turn or for a peer. Beyond that, publishers are refused. */
+/** Limit on a node's messages that are waiting for delivery or for a peer (64 MiB). Beyond it, publishers are refused. */
 const WAITING_BYTES_MAX = 67_108_864
-/** Notifications cannot be refused, so they are dropped. They may fill half of the room, and leave the rest to publishers. */
+/**
+ * Keyspace notifications may use half of the queue, which reserves the rest for publishers. They cannot be refused, so any excess is
+ * dropped.
+ */
 const NOTIFICATION_BYTES_MAX = WAITING_BYTES_MAX / 2
-/** In a node's first second, commands wait for its links. Clients reconnect at once after a restart, and would otherwise lose messages. */
+/**
+ * For up to a second after startup, commands wait for the node's peer links. Clients reconnect immediately after a restart, and would
+ * otherwise lose messages.
+ */
 const START_TICKS = 1_000 / limits.heartbeatMs
-/** The number of subscribers that get a message between two checks of the time slice. */
+/** Number of subscribers served between two checks of the job queue's time slice. */
 const RECEIVERS_PER_STEP = 64
 
 export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
@@ -39,7 +46,7 @@ interface Delivery {
 }
 
 interface FanOut extends Delivery {
-  /** The message went to a peer whose topics were not known. */
+  /** True if the message was sent to a peer whose topics were not known yet. */
   readonly hasUnsyncedPeer: boolean
   readonly confirmed: Promise<BusPeer[]>
 }
@@ -63,7 +70,7 @@ export class Broker implements BusTargets {
   /** The clients that have subscriptions. */
   readonly subscribers: Set<{ checkRights(): void }> = new Set()
   readonly #deps: BrokerDeps
-  /** The work of clients that waits for the links of a node that has just started; null afterwards. */
+  /** Client jobs that are waiting for the peer links during startup. Null once startup is complete. */
   #startupQueue: [job: Job, bytes: number][] | null = []
   #startupBytes = 0
   #ticks = 0
@@ -71,7 +78,7 @@ export class Broker implements BusTargets {
   readonly #unfinished = new Set<(error: Error) => void>()
   #isClosed = false
 
-  /** `events`: the keyspace events of this node's own setting. */
+  /** `events` is the bitmask of keyspace events that this node's own configuration enables. */
   constructor(deps: BrokerDeps, events: number) {
     this.#deps = deps
     this.jobs = new PubSubJobQueue(deps)
@@ -80,7 +87,7 @@ export class Broker implements BusTargets {
     if (events !== 0) this.bus.open()
   }
 
-  /** The keyspace events that are switched on. */
+  /** Bitmask of the enabled keyspace events. */
   get events(): number {
     return this.setting.current(this.bus.peers)
   }
@@ -121,7 +128,7 @@ export class Broker implements BusTargets {
     throw this.overloaded(`the node's pub/sub queue is full (limit: ${WAITING_BYTES_MAX} bytes)`)
   }
 
-  /** Counts a refusal at a limit of pub/sub, and returns its error. */
+  /** Records that a pub/sub limit was exceeded, and returns the error to throw. */
   overloaded(cause: string): QuorateError {
     this.#deps.overloads.add('pubsub_limit')
     return overloadError('pubsub_limit', cause)
@@ -134,7 +141,7 @@ export class Broker implements BusTargets {
     throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
   }
 
-  /** Resolves with the number of receivers, when the peers with receivers have confirmed the message or are out of reach. */
+  /** Resolves with the number of receivers, once every peer with receivers has confirmed the message or become unreachable. */
   async publish(message: ChannelMessage): Promise<number> {
     this.counts.published += 1
     const {
@@ -143,12 +150,12 @@ export class Broker implements BusTargets {
       ...sent
     } = await this.run(this.#fanOut(message), bytesOf(message))
     const peers = await confirmed
-    // A peer that was not synchronized sends its topics before its acknowledgement, so match the message again.
+    // An unsynced peer sends its topics before its confirmation, so match again to include them.
     const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
-  /** Publishes a keyspace notification. Nobody waits for it, so the shard never slows down. */
+  /** Publishes a keyspace notification without waiting for delivery, so that the shard is never slowed down. */
   notify(message: ChannelMessage): void {
     this.counts.notifications += 1
     if (this.#waitingBytes > NOTIFICATION_BYTES_MAX) this.counts.dropped += 1
@@ -159,7 +166,7 @@ export class Broker implements BusTargets {
     const topics = yield* this.topics.matching(message)
     let localReceivers = 0
     for (const { receivers, glob, name } of topics) {
-      // Iterate over a copy. Otherwise a client that resubscribes between two steps would get the message twice.
+      // Iterate over a copy. Otherwise a client that resubscribes while the job is suspended could receive the message twice.
       const present = [...receivers]
       for (const receiver of present) {
         if (!receivers.has(receiver)) continue
@@ -177,17 +184,17 @@ export class Broker implements BusTargets {
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
-  /** Resolves when every peer within reach has executed this node's bus messages so far. */
+  /** Resolves once every reachable peer has processed the bus messages that this node has sent so far. */
   async settled(): Promise<void> {
     await this.run(noopJob())
     await this.bus.confirmedBy(this.bus.reachable)
   }
 
-  /** Resolves when newly reachable peers have sent their topics and their notification setting. */
+  /** Resolves once newly connected peers have reported their topics and their keyspace event setting. */
   async peersSynced(): Promise<void> {
     await this.run(noopJob())
     const peers = await this.bus.confirmedBy(this.bus.reachable.filter(({ isSynced }) => !isSynced))
-    // The peers' messages arrived before their acknowledgements, but may still be in the job queue.
+    // The peers' bus messages arrived before their confirmations but may still be in the job queue, so wait for those jobs.
     if (peers.length > 0) await this.run(noopJob())
   }
 
@@ -203,7 +210,7 @@ export class Broker implements BusTargets {
     await this.settled()
   }
 
-  /** Runs a client's job after all jobs before it. */
+  /** Runs a client's job after all earlier jobs. */
   run<Result>(job: Job<Result>, bytes = 0): Promise<Result> {
     if (this.#isClosed) return Promise.reject(stoppingError())
     this.bus.open()
@@ -234,10 +241,10 @@ export class Broker implements BusTargets {
     this.#forward(message, (yield* this.deliver(message)).topics)
   }
 
-  /** Sends the message to the peers that may have subscribers, and returns these peers. */
+  /** Forwards the message to the peers that may have subscribers, and returns those peers. */
   #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
     const wanting = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
-    // An older peer may have connected since the message was admitted. It would end the link.
+    // A peer with an older release may have connected since the message was admitted, and would close the link on a large message.
     const peers = isLarge(message)
       ? wanting.filter(({ dirId, boot }) => this.#deps.pairs.linkedBoot(dirId, levels.largeMessages) === boot)
       : wanting
@@ -260,7 +267,7 @@ export class Broker implements BusTargets {
   }
 }
 
-/** A job that only waits for its turn. */
+/** An empty job, used to wait until all earlier jobs have finished. */
 function* noopJob(): Job {
   yield
 }

@@ -1,4 +1,4 @@
-// One process of a peer as pub/sub knows it: the stream to it, the stream from it, and the topics that it has subscribers for.
+// The pub/sub state for one run of a peer: the streams in both directions, and the topics for which the peer has subscribers.
 import type { DirId, BusMessage, BusFrame } from '@quorate/protocol'
 import type { Job } from './jobs.ts'
 import type { BusStream } from './bus-stream.ts'
@@ -7,15 +7,15 @@ import type { Topic, Topics } from './topics.ts'
 export class BusPeer {
   readonly dirId: DirId
   readonly boot: number
-  /** The stream to the peer; null while the peer is out of reach. */
+  /** The stream to the peer, or null while the peer is unreachable. */
   out: BusStream | null = null
-  /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was executed. */
+  /** The stream from the peer: its number, and the sequence numbers of the last accepted and the last executed frame. */
   readonly in = { stream: 0, accepted: 0, done: 0 }
-  /** True if the peer is waiting for a `busAck`. */
+  /** True if this node owes the peer an acknowledgement (a `posted` frame). */
   needsAck = false
-  /** The keyspace events that the peer's own setting switches on. */
+  /** The keyspace events that the peer's own configuration enables. */
   events = 0
-  /** The outgoing stream for which the peer last confirmed, with a `current` message, that it has sent all its topics. */
+  /** The outgoing stream for which the peer last sent `current`, the marker that it has reported all its topics. */
   syncedStream = 0
   readonly #topics: Topics
   readonly #counts = new Map<Topic, number>()
@@ -26,7 +26,7 @@ export class BusPeer {
     this.#topics = topics
   }
 
-  /** False while the peer may have topics that it has not reported, after a start or a broken link. Such a peer gets every message. */
+  /** False while the peer may have unreported topics, after a start or a broken link. Every message is forwarded to such a peer. */
   get isSynced(): boolean {
     return this.syncedStream === this.out?.number
   }
@@ -54,7 +54,7 @@ export class BusPeer {
     }
   }
 
-  /** Removes the peer's topics. This is an interruptible job, because a peer may have 200,000 of them. */
+  /** Runs as an interruptible job, because a peer may have 200,000 topics. */
   *forgetTopics(): Job {
     this.syncedStream = 0
     for (const topic of this.#counts.keys()) {

@@ -1,16 +1,16 @@
-// The sending side of a stream of bus messages to one peer. It numbers the frames, keeps a window of them in flight, and repeats those that
-// the peer has not confirmed: a link drops frames when it breaks, and while a snapshot fills the connection.
+// The sending side of a stream of bus messages to one peer. Numbers the frames, keeps a window of them in flight, and retransmits
+// unconfirmed frames, because a link drops frames when it breaks or while a snapshot saturates the connection.
 import { limits, type BusMessage, type BusFrame } from '@quorate/protocol'
 
-/** 1 MiB in flight, so that messages leave room for snapshots on their connection, and a peer never has more than this to work off. */
+/** At most 1 MiB is in flight. This keeps capacity free for snapshots on the same connection, and bounds the peer's backlog. */
 const WINDOW_BYTES = 1_048_576
-/** A frame takes further bus messages until it has 128 KiB. */
+/** Messages are added to a frame until it reaches 128 KiB. */
 const FRAME_BYTES = 131_072
-/** What a bus message costs besides its names and its payload, in memory and in work. */
+/** Overhead charged per bus message for memory and processing, in addition to its names and payload. */
 const MESSAGE_OVERHEAD_BYTES = 128
-/** Frames are repeated after 250 ms without a confirmation. */
+/** Frames are retransmitted after 250 ms without a confirmation. */
 const RETRANSMIT_TICKS = 250 / limits.heartbeatMs
-/** The stream is given up after 5 s without any answer. */
+/** The stream is closed after 5 s without any response. */
 const SILENT_TICKS = limits.operationTimeoutMsDefault / limits.heartbeatMs
 
 /** Called once: with true when the peer has processed the messages, or with false if the stream ends first. */
@@ -32,12 +32,14 @@ export function busMessageBytes(message: BusMessage): number {
 
 export class BusStream {
   readonly number: number
-  /** The frames that are not confirmed. Invariant: their sequences have no gap, and end with `#lastSequence`. */
+  /** The unconfirmed frames. Invariant: their sequence numbers are consecutive and end with `#lastSequence`. */
   readonly #batches: Batch[] = []
   #lastSequence = 0
-  /** The highest sequence that was ever sent. Such a frame takes no further bus messages, as the peer may have it already. */
+  /**
+   * The highest sequence number ever sent. No messages may be added to frames up to this number, because the peer may already have them.
+   */
   #sealed = 0
-  /** The highest sequence that was sent since the last repetition. */
+  /** The highest sequence number sent since the last retransmission began. */
   #sent = 0
   #bytes = 0
   #stuckTicks = 0
@@ -47,7 +49,7 @@ export class BusStream {
     this.number = number
   }
 
-  /** Bytes of the bus messages that are not confirmed. */
+  /** Total size of the unconfirmed messages. */
   get bytes(): number {
     return this.#bytes
   }
@@ -69,14 +71,14 @@ export class BusStream {
     this.#bytes += bytes
   }
 
-  /** Calls `onAck` when the peer has acknowledged all messages queued so far. */
+  /** Calls `onAck` once all messages queued so far are confirmed, or the stream ends. */
   whenConfirmed(onAck: AckCallback): void {
     const last = this.#batches.at(-1)
     if (last === undefined) onAck(true)
     else last.ackCallbacks.push(onAck)
   }
 
-  /** Returns the frames that may leave now, and counts them as sent. */
+  /** Returns the unsent frames that fit in the window, and marks them as sent. */
   take(): BusFrame[] {
     const frames: BusFrame[] = []
     let inFlightBytes = 0
@@ -91,7 +93,7 @@ export class BusStream {
     return frames
   }
 
-  /** Handles an answer. An answer without progress still shows that the peer is at work. */
+  /** Handles an acknowledgement. Even a duplicate acknowledgement shows that the peer is alive. */
   confirmed(sequence: number): void {
     this.#silentTicks = 0
     const upTo = Math.min(sequence, this.#sealed)
@@ -107,7 +109,10 @@ export class BusStream {
     }
   }
 
-  /** Returns true if frames must be retransmitted. It counts ticks instead of time, so that a local stall is not blamed on the peer. */
+  /**
+   * Returns true if frames must be retransmitted. Timeouts are measured in ticks rather than time, so that a local stall is not blamed on
+   * the peer.
+   */
   tick(): boolean {
     if (this.#batches.length === 0) return false
     this.#silentTicks += 1
@@ -117,7 +122,7 @@ export class BusStream {
     return true
   }
 
-  /** Discards everything that is unacknowledged. Returns the number of published messages that were lost. */
+  /** Discards all unconfirmed bus messages. Returns how many of them were published messages rather than control messages. */
   end(): number {
     const batches = this.#batches.splice(0)
     this.#bytes = 0

@@ -1,15 +1,16 @@
-// Rights for channels. A channel counts as a key of the same name; a keyspace notification counts as the key that it is about.
+// Permission checks for channels. A channel is treated like a key of the same name, and a keyspace notification like the key that it
+// describes.
 import { type ChannelMessage, Glob, startsWith, type TopicKind } from '@quorate/protocol'
 import { type Caller, mayRead } from '../access/caller.ts'
 
-/** The beginning of every channel of notifications. */
+/** Common prefix of all keyspace notification channels. */
 const NOTIFICATIONS = Buffer.from('__key')
-/** The beginning of the channels that are named after a key. */
+/** Prefix of the notification channels that are named after a key. */
 const ANY_KEYSPACE = Buffer.from('__keyspace@')
 /** In database 0, the rest of the channel's name is the stored key. */
 const KEYSPACE = Buffer.from('__keyspace@0__:')
 
-/** Channels have no companion keys, so a channel's name must itself begin with one of the caller's prefixes. */
+/** A channel's name must itself start with one of the caller's prefixes. The exception for auxiliary keys does not apply to channels. */
 const mayUse = ({ rights, prefixes }: Caller, right: 'read' | 'write', channel: Uint8Array): boolean =>
   rights.has(right) && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
 
@@ -18,7 +19,7 @@ export const mayPublish = (caller: Caller, channel: Uint8Array): boolean => mayU
 export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): boolean =>
   key ? mayRead(caller, [key]) : mayUse(caller, 'read', channel)
 
-/** Returns true if the topic can bring a message that the caller may receive. Each message is checked again. */
+/** Returns true if the topic could match a message that the caller may receive. Each message is checked again on delivery. */
 export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
   if (!rights.has('read')) return false
   if (prefixes === null) return true
@@ -30,12 +31,14 @@ export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name
   return prefixes.some((prefix) => reaches(head.subarray(KEYSPACE.length), prefix))
 }
 
-/** Returns true if the caller may learn that the channel has subscribers. The name of a keyspace channel shows a key. */
+/**
+ * Returns true if the caller may learn that the channel has subscribers. Keyspace channels are restricted because their names reveal keys.
+ */
 export function mayList(caller: Caller, channel: Uint8Array): boolean {
   if (startsWith(channel, KEYSPACE)) return mayRead(caller, [channel.subarray(KEYSPACE.length)])
   return mayUse(caller, 'read', channel) && (caller.prefixes === null || !startsWith(channel, ANY_KEYSPACE))
 }
 
-/** The setting of notifications affects the subscribers of all keys. */
+/** Requires admin rights or write access to all keys, because the notification setting affects the subscribers of every key. */
 export const maySetEvents = ({ rights, prefixes }: Caller): boolean =>
   rights.has('admin') || (rights.has('write') && prefixes === null)

@@ -1,5 +1,5 @@
-// Keeps a stream of bus messages to and from each peer within reach (docs/internals/pubsub.md). It does nothing until somebody uses
-// pub/sub.
+// Maintains a stream of bus messages to and from each reachable peer (docs/internals/pubsub.md). The bus is inactive until pub/sub is first
+// used.
 import {
   type ChannelMessage,
   type DirId,
@@ -21,18 +21,18 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
   readonly map: { readonly map: ShardMap | null }
   readonly pairs: {
     send(peer: DirId, frame: PeerFrame): void
-    /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
+    /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
     linkedBoot(peer: DirId, level: number): number | null
   }
 }
 
-/** The pub/sub components that receive incoming bus messages. */
+/** The pub/sub components that handle incoming bus messages. */
 export interface BusTargets {
   readonly topics: Topics
   readonly jobs: PubSubJobQueue
   readonly setting: KeyspaceEventConfig
   readonly counts: { dropped: number }
-  /** Gives a message to the subscribers on this node. */
+  /** Delivers a message to the subscribers on this node. */
   deliver(message: ChannelMessage): Job<unknown>
 }
 
@@ -55,7 +55,7 @@ export class ClusterBus {
     this.#targets = targets
   }
 
-  /** All peers that have used pub/sub with this node, also those that are out of reach now. */
+  /** All peers that have used pub/sub with this node, including currently unreachable peers. */
   get peers(): Iterable<BusPeer> {
     return this.#peers.values()
   }
@@ -64,7 +64,7 @@ export class ClusterBus {
     return [...this.peers].filter(({ out }) => out !== null)
   }
 
-  /** Bytes that wait for the slowest peer. The streams share their messages. */
+  /** Bytes queued for the slowest peer. This is a maximum rather than a sum, because the streams share their messages. */
   get bytes(): number {
     let max = 0
     for (const { out } of this.peers) max = Math.max(max, out?.bytes ?? 0)
@@ -77,7 +77,7 @@ export class ClusterBus {
     return (map.map?.nodes ?? []).map(({ dirId }) => dirId).filter((dirId) => dirId !== self)
   }
 
-  /** Opens the streams to the peers on first use. */
+  /** Activates the bus and opens the streams to peers. */
   open(): void {
     if (this.#phase !== 'unused') return
     this.#phase = 'open'
@@ -98,7 +98,7 @@ export class ClusterBus {
     for (const peer of this.peers) this.enqueue(peer, message)
   }
 
-  /** Waits until each peer has confirmed all bus messages so far or is out of reach. Resolves with the peers that have confirmed. */
+  /** Waits until each peer has confirmed all messages so far or has become unreachable. Resolves with the peers that confirmed. */
   confirmedBy(peers: readonly BusPeer[]): Promise<BusPeer[]> {
     return new Promise((resolve) => {
       const confirmed: BusPeer[] = []
@@ -124,7 +124,7 @@ export class ClusterBus {
     this.syncStreams()
   }
 
-  /** Begins a stream to each peer that has come within reach, and ends the streams to the others. */
+  /** Opens a stream to each newly reachable peer, and closes the streams to unreachable peers. */
   syncStreams(): void {
     if (this.#phase !== 'open') return
     const members = new Set(this.members)
@@ -138,7 +138,7 @@ export class ClusterBus {
     }
   }
 
-  /** Handles a frame of a member. */
+  /** Handles a bus frame from another member. */
   received(dirId: DirId, boot: number, frame: BusFrame): void {
     this.open()
     const peer = this.#peerOf(dirId, boot)
@@ -160,13 +160,13 @@ export class ClusterBus {
       this.enqueue(peer, { type: 'current', stream })
     }
     for (const message of messages) {
-      // The peer has restarted or left. Its remaining bus messages are outdated.
+      // If the peer has restarted or left the cluster, its remaining messages are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
       if (message.type === 'message') yield* this.#targets.deliver(message.message)
       else if (message.type === 'topic') peer.updateTopic(message)
       else if (message.type === 'current') peer.syncedStream = message.stream
       else if (message.stamp === 0) peer.events = message.events
-      // A `CONFIG SET` is passed on, because its sender may not reach every node.
+      // Rebroadcast a `CONFIG SET`, because its sender may not be able to reach every node.
       else if (this.#targets.setting.offer(message)) this.broadcast(message)
       yield
     }
@@ -202,7 +202,7 @@ export class ClusterBus {
     if (peer.in.stream > 0) out.enqueue({ type: 'current', stream: peer.in.stream })
   }
 
-  /** Messages that the peer may have got are never sent in another stream: it would deliver them twice. */
+  /** Unconfirmed messages are dropped rather than resent on a new stream, because the peer may already have delivered them. */
   #endStream(peer: BusPeer): void {
     const { out } = peer
     peer.out = null
@@ -213,10 +213,10 @@ export class ClusterBus {
     const { pairs } = this.#deps
     for (const peer of this.peers) {
       const { dirId, boot, out, needsAck } = peer
-      // The frames are only for this process of the peer: a new process numbers its streams anew, and an older release would end the link.
+      // Send only if the peer has not restarted. A new process renumbers its streams, and an older release would close the link.
       if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
-      // The confirmation follows the bus messages, so that the peer has this node's topics when its first frame is confirmed.
+      // Send the acknowledgement after the messages, so that the peer has this node's topics by the time its first frame is confirmed.
       if (needsAck) pairs.send(dirId, { type: 'busAck', stream: peer.in.stream, sequence: peer.in.done })
       peer.needsAck = false
     }

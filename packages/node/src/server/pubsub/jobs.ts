@@ -1,5 +1,5 @@
-// Runs the work of pub/sub in the order of arrival, a slice in each turn. One message may meet thousands of patterns and subscribers, and
-// heartbeats must not wait for that (docs/correctness.md, rule 20).
+// Runs pub/sub jobs in arrival order, for one time slice per event loop turn. A single message may involve thousands of patterns and
+// subscribers, which must not delay heartbeats (docs/correctness.md, rule 20).
 import type { NodeContext } from '../../base/context.ts'
 
 const SLICE_MS = 4

@@ -1,4 +1,5 @@
-// The keyspace events that are switched on. Every leader has to know them, although a library sends `CONFIG SET` to one node only.
+// Tracks which keyspace events are enabled across the cluster. Every leader needs this setting, but a library sends `CONFIG SET` to only
+// one node.
 import type { BusMessage } from '@quorate/protocol'
 
 type EventsMessage = Extract<BusMessage, { type: 'events' }>
@@ -6,19 +7,19 @@ type EventsMessage = Extract<BusMessage, { type: 'events' }>
 export class KeyspaceEventConfig {
   /** This node's own setting, from `--redis-notify`. */
   readonly #own: number
-  /** The latest `CONFIG SET` update that this node has received. */
+  /** The newest `CONFIG SET` update that this node has seen. */
   #update: EventsMessage | null = null
 
   constructor(own: number) {
     this.#own = own
   }
 
-  /** The bus messages with which a stream begins. */
+  /** The messages to send at the start of every stream. */
   get initialMessages(): EventsMessage[] {
     return [{ type: 'events', stamp: 0, events: this.#own }, ...(this.#update === null ? [] : [this.#update])]
   }
 
-  /** Returns the events of the latest update, or else the union of the nodes' own settings. */
+  /** Returns the events from the newest `CONFIG SET`, or the union of all nodes' own settings if there was none. */
   current(peers: Iterable<{ readonly events: number }>): number {
     if (this.#update !== null) return this.#update.events
     let all = this.#own
@@ -26,12 +27,12 @@ export class KeyspaceEventConfig {
     return all
   }
 
-  /** Returns an update that supersedes all known ones. The wall clock orders it against updates that this node has not received. */
+  /** Creates an update that supersedes all known updates. Its wall clock stamp orders it against updates that this node has not seen. */
   next(events: number, wallMs: number): EventsMessage {
     return { type: 'events', stamp: Math.max(Math.floor(wallMs), (this.#update?.stamp ?? 0) + 1), events }
   }
 
-  /** Returns true if the update is now the latest. All nodes break ties in the same way. */
+  /** Adopts the update and returns true if it is the newest so far. All nodes break ties the same way. */
   offer(update: EventsMessage): boolean {
     const { stamp, events } = this.#update ?? { stamp: 0, events: 0 }
     if (update.stamp < stamp || (update.stamp === stamp && update.events <= events)) return false

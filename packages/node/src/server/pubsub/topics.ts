@@ -2,7 +2,7 @@
 import { type ChannelMessage, Glob, type TopicKind } from '@quorate/protocol'
 import type { Job } from './jobs.ts'
 
-/** Bounds for the subscriptions of one node's clients. Patterns have less room, because every message is matched against all of them. */
+/** Subscription limits per node. The limit for patterns is lower, because every message is matched against all patterns. */
 const bounds = {
   channels: { count: 200_000, bytes: 33_554_432 },
   patterns: { count: 10_000, bytes: 262_144 },
@@ -25,7 +25,7 @@ export interface Topic {
   readonly glob: Glob | null
   /** The subscribers on this node. */
   readonly receivers: Set<Receiver>
-  /** The peers that have subscribers. Invariant: a topic is in the table exactly while it has receivers or peers. */
+  /** Number of peers that have subscribers. Invariant: a topic is in the table if and only if it has receivers or peers. */
   peers: number
 }
 
@@ -37,7 +37,7 @@ export class Topics {
   }
   readonly #used = { channels: { count: 0, bytes: 0 }, patterns: { count: 0, bytes: 0 } }
 
-  /** The subscriptions of this node's clients. */
+  /** Number of subscriptions held by this node's clients. */
   get subscriptions(): number {
     return this.#used.channels.count + this.#used.patterns.count
   }
@@ -62,7 +62,7 @@ export class Topics {
     return found
   }
 
-  /** Describes the limit that subscriptions to all these names would exceed. Returns null if there is room. */
+  /** Describes the limit that subscribing to all these names would exceed, or returns null if they fit. */
   exceededLimit(kind: TopicKind, names: readonly Uint8Array[]): string | null {
     const family = familyOf(kind)
     const [used, { count, bytes }] = [this.#used[family], bounds[family]]
@@ -72,7 +72,7 @@ export class Topics {
     return `a node accepts at most ${bound}`
   }
 
-  /** Adds a receiver that the topic does not have. */
+  /** Adds a receiver, which must not already be subscribed to the topic. */
   join(kind: TopicKind, name: Uint8Array, receiver: Receiver): Topic {
     const topic = this.#open(kind, name)
     topic.receivers.add(receiver)
@@ -107,7 +107,7 @@ export class Topics {
     const known = this.#tables[kind].get(id)
     if (known !== undefined) return known
     const glob = kind === 'pattern' ? new Glob(name) : null
-    // The name is copied, as it may be a view of a large command.
+    // Copy the name, because it may be a view into a large command's buffer.
     const topic = { kind, id, name: new Uint8Array(name), glob, receivers: new Set<Receiver>(), peers: 0 }
     this.#tables[kind].set(id, topic)
     return topic

@@ -1,4 +1,4 @@
-// One lock at its shard's leader: who holds it until when, and who waits (docs/internals/locks.md).
+// Manages one lock on its shard's leader: the holder, the expiry time and the wait queue (docs/internals/locks.md).
 import {
   type Answer,
   type LockAcquisitionInfo,
@@ -16,26 +16,26 @@ import { type LockReply, OFFER_TIMEOUT_MS, type Waiter } from './waiter.ts'
 import { LockWaitQueue } from './wait-queue.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** The retry delay after the shard has refused one of the arbiter's own reads or proposals, in ms. */
+/** Delay before retrying after the shard refuses one of the arbiter's own reads or proposals. */
 const RETRY_MS = 100
 
-/** The table that an arbiter belongs to. */
+/** The lock table, as seen by its arbiters. */
 export interface ArbiterTable {
   readonly timers: Timers
   readonly counts: LockCounts
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   now(): number
-  /** Makes a linearizable read that passes the barrier. */
+  /** Performs a linearizable read through the invalidation barrier. */
   read(read: ReadRequest): void
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
-  /** Describes the limit that a new lock would exceed; returns null if the lock fits. */
+  /** Describes the limit that a new lock would exceed, or returns null if the lock fits. */
   exceededLimit(
     key: Uint8Array,
     claim: LockAcquisitionInfo,
   ): { readonly reason: OverloadReason; readonly message: string } | null
   /** Calls `advance` at the end of this turn. */
   advanceSoon(arbiter: LockArbiter): void
-  /** Removes an arbiter whose key no longer holds a lock. */
+  /** Discards an arbiter that has no pending work and whose key holds no lock. */
   forget(arbiter: LockArbiter): void
 }
 
@@ -43,14 +43,14 @@ interface CurrentHolder {
   readonly token: number
   readonly claim: LockAcquisitionInfo
   /**
-   * Monotonic ms. Invariant (rule 30): at least `ttl` after this arbiter first saw the entry, and after each renewal. Only an offer may
-   * expire sooner, because no program believes yet that it holds the lock.
+   * Monotonic time in ms. Invariant (rule 30): this is at least `ttl` after the arbiter first saw the entry, and after each renewal. Only
+   * an unaccepted offer may expire sooner, because no program believes that it holds the lock yet.
    */
   expiresAt: number
   isRenewed: boolean
-  /** The waiter to which the lock is offered, until that waiter accepts it. */
+  /** The waiter to which the lock is offered, until it accepts by repeating its request. */
   offeredTo: Waiter | null
-  /** Set once the arbiter has decided to take the lock away. Nothing is renewed from then on. */
+  /** Set once the arbiter has decided to revoke the lock. Renewals are refused from then on. */
   end: 'released' | 'expired' | null
 }
 
@@ -61,26 +61,29 @@ interface Reader {
 
 export class LockArbiter {
   readonly key: Uint8Array
-  /** The epoch of the key's slot. The arbiter ends when the slot leaves. */
+  /** The epoch of the key's slot. The arbiter ends when the slot moves away. */
   readonly epoch: number
   readonly #table: ArbiterTable
   readonly #queue = new LockWaitQueue()
-  /** The lock as of the applied index. Null if the key holds no lock; undefined until the key has been read. */
+  /** The lock as of the applied index. Null if the key holds no lock, and undefined until the key has been read. */
   #held: CurrentHolder | null | undefined
-  /** Counts the changes of `#held`. A read that began before a change must not undo it. */
+  /** Incremented whenever `#held` changes, so that a read that began before a change cannot undo it. */
   #changes = 0
-  /** The callers that wait for the next read, and the number of reads in flight. */
+  /** The callbacks waiting for the next read, and the number of reads in flight. */
   readonly #readers: Reader[] = []
   #reads = 0
-  /** The single proposal in flight, with the waiter to which it grants the lock. */
+  /** The single proposal in flight, if any. `next` is the waiter to which it grants the lock. */
   #proposal: { readonly next: Waiter | null } | null = null
-  /** A grant that is applied, and not offered to its waiter yet. */
+  /** A grant that has been applied but not yet offered to its waiter. */
   #granted: { readonly token: number; readonly waiter: Waiter } | null = null
-  /** Waiters whose latest request has completed its read but has not been answered. */
+  /** Waiters whose latest request has completed its read of the key but has not been answered yet. */
   readonly #unanswered = new Set<Waiter>()
-  /** Pending releases by acquisition id. Each is answered once its acquisition no longer holds the lock. */
+  /** Pending releases by acquisition id. Each is answered once that acquisition no longer holds the lock. */
   readonly #releases = new Map<string, LockReply>()
-  /** No waiter gets the lock before this time, so that the previous leader's waiters can rejoin. Monotonic ms, like the next field. */
+  /**
+   * End of the grace period in which an earlier leader's waiters can reconnect. No waiter gets the lock before then. Like `#pausedUntil`,
+   * this is monotonic time in ms.
+   */
   readonly #graceUntil: number
   #pausedUntil = 0
   #alarm: { readonly at: number; readonly timer: Timer } | null = null
@@ -102,14 +105,14 @@ export class LockArbiter {
     return this.#queue.size
   }
 
-  // Requests of clients.
+  // Client requests.
 
   acquire(
     { id, ttl, holder, place: position, waits }: Extract<LockRequestBody, { type: 'acquire' }>,
     reply: LockReply,
   ): void {
     const known = this.#queue.get(id)
-    // Ignore an outdated request, which arrived late on a connection that the client has abandoned.
+    // Ignore a superseded request that arrived late, on a connection that the client has abandoned.
     if (known !== undefined && known.reply.number > reply.number) return
     const waiter: Waiter = known ?? {
       key: this.key,
@@ -128,7 +131,7 @@ export class LockArbiter {
     else this.#fail(waiter, 'lock_limit', 'too many lock requests are waiting on this connection or node')
   }
 
-  /** Renews the lock if it has this token. Call it only after a read that began after the request had arrived. */
+  /** Renews the lock if its fencing token matches. Call this only after a read that began after the request arrived. */
   renew(token: number): boolean {
     const held = this.#held
     if (held?.token !== token || held.end !== null) return false
@@ -139,7 +142,8 @@ export class LockArbiter {
   }
 
   /**
-   * Answers a renewal after reading the key. The arbiter may not know the lock yet, and a reported loss must pass the invalidation barrier.
+   * Reads the key before answering a renewal, because the arbiter may not know the lock yet, and a report that the lock was lost must pass
+   * the invalidation barrier.
    */
   renewAfterRead(token: number, reply: LockReply): void {
     this.#read(reply.refuse, () => {
@@ -157,7 +161,7 @@ export class LockArbiter {
     this.#table.advanceSoon(this)
   }
 
-  /** Reads the key, and answers the waiter if it holds the lock. `advance` sends every other answer. */
+  /** Reads the key, and answers `held` if the waiter holds the lock. `advance` sends all other answers. */
   #confirm(waiter: Waiter): void {
     const { reply, claim } = waiter
     const refused = (code: Rejection): void => {
@@ -169,8 +173,8 @@ export class LockArbiter {
         const current = this.#queue.get(claim.id)
         if (current !== undefined) this.#remove(current)
         reply.answer({ type: 'held', token: version })
-        // A client that got `queued` for a newer request waits only on that request. A renewed lock is never offered, so wake the client
-        // here.
+        // If the client has sent a newer request, prompt it to retry. After a `queued` answer it listens only to that request, and a
+        // renewed lock is never offered.
         if (current !== undefined && current.reply !== reply) current.reply.answer({ type: 'turn' })
       } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
     })
@@ -206,7 +210,7 @@ export class LockArbiter {
     this.#table.advanceSoon(this)
   }
 
-  /** Calls `seen` with the key's version, 0 if it has no entry. The requests of one turn share a read, however many they are. */
+  /** Calls `seen` with the key's version, or 0 if the key does not exist. All requests in one turn share a single read. */
   #read(refused: Reader['refused'], seen: Reader['seen']): void {
     this.#readers.push({ refused, seen })
     this.#table.advanceSoon(this)
@@ -246,10 +250,10 @@ export class LockArbiter {
 
   // Decisions.
 
-  /** Runs pending reads, expiries and grants. It is called at the end of a turn, so never in the middle of an apply or of another call. */
+  /** Performs any pending work. Runs at the end of a turn, so it never interrupts an apply or another call. */
   advance(): void {
     if (this.#readers.length > 0) this.#beginRead()
-    // The read may have shown that the replica leads no more.
+    // The read may have revealed that the replica is no longer the leader.
     if (this.#endCode !== null) return
     const now = this.#table.now()
     if (now < this.#pausedUntil) return this.#wakeAt(this.#pausedUntil)
@@ -293,7 +297,7 @@ export class LockArbiter {
     }
     this.#table.counts.missedTurns += 1
     this.#remove(held.offeredTo)
-    // Other clients may be stalled too. Notify them all now, so that their offers time out concurrently and not one after another.
+    // Other waiters may be stalled too. Probe them all now, so that they time out in parallel rather than one after another.
     for (const waiter of this.#queue.all())
       if (!waiter.reply.connection.isNotified) waiter.reply.connection.notifyTurn(waiter, now)
   }
@@ -308,7 +312,7 @@ export class LockArbiter {
       if (waiter === undefined) return null
       const { connection } = waiter.reply
       if (connection.isUnresponsive(now)) {
-        // When its process resumes, the waiter rejoins the queue at its old position.
+        // When the stalled client resumes, it repeats its request and gets its old queue position back.
         this.#remove(waiter)
         connection.notifyTurn(waiter, now)
         continue
@@ -330,7 +334,7 @@ export class LockArbiter {
       if (answer.result.type === 'written' && next !== null)
         this.#granted = { token: answer.result.version, waiter: next }
       if (answer.result.type !== 'lost') return
-      // A user has written to the key.
+      // The version check failed because a client wrote to the key directly, so the key must be read again.
       this.#changes += 1
       this.#held = undefined
     }
@@ -354,7 +358,7 @@ export class LockArbiter {
     next.reply.refuse(code)
   }
 
-  /** Gives the waiter that was just granted the lock a short time to accept it. */
+  /** Offers a newly granted lock to its waiter, which has a short time to accept by repeating its request. */
   #offer(token: number, waiter: Waiter, now: number): void {
     const held = this.#held
     this.#granted = null
@@ -391,7 +395,7 @@ export class LockArbiter {
     this.#alarm = { at, timer }
   }
 
-  /** Refuses all waiters, because the term has ended or the slot has moved. */
+  /** Refuses all waiters and pending requests, because the term has ended or the slot has moved away. */
   end(code: Rejection): void {
     this.#endCode = code
     this.#alarm?.timer.cancel()

@@ -1,4 +1,4 @@
-// The locks of a shard at its leader, for one term (docs/internals/locks.md).
+// The locks that a shard's leader manages during one term (docs/internals/locks.md).
 import {
   encodeLockValue,
   encodeSection,
@@ -20,22 +20,22 @@ import { type ArbiterTable, LockArbiter } from './lock-arbiter.ts'
 import type { LockReply } from './waiter.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** Locks that one shard holds at a time. */
+/** Maximum number of locks held in one shard. */
 const SHARD_LOCKS_MAX = 100_000
-/** After an election or the arrival of slots, waiters have this long to come back before a lock is handed over, ms. */
+/** After an election or a slot move, waiters have this long to reconnect before a lock passes to a new holder. */
 const GRACE_MS = 1_000
-/** A new leader starts the expiry timers of this many locks at a time. A lock that a client requests is adopted at once. */
+/** A new leader starts the expiry timers of existing locks in batches of this size. A request for a lock starts its timer sooner. */
 const ADOPT_BATCH_SIZE = 256
 const ADOPT_MS = 20
 
 const lease: RelaxedRead = { consistency: 'lease' }
 
-/** The operations of a shard that the lock table needs. */
+/** The shard operations that the lock table needs. */
 export interface LockedShard {
   readonly replica: Replica<ShardState>
   write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
   relaxedRead(read: ReadRequest, how: RelaxedRead): void
-  /** Returns false if a lock of this size fits neither the capacity reserved for locks nor the remaining quota for pinned entries. */
+  /** Returns false if a lock whose key and value total `bytes` fits in neither the lock reserve nor the quota for pinned entries. */
   hasCapacityForLock(bytes: number): boolean
 }
 
@@ -57,18 +57,18 @@ export class LockTable implements ArbiterTable {
   readonly timers: Timers
   readonly counts: LockCounts
   readonly #deps: LockTableDeps
-  /** The arbiters by key name. Invariant: each key's slot is served here, in the arbiter's epoch. */
+  /** Arbiters by key name. Invariant: this shard serves each key's slot, in the arbiter's epoch. */
   readonly #arbiters = new Map<string, LockArbiter>()
   readonly #due = new Set<LockArbiter>()
-  /** Names of locks that may have no arbiter yet. */
+  /** Names of locks that may not have an arbiter yet. */
   #orphans: string[] = []
   #adopting: Timer | null = null
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   #graceUntil: number
   #lastPosition = 0
   #hasEnded = false
 
-  /** `ledSince` is when the replica began to serve its present slots as the leader, monotonic ms. */
+  /** `ledSince` is the monotonic time in ms at which the replica began to serve its current slots as leader. */
   constructor(deps: LockTableDeps, ledSince: number) {
     this.#deps = deps
     this.term = deps.shard.replica.raft.currentTerm
@@ -87,7 +87,7 @@ export class LockTable implements ArbiterTable {
     return stats
   }
 
-  // Requests of clients.
+  // Client requests.
 
   handle(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
     const arbiter = this.#arbiterOf(request.key, request.type === 'acquire' && request.place > 0)
@@ -97,8 +97,8 @@ export class LockTable implements ArbiterTable {
   }
 
   /**
-   * Renews locks after one empty read. The read proves that this node still led after the requests were sent, so every later leader starts
-   * its expiry timer later than the holders do (rule 30).
+   * Renews locks after a single read of no keys. The read proves that this node was still leader after the requests were sent, so any later
+   * leader starts its expiry timers later than the holders started theirs (rule 30).
    */
   renew(renewals: readonly Renewal[], ended: () => void): void {
     const refused = (code: Rejection): void => {
@@ -121,8 +121,8 @@ export class LockTable implements ArbiterTable {
   }
 
   /**
-   * Returns a queue position after all earlier ones. Positions derive from the leader's time, so they are also ordered across leaders and
-   * shards.
+   * Returns a queue position after all earlier positions. Positions derive from the leader's log clock, so they are also ordered across
+   * leaders and shards.
    */
   #nextPosition(): number {
     const micros = Math.floor(this.#deps.shard.replica.leaderTime()) * 1_000
@@ -130,7 +130,10 @@ export class LockTable implements ArbiterTable {
     return this.#lastPosition
   }
 
-  /** Returns null if the key's slot is not served here. `hasWaited` is true if the client was queued at an earlier leader. */
+  /**
+   * Returns null if this shard does not serve the key's slot. `hasWaited` is true if the requester had a queue position under an earlier
+   * leader.
+   */
   #arbiterOf(key: Uint8Array, hasWaited: boolean): LockArbiter | null {
     const name = keyName(key)
     const known = this.#arbiters.get(name)
@@ -148,14 +151,14 @@ export class LockTable implements ArbiterTable {
     return state === 'owned' || state === 'leaving' ? epoch : null
   }
 
-  // Notifications from the apply loop.
+  // Updates from the apply loop.
 
   changed({ key, lock }: LockChange): void {
     const arbiter = lock === null ? this.#arbiters.get(keyName(key)) : this.#arbiterOf(key, false)
     arbiter?.changed(lock)
   }
 
-  /** Called when slots have left or arrived. A lock that returns gets a new arbiter, which restarts its expiry timer. */
+  /** Called when slots move in or out. If a lock's slot returns, the lock gets a new arbiter, which restarts its ttl. */
   slotsChanged(): void {
     for (const arbiter of this.#arbiters.values()) {
       if (this.#epochOf(arbiter.key) === arbiter.epoch) continue
@@ -185,7 +188,7 @@ export class LockTable implements ArbiterTable {
     this.#arbiters.clear()
   }
 
-  // The implementation of `ArbiterTable`.
+  // Implementation of `ArbiterTable`.
 
   now(): number {
     return this.#deps.host.now()
@@ -197,7 +200,8 @@ export class LockTable implements ArbiterTable {
 
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
     const { host, shard } = this.#deps
-    // An older replica could not read the section. A lock from a backup stays until a client's first lock raises the level.
+    // An older replica could not decode a lock section. A lock restored from a backup therefore remains until a client's first lock request
+    // raises the feature level.
     if (!host.mayLock()) return requester.refused('not_ready')
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)

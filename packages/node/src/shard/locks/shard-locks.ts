@@ -1,11 +1,11 @@
-// Tracks which keys of a shard's replica are locks, and keeps a lock table while the replica leads.
+// Lock support for a shard's replica. Every replica tracks which keys are locks, and the leader also keeps a lock table.
 import { decodeLockValue, type StagedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../../status.ts'
 import { LockTable, type LockTableDeps } from './lock-table.ts'
 
-/** The search for locks reads this many rows, and then pauses. */
+/** The background search for locks pauses after each batch of this many rows. */
 const SEARCH_ROWS = 256
 const SEARCH_PAUSE_MS = 100
 
@@ -14,7 +14,7 @@ interface Rows {
   readonly after: Uint8Array
 }
 
-/** Reads the shard's rows page by page. Resolves with null if the replica has stopped or a snapshot has replaced its state. */
+/** Reads the shard's rows page by page. Resolves with null if the replica has stopped or its state was replaced. */
 export interface RowSource {
   entries(range: Rows & { readonly limit: number }): Promise<{
     readonly entries: readonly StagedEntry[]
@@ -26,15 +26,15 @@ export class ShardLocks {
   readonly #deps: LockTableDeps
   readonly #rows: RowSource
   #table: LockTable | null = null
-  /** The state that `names` reflects, and how many slot move steps it had applied. */
+  /** The state that `names` reflects, and the number of slot move steps last seen in that state. */
   #state: ShardState | null = null
   #slotSteps = 0
-  /** The state came from a checkpoint or a snapshot, so it may hold locks that this process has not seen being applied. */
+  /** True if the state came from a checkpoint or snapshot, so it may contain locks that this process never saw applied. */
   #needsSearch = false
   #searchPause: Timer | null = null
   /**
-   * The term in which this replica leads and has applied all earlier entries, and the monotonic time since which it has served its current
-   * slots.
+   * Set while this replica leads and has applied all entries of earlier terms. `since` is the monotonic time in ms at which it began to
+   * serve its current slots.
    */
   #leadership: { readonly term: number; since: number } | null = null
   #isStopped = false
@@ -71,7 +71,7 @@ export class ShardLocks {
       this.#endLeadership()
   }
 
-  /** Called after each log entry. */
+  /** Called after each log entry is applied. */
   applied(index: number): void {
     const { host, shard, names } = this.#deps
     const { state, isLeader, raft } = shard.replica
@@ -82,8 +82,8 @@ export class ShardLocks {
     }
     this.roleChanged()
     for (const change of state.lockChanges) {
-      // Update the table before `names`. The table treats a lock that is missing from `names` as new, with no waiters from an earlier
-      // leader.
+      // Update the table before `names`. The table treats a lock missing from `names` as new, so it skips the grace period for an earlier
+      // leader's waiters.
       this.#table?.changed(change)
       if (change.lock === null) names.delete(keyName(change.key))
       else names.add(keyName(change.key))
@@ -98,7 +98,7 @@ export class ShardLocks {
     this.startExpiry()
   }
 
-  /** Starts the expiry timers of all locks, if this replica leads. Also called when the plan has changed. */
+  /** Starts the expiry timers of all locks, if this replica leads. Also called when the plan changes. */
   startExpiry(): void {
     const { host, shard, names } = this.#deps
     if (this.#leadership === null || (!this.#needsSearch && (this.#table !== null || names.size === 0)))
@@ -124,7 +124,7 @@ export class ShardLocks {
     table?.end('NOT_LEADER')
   }
 
-  /** Finds the locks in these rows. Otherwise a dead holder's lock would never expire unless another client requested it. */
+  /** Searches these rows for locks. Without the search, a dead holder's lock would never expire unless a client requested it. */
   async #search({ slots, after }: Rows): Promise<void> {
     const { host, names } = this.#deps
     const page = slots.length === 0 ? null : await this.#rows.entries({ slots, after, limit: SEARCH_ROWS })

@@ -1,12 +1,12 @@
-// The waiters of one lock, ordered by position. Joining, leaving and finding the first waiter take constant time on average.
+// The waiters for one lock, ordered by position. Adding, removing and finding the first waiter take amortized constant time.
 import type { Waiter } from './waiter.ts'
 
 export class LockWaitQueue {
   readonly #byClaim = new Map<string, Waiter>()
-  /** Also contains waiters that have left, including all those before `#head`. */
+  /** Removed waiters stay in the array until it is compacted. All waiters before `#head` have been removed. */
   #queue: Waiter[] = []
   #head = 0
-  /** After a change of leader the waiters come back in any order. They are sorted once, when the first is needed. */
+  /** After a leader change, waiters reconnect in arbitrary order. The queue is sorted lazily, when the first waiter is needed. */
   #isSorted = true
 
   get size(): number {

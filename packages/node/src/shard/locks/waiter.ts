@@ -2,28 +2,28 @@
 import type { LockAcquisitionInfo, LockOutcome } from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
 
-/** A waiter must accept an offered lock within this many ms. Otherwise the next waiter gets the lock. */
+/** A waiter must accept an offered lock within this time, by repeating its request. Otherwise the next waiter gets the lock. */
 export const OFFER_TIMEOUT_MS = 1_000
 
-/** Answers one request. */
+/** Callbacks that answer one lock request. */
 export interface LockReply {
-  /** The number of the request. */
+  /** The request's sequence number. */
   readonly number: number
   readonly connection: LockConnection
   readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' | 'failed' }>) => void
-  /** Rejects the request in a way that makes the client retry. */
+  /** Refuses the request. The client retries. */
   readonly refuse: (code: Rejection) => void
-  /** Rejects the request permanently. */
+  /** Fails the request. The client does not retry. */
   readonly fail: (code: Rejection, message: string) => void
 }
 
-/** Limits the memory that waiters use. */
+/** Limits the number and memory use of waiters. */
 export interface WaiterBudget {
   take(bytes: number): boolean
   release(bytes: number): void
 }
 
-/** The approximate memory of a waiter, excluding its key. */
+/** Approximate memory used by a waiter, excluding its key. */
 const WAITER_BYTES = 768
 
 export interface Waiter {
@@ -31,18 +31,18 @@ export interface Waiter {
   readonly claim: LockAcquisitionInfo
   readonly position: number
   readonly waits: boolean
-  /** Answers the waiter's latest request. */
+  /** Answers the most recent request for this acquisition. */
   reply: LockReply
   isGone: boolean
-  /** Takes the waiter out of its queue, without an answer. */
+  /** Removes the waiter from its queue without answering it. */
   readonly leave: () => void
 }
 
-/** One client's connection, as all queues of this node see it. */
+/** One client connection, shared by all lock wait queues on this node. */
 export class LockConnection {
   readonly #budget: WaiterBudget
   readonly #waiters = new Set<Waiter>()
-  /** When the oldest unanswered `turn` notification was sent to the client, in monotonic ms; null if there is none. */
+  /** Monotonic time in ms of the oldest `turn` notification that the client has not responded to, or null if there is none. */
   #notifiedAt: number | null = null
 
   constructor(budget: WaiterBudget) {
@@ -57,7 +57,7 @@ export class LockConnection {
     return this.#notifiedAt !== null
   }
 
-  /** Returns false if there is no room for another waiter. */
+  /** Returns false if the waiter budget is exhausted. */
   add(waiter: Waiter): boolean {
     if (!this.#budget.take(WAITER_BYTES + waiter.key.length)) return false
     this.#waiters.add(waiter)
@@ -72,13 +72,13 @@ export class LockConnection {
     this.#notifiedAt = null
   }
 
-  /** Notifies one of this client's waiters that it should repeat its request. */
+  /** Prompts one of this client's waiters to repeat its request. */
   notifyTurn(waiter: Waiter, now: number): void {
     this.#notifiedAt ??= now
     waiter.reply.answer({ type: 'turn' })
   }
 
-  /** Returns true if the client has not reacted to a notification in time, because it is stalled or partitioned. */
+  /** Returns true if the client has not responded to a `turn` notification in time, because it is stalled or disconnected. */
   isUnresponsive(now: number): boolean {
     return this.#notifiedAt !== null && now >= this.#notifiedAt + OFFER_TIMEOUT_MS
   }

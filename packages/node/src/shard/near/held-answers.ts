@@ -1,18 +1,18 @@
-// Answers that wait for invalidations.
+// Holds answers back until their near cache invalidations have completed.
 import type { DurationHistogram } from '@quorate/storage'
 import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 
 /** Exactly one of the two functions is called, once. */
 export interface HeldAnswer {
-  /** All invalidations have ended. */
+  /** Called when all awaited invalidations have completed. */
   release(): void
-  /** Called when leadership is lost. The node can no longer know when the invalidations end, so the answer must never be sent. */
+  /** Called when leadership is lost. The node can no longer know when the invalidations complete, so the answer must never be sent. */
   abandon(): void
 }
 
 /**
- * Returns the invalidations that an answer to this client has to wait for. Invalidations of the client itself are not among them: they
- * travel on the same connection ahead of the answer, so the client has forgotten the key when it reads the answer.
+ * Returns the invalidations that an answer to this client must wait for. The client's own invalidations are excluded: they precede the
+ * answer on the same connection, so the client drops the key before it reads the answer.
  */
 export const ofOtherClients = (
   invalidations: readonly Invalidation[],
@@ -27,13 +27,13 @@ export class HeldAnswers {
   readonly #waits: DurationHistogram
   readonly #held = new Set<HeldAnswer>()
 
-  /** `waits` counts how long answers have waited. */
+  /** `waits` records how long answers were held. */
   constructor(now: () => number, waits: DurationHistogram) {
     this.#now = now
     this.#waits = waits
   }
 
-  /** Releases the answer when these invalidations have ended, which may be at once. Later invalidations do not delay it. */
+  /** Releases the answer once these invalidations have completed, possibly immediately. Invalidations that start later do not delay it. */
   hold(invalidations: readonly Invalidation[], answer: HeldAnswer): void {
     const open = new Set(invalidations.filter(({ isOpen }) => isOpen))
     if (open.size === 0) return answer.release()
@@ -57,7 +57,7 @@ export class HeldAnswers {
     for (const answer of held) answer.abandon()
   }
 
-  /** When the invalidation ends, records against its client how long the first answer waited for it. */
+  /** When the invalidation completes, attributes the first held answer's waiting time to the client that was invalidated. */
   #attributeDelay(invalidation: Invalidation, since: number): void {
     if (invalidation.isAwaited) return
     invalidation.isAwaited = true

@@ -1,10 +1,10 @@
-// A holder: one connection of a client at the leader of one shard, in one term.
+// A holder represents one client connection's near cache at one shard's leader, during one term.
 import { type GroupId, limits } from '@quorate/protocol'
 import { Invalidation, type InvalidationTarget, type InvalidationTimer } from './invalidation.ts'
 
 /** The connection of a holder. `NearClient` implements this. */
 export interface HolderClient extends InvalidationTarget {
-  /** Queues the invalidation among the replies. A null key stands for all keys. */
+  /** Queues the invalidation in order with the replies. A null key invalidates all keys. */
   invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void
   ended(holder: Holder): void
 }
@@ -13,12 +13,12 @@ export class Holder {
   readonly id: number
   readonly group: GroupId
   readonly client: HolderClient
-  /** A renewal is in flight. */
+  /** True while a renewal is in flight. */
   isRenewing = false
   readonly #timer: InvalidationTimer
-  /** Until then the client may answer from memory without hearing from this node again, monotonic ms. Only grows. */
+  /** Monotonic time in ms until which the client may serve reads from its near cache without a renewal. Never decreases. */
   #trustedUntil = -Infinity
-  /** The final invalidation of all keys; null while the holder is active. Invariant: nothing is granted or renewed after it. */
+  /** The final invalidation of all keys, or null while the holder is active. Invariant: nothing is granted or renewed after it. */
   #lastInvalidation: Invalidation | null = null
 
   constructor(id: number, group: GroupId, client: HolderClient, timer: InvalidationTimer) {
@@ -36,13 +36,13 @@ export class Holder {
     return this.#lastInvalidation !== null
   }
 
-  /** True once the holder has ended and its client is known to serve none of its keys from memory. */
+  /** True if the holder has ended and its client is known to no longer serve any of its keys. */
   get isGone(): boolean {
     return this.#lastInvalidation?.isOpen === false
   }
 
   /**
-   * Records that the client is about to get a grant or a renewal. The client measures its validity from sending the request, which was
+   * Records that the client is about to receive a grant or renewal. The client measures validity from when it sent its request, which was
    * before `now`.
    */
   renew(now: number): void {
@@ -51,14 +51,14 @@ export class Holder {
   }
 
   /**
-   * Sends the client an invalidation of a key. For an expired holder it ends at once. It is still sent, because the holder may be renewed
-   * later, and the client must process it before that renewal.
+   * Instructs the client to drop a key. If the holder has expired, the invalidation completes immediately. It is still sent, because the
+   * holder may be renewed later, and the client must process the invalidation before that renewal.
    */
   invalidate(key: Uint8Array): Invalidation {
     return this.#lastInvalidation ?? this.#send(key)
   }
 
-  /** Invalidates all of the client's keys. The returned invalidation ends no earlier than the holder's other invalidations. */
+  /** Instructs the client to drop all keys. The returned invalidation completes no earlier than the holder's other invalidations. */
   end(): Invalidation {
     if (this.#lastInvalidation !== null) return this.#lastInvalidation
     this.#lastInvalidation = this.#send(null)

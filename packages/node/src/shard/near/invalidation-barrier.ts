@@ -1,4 +1,4 @@
-// The invalidation barrier of a shard's leader, for one term. It enforces rule 28: an answer is sent only when no near cache holds anything
+// The invalidation barrier of a shard's leader, for one term. It enforces rule 28: an answer is sent only when no near cache holds a value
 // that contradicts it (docs/internals/near-cache.md).
 import {
   type Answer,
@@ -24,18 +24,20 @@ import type { RecentChanges } from './recent-changes.ts'
 import { ALL_SLOTS, TrackingTable } from './tracking-table.ts'
 
 /**
- * The tracking tables of all shards get 128 MiB in total, because one node may lead them all. Each gets an equal quota of at least 1 MiB.
+ * Memory for the tracking tables of all shards together (128 MiB), since one node may lead them all. It is divided evenly, with at least 1
+ * MiB per shard.
  */
 const TABLES_BYTES = 134_217_728
 const TABLE_BYTES_MIN = 1_048_576
-/** Up to 32 MiB of read results may wait at one barrier. Further reads that would have to wait are refused as OVERLOADED. */
+/** Limit on the read answers held at one barrier (32 MiB). Beyond it, reads that would have to wait are refused as OVERLOADED. */
 const HELD_READ_BYTES = 33_554_432
 /**
- * A holder ends after this long without a renewal. The tracking flag is cleared when no read has requested tracking for this long either.
+ * A holder ends after this long without a renewal. The tracking flag is cleared once no holders remain and no read has requested tracking
+ * for this long.
  */
 const IDLE_MS = 10_000
 const CLEANUP_MS = 1_000
-/** How long a leadership transfer waits for invalidations. A stopping node has 400 ms, and needs the other half for the election. */
+/** How long a leadership transfer waits for invalidations. A stopping node has 400 ms, and the other half is reserved for the election. */
 const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
 export interface BarrierDeps {
@@ -48,7 +50,7 @@ export interface BarrierDeps {
 /** The requesting client, if it has a near cache. */
 export interface NearCaller {
   readonly client: NearClient
-  /** True if the read requests tracking and all nodes support near caches. */
+  /** True if the client wants to cache the read's answers, and all nodes support near caches. */
   readonly wantsTracking: boolean
 }
 
@@ -60,14 +62,17 @@ export class InvalidationBarrier {
   readonly #keys = new TrackingTable()
   readonly #timer: InvalidationTimer
   readonly #held: HeldAnswers
-  /** The holders of this term. Ended holders stay until the next cleanup. */
+  /** The holders of this term. Finished holders remain in the set until the next cleanup. */
   readonly #holders = new Set<Holder>()
-  /** Represents the holders of earlier leaders. Empty if the tracking flag was clear, and once their grants have expired. */
+  /**
+   * A placeholder invalidation that waits out the holders of earlier leaders. Empty if the tracking flag was not set, or once those holders
+   * have expired.
+   */
   #inherited: readonly Invalidation[] = []
-  /** The number of leadership transfers and slot moves in progress. Nothing is granted while there are any. */
+  /** Number of leadership transfers and slot moves in progress. No keys are granted while it is above zero. */
   #grantSuspensions = 0
   #heldReadBytes = 0
-  /** When a read last requested tracking, in monotonic ms. */
+  /** Monotonic time in ms at which a read last requested tracking. */
   #lastRequestedAt: number
   #cleanupTimer: Timer | null = null
   #hasEnded = false
@@ -83,7 +88,7 @@ export class InvalidationBarrier {
     this.#held = new HeldAnswers(clients.now, clients.waits)
   }
 
-  /** Called after each log entry, with the entries that expiry and eviction have removed in it. */
+  /** Called after each log entry is applied, with the entries that it expired or evicted. */
   applied(removals: readonly Removal[]): void {
     this.#loadTrackingFlag()
     if (!this.#keys.isEmpty) for (const { key } of removals) this.#keys.invalidate(key)
@@ -93,7 +98,7 @@ export class InvalidationBarrier {
     return !this.#keys.isEmpty && this.#keys.isTracked(key)
   }
 
-  /** Ends the term. The clients' grants would expire anyway without renewals; the invalidations only notify them sooner. */
+  /** Ends the term. Cached keys would expire anyway without renewals, so the invalidations only inform clients sooner. */
   end(): void {
     this.#hasEnded = true
     this.#cleanupTimer?.cancel()
@@ -105,13 +110,13 @@ export class InvalidationBarrier {
     }
   }
 
-  /** Reads the tracking flag as soon as an entry of this term is applied, which is before the term's first answer. */
+  /** Loads the tracking flag as soon as an entry of this term is applied, which happens before the term's first answer. */
   #loadTrackingFlag(): void {
     const { state } = this.#deps.replica
     if (this.#trackingFlag.phase !== 'unknown' || state.appliedTerm !== this.term) return
     this.#trackingFlag.initialize(state.isTracked)
     if (!state.isTracked) return
-    // Earlier leaders confirmed their last grants and renewals before this election.
+    // Earlier leaders confirmed their last grants and renewals before this election, so all of them expire within `nearWaitMs` of it.
     const inherited = new Invalidation(null, this.#electedAt + limits.nearWaitMs)
     this.#inherited = [inherited]
     inherited.whenEnded(() => (this.#inherited = []))
@@ -121,16 +126,14 @@ export class InvalidationBarrier {
 
   // Writes.
 
-  /**
-   * Returns the requester with which the section is proposed. Its answers wait for the invalidations of all keys that its commands name.
-   */
+  /** Wraps the requester of a write, so that the answers wait for the invalidation of every key that its commands touch. */
   write(
     bytes: Uint8Array,
     header: SectionHeader,
     requester: Requester,
     client: NearClient | null,
   ): Requester {
-    // The section will be in the log ahead of the entry that sets the tracking flag, and so it is applied before the first grant.
+    // If the tracking flag is clear, this write precedes any log entry that sets the flag, so it is applied before the first grant.
     if (this.#trackingFlag.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
       return requester
     const commands = keysByCommand(bytes)
@@ -149,14 +152,14 @@ export class InvalidationBarrier {
     }
   }
 
-  /** Holds the notification for the log entry just applied, until no near cache has an old value of the keys that it changed. */
+  /** Holds a notification about the log entry just applied, until no near cache has an old value of any key that the entry changed. */
   pass(commands: readonly (readonly Uint8Array[])[], notification: HeldAnswer): void {
     this.#held.hold([...this.#invalidateKeysOf(commands), ...this.#inherited], notification)
   }
 
   /**
-   * Invalidates the keys of the commands just applied, and returns the invalidations that their answers wait for. This includes unchanged
-   * keys, because a failed condition or the stored answer to a retry can reveal another command's change.
+   * Invalidates the keys of commands that were just applied, and returns the invalidations that their answers must wait for. Unchanged keys
+   * are included, because a failed condition or a retry's stored answer can reveal another command's change.
    */
   #invalidateKeysOf(commands: readonly (readonly Uint8Array[])[]): Invalidation[] {
     if (this.#keys.isEmpty) return []
@@ -167,8 +170,8 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Returns the invalidations that an operation on these keys waits for. Keys of one slot are observed atomically, so their slot is blocked
-   * too.
+   * Returns the invalidations that an operation on these keys must wait for. Several keys in one slot are observed atomically, so the whole
+   * slot is then blocked until their invalidations complete.
    */
   #awaitedFor(keys: readonly Uint8Array[]): Invalidation[] {
     const { clock } = this.#deps.replica.state
@@ -186,14 +189,14 @@ export class InvalidationBarrier {
 
   // Reads.
 
-  /** Wraps a read so that its answers pass the barrier. */
+  /** Wraps a read so that its answers pass through the barrier. */
   read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
     const { keys, scan, refused } = read
     if (caller === null)
       return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, null) }
     const { client } = caller
     const { resetCount } = client
-    // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
+    // The client may lose its rights while the read waits for a heartbeat round or for rows. In that case it must get no grant.
     const current = (): NearCaller =>
       client.resetCount === resetCount ? caller : { client, wantsTracking: false }
     return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
@@ -201,24 +204,29 @@ export class InvalidationBarrier {
 
   /** Called synchronously after the read is evaluated, so no log entry is applied in between. */
   #evaluated(read: ReadRequest, answers: readonly Answer[], caller: NearCaller | null): void {
-    // The term ended while the read waited for rows. It may show changes of a later leader, whose holders this node does not know.
+    // If the term ended while the read waited for rows, the answers may include changes from a later leader, whose near caches this node
+    // does not know.
     if (this.#hasEnded)
       return this.#deps.replica.state.isTracked ? read.refused('NOT_LEADER') : read.answers(answers)
     if (this.#trackingFlag.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isRecent) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
-    // A scan page must block its slots, but the block would not follow a moving slot to its next shard.
+    // A scan page blocks its slots until the invalidations complete, but a moving slot would not stay blocked on its new shard, so refuse
+    // the scan.
     if (read.scan !== undefined && awaited.length > 0 && this.#grantSuspensions > 0)
       return read.refused('not_ready')
     const invalidations = ofOtherClients([...awaited, ...inherited], caller?.client ?? null)
     if (invalidations.length > 0) return this.#holdRead(read, answers, invalidations)
     if (caller?.wantsTracking !== true) return read.answers(answers)
     read.answers(answers, undefined, this.#grant(read.keys, answers, caller.client))
-    // Trim last, so that the invalidation of a key that was just granted is sent after its grant.
+    // Trim only after answering, so that the invalidation of a just-granted key is sent after its grant.
     this.#keys.trim(this.#tableBytesMax)
   }
 
-  /** Whether a holder of an earlier leader may contradict this answer. A miss has no version, so every miss counts as recent. */
+  /**
+   * Whether a near cache filled by an earlier leader may contradict this answer. A miss has no version to date it, so every miss is treated
+   * as recent.
+   */
   readonly #isRecent = (answer: Answer): boolean => {
     if (answer.type === 'refused') return false
     const { host, recent } = this.#deps
@@ -229,7 +237,7 @@ export class InvalidationBarrier {
     if (this.#keys.isEmpty) return []
     if (scan === undefined) return this.#awaitedFor(keys)
     const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
-    // A page shows many slots at one moment. A write that comes after the page must not be answered before it.
+    // A page observes many slots atomically. Block them all, so that a later write is not answered before the page.
     this.#keys.blockSlot(ALL_SLOTS, invalidations)
     return invalidations
   }
@@ -239,7 +247,7 @@ export class InvalidationBarrier {
     if (this.#heldReadBytes + bytes > HELD_READ_BYTES) return read.refused('near_invalidation')
     this.#heldReadBytes += bytes
     this.#held.hold(invalidations, {
-      // Nothing is granted: the keys may have changed meanwhile.
+      // A held read gets no grant, because its keys may have changed while it waited.
       release: () => {
         this.#heldReadBytes -= bytes
         read.answers(answers)
@@ -249,8 +257,9 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Grants the client the right to cache eligible answers. No extra confirmation is needed: the read was linearizable, so this node led
-   * after the client sent it and has applied everything committed by then. The client measures the grant from sending the read.
+   * Grants the client permission to cache the eligible answers. No extra leadership check is needed: the read was linearizable, so this
+   * node was leader after the client sent it, and has applied everything committed by then. The client measures validity from when it sent
+   * the read.
    */
   #grant(keys: readonly Uint8Array[], answers: readonly Answer[], client: NearClient): NearGrant | undefined {
     const { host, replica, clients } = this.#deps
@@ -276,7 +285,7 @@ export class InvalidationBarrier {
 
   // Watches.
 
-  /** Calls `release` when no near cache contradicts any change that is applied by now; never, if the term ends first. */
+  /** Calls `release` once no near cache contradicts any change applied so far. It is never called if the term ends first. */
   passAll(release: () => void): void {
     if (this.#hasEnded) return
     const invalidations = this.#keys.isEmpty
@@ -288,8 +297,8 @@ export class InvalidationBarrier {
   // Slot moves and leadership transfers.
 
   /**
-   * Calls `propose` once no near cache holds a key of these slots, because their next shard could not invalidate it. Nothing is granted
-   * until the proposal ends. The slots are still served meanwhile.
+   * Calls `propose` once no near cache holds a key of these slots, because their new shard could not invalidate such keys. Grants are
+   * suspended until the proposal completes. The slots are still served while the invalidations are pending.
    */
   drainSlots(slots: readonly number[], requester: Requester, propose: (requester: Requester) => void): void {
     if (this.#trackingFlag.phase === 'unknown') return requester.refused('NOT_LEADER')
@@ -308,8 +317,8 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Invalidates everything and clears the tracking flag, so that the next leader need not wait; then calls `transfer`. If a holder does not
-   * respond, the flag stays set and `transfer` is still called. It is not called if the term ends first.
+   * Invalidates all keys and clears the tracking flag, so that the next leader need not wait, and then calls `transfer`. If a holder does
+   * not respond, the flag stays set and the transfer proceeds anyway. `transfer` is not called if the term ends first.
    */
   prepareTransfer(transfer: () => void): void {
     if (this.#trackingFlag.phase !== 'set' || this.#inherited.length > 0) return transfer()
@@ -350,7 +359,7 @@ export class InvalidationBarrier {
     })
   }
 
-  /** Ends idle holders, removes ended holders from the table, and clears the tracking flag when it is no longer needed. */
+  /** Ends idle holders, removes finished holders from the tracking table, and clears the tracking flag once it is no longer needed. */
   #cleanUp(): void {
     const { host, replica } = this.#deps
     const idleSince = host.now() - IDLE_MS
@@ -367,7 +376,7 @@ export class InvalidationBarrier {
   }
 }
 
-/** Returns the keys that each command of a validated section names. They are views of `bytes`. */
+/** Returns the keys of each command in a validated section. The keys are views into `bytes`. */
 function keysByCommand(bytes: Uint8Array): (readonly Uint8Array[])[] {
   const { section } = decodeSection(bytes)
   if (section.kind === 'lock') return [[section.key]]

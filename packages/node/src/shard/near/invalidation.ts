@@ -1,22 +1,24 @@
-// Invalidations, which make a near cache drop a key, and the timer that ends those that are never confirmed.
+// Invalidations, with which a leader makes a near cache drop a key, and the timer that expires unconfirmed invalidations.
 import type { Timer, Timers } from '@quorate/runtime'
 
 /** The client that an invalidation was sent to. */
 export interface InvalidationTarget {
-  /** Called with the time for which answers have waited for an invalidation of this client, ms. */
+  /** Called with the time in ms that answers waited for this client to confirm an invalidation. */
   delayed(ms: number): void
 }
 
 /**
- * While an invalidation is open, a client may still answer reads with an old value. It ends once: when the client confirms it, or at
+ * While an invalidation is open, the client may still serve the old value. It ends exactly once: when the client confirms it, or at
  * `dueAt`.
  */
 export class Invalidation {
-  /** Null for the holders of earlier leaders, which this leader does not know and can only wait for. */
+  /**
+   * Null if this represents the near caches filled by earlier leaders. This leader does not know them and can only wait for them to expire.
+   */
   readonly client: InvalidationTarget | null
-  /** From then on the client no longer trusts what it had when the invalidation was sent, monotonic ms. */
+  /** Monotonic time in ms at which the client stops trusting the old value, even if it never receives the invalidation. */
   readonly dueAt: number
-  /** An answer waits for this invalidation, or has waited. */
+  /** True once any answer has had to wait for this invalidation. */
   isAwaited = false
   /** Null once the invalidation has ended. */
   #listeners: (() => void)[] | null = []
@@ -30,7 +32,7 @@ export class Invalidation {
     return this.#listeners !== null
   }
 
-  /** Calls `listener` when the invalidation ends, or at once if it has ended. */
+  /** Calls `listener` when the invalidation ends, or immediately if it has already ended. */
   whenEnded(listener: () => void): void {
     if (this.#listeners === null) listener()
     else this.#listeners.push(listener)
@@ -45,16 +47,16 @@ export class Invalidation {
 
 export interface InvalidationTimerDeps {
   readonly timers: Timers
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   now(): number
 }
 
-/** One timer for the open invalidations of a shard. */
+/** A single timer for all open invalidations of a shard. */
 export class InvalidationTimer {
   readonly #deps: InvalidationTimerDeps
   readonly #open = new Set<Invalidation>()
   #timer: Timer | null = null
-  /** When the timer fires; infinite while there is none. Invariant: no open invalidation is due earlier. */
+  /** When the timer fires, or Infinity if it is not armed. Invariant: no open invalidation is due earlier. */
   #firesAt = Infinity
   #isStopped = false
 
@@ -62,7 +64,7 @@ export class InvalidationTimer {
     this.#deps = deps
   }
 
-  /** Ends the invalidation when it is due, which may be at once. */
+  /** Ends the invalidation at its `dueAt`, or immediately if that time has passed. */
   watch(invalidation: Invalidation): void {
     if (invalidation.dueAt <= this.#deps.now()) return invalidation.end()
     this.#open.add(invalidation)
@@ -70,7 +72,7 @@ export class InvalidationTimer {
     this.#arm(invalidation.dueAt)
   }
 
-  /** Stops the timer without ending the open invalidations, because the replica no longer leads. */
+  /** Stops expiring invalidations, because this node is no longer the leader. */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
@@ -81,7 +83,7 @@ export class InvalidationTimer {
     if (at >= this.#firesAt || this.#isStopped) return
     this.#timer?.cancel()
     this.#firesAt = at
-    // Whole milliseconds, as Node's timers have them. A timer that still comes early is armed again.
+    // Round up, because Node's timers use whole milliseconds. A timer that still fires early is re-armed.
     this.#timer = this.#deps.timers.after(Math.max(1, Math.ceil(at - this.#deps.now())), this.#fire)
   }
 

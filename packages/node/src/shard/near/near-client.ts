@@ -1,18 +1,18 @@
-// The near cache at the other end of one connection: its holders, and the invalidations that it has not confirmed yet.
+// The server-side state of one connection's near cache: its holders and its unconfirmed invalidations.
 import type { GroupId, NearNotice } from '@quorate/protocol'
 import { Holder, type HolderClient } from './holder.ts'
 import type { NearClients } from './near-clients.ts'
 import type { Invalidation, InvalidationTimer } from './invalidation.ts'
 
-/** A connection with more than 1 MiB unsent gets no grants, because an invalidation would queue after that data. */
+/** A connection with more than 1 MiB unsent gets no grants, because that backlog would delay its invalidations. */
 const UNSENT_BYTES_MAX = 1_048_576
 
 /** A client's connection, as near caches use it. */
 export interface NearConnection {
-  /** Where the client connects from, and the name of its token. */
+  /** The client's remote address and the name of its token. */
   readonly address: string
   readonly token: string | null
-  /** The socket, which reports how many bytes wait to be sent. */
+  /** The underlying connection, used to check the size of its send buffer. */
   readonly wire: { readonly bufferedBytes: number }
   /** Queues the notice after all replies that were made so far. Does nothing once the connection is closed. */
   notify(notice: NearNotice): void
@@ -20,12 +20,12 @@ export interface NearConnection {
 
 export class NearClient implements HolderClient {
   readonly connection: NearConnection
-  /** How often `endHolders` was called. A read that arrived before a call gets no grant after it. */
+  /** Number of calls to `endHolders`. A read gets no grant if this value changed while the read was in flight. */
   resetCount = 0
   readonly #all: NearClients
   /** The holders that have not ended. */
   readonly #holders = new Map<GroupId, Holder>()
-  /** Invalidations that were open when they were sent, and are not confirmed yet; by their numbers, ascending. */
+  /** Unconfirmed invalidations by ascending sequence number. Excludes invalidations that had already expired when they were sent. */
   readonly #unconfirmed = new Map<number, { readonly invalidation: Invalidation; readonly holder: Holder }>()
   #lastInvalidation = 0
   #isClosed = false
@@ -40,8 +40,8 @@ export class NearClient implements HolderClient {
   }
 
   /**
-   * False while the client has an overdue, unconfirmed invalidation. Otherwise a client that keeps reading but never confirms would delay
-   * every write to its keys, not only the first.
+   * False if the client let an invalidation time out and has still not confirmed it. Without this check, a client that keeps reading but
+   * never confirms would delay every write to its keys instead of just the first.
    */
   get isTrusted(): boolean {
     const [oldest] = this.#unconfirmed.values()
@@ -52,7 +52,7 @@ export class NearClient implements HolderClient {
     return this.isTrusted && this.connection.wire.bufferedBytes <= UNSENT_BYTES_MAX
   }
 
-  /** Returns the client's holder at this shard. Makes one, with the invalidation timer of the shard's leader, if there is none. */
+  /** Returns the client's holder for this shard, creating it with the leader's invalidation timer if necessary. */
   holderAt(group: GroupId, timer: InvalidationTimer): Holder {
     const known = this.#holders.get(group)
     if (known !== undefined) return known
@@ -62,14 +62,16 @@ export class NearClient implements HolderClient {
     return holder
   }
 
-  /** Renews a holder after a read has confirmed that this node leads its shard. `renewal` is the number of the client's request. */
+  /**
+   * Renews a holder after a read has confirmed that this node leads its shard. `renewal` is the sequence number of the client's request.
+   */
   renew(holder: Holder, renewal: number, leaderTime: number): void {
     if (holder.hasEnded || !this.isTrusted) return
     holder.renew(this.#all.now())
     this.connection.notify({ type: 'renewed', renewal, holder: holder.id, leaderTime })
   }
 
-  /** Ends the invalidations up to this number. Returns false if the client names an invalidation that was never sent. */
+  /** Completes all invalidations up to this sequence number. Returns false if the client confirms an invalidation that was never sent. */
   confirm(upTo: number): boolean {
     if (upTo > this.#lastInvalidation) return false
     for (const [number, { invalidation }] of this.#unconfirmed) {
@@ -80,7 +82,7 @@ export class NearClient implements HolderClient {
     return true
   }
 
-  /** Ends a holder and all its invalidations at once, because the client has released it. */
+  /** Ends a holder and completes its invalidations immediately, because the client reported that it no longer uses the holder's keys. */
   release(holder: Holder): void {
     holder.end()
     for (const [number, sent] of this.#unconfirmed) {
@@ -90,19 +92,22 @@ export class NearClient implements HolderClient {
     }
   }
 
-  /** Invalidates everything, for example because the rights of the client's token have changed. */
+  /** Invalidates all of the client's keys, for example because its token's rights have changed. */
   endHolders(): void {
     this.resetCount += 1
     for (const holder of this.#holders.values()) holder.end()
   }
 
-  /** A closed connection confirms nothing: the program may not have noticed, and still answer from memory. */
+  /**
+   * A closed connection does not confirm invalidations, because the client may not have noticed the close and may still serve cached
+   * values.
+   */
   closed(): void {
     this.#isClosed = true
     this.endHolders()
   }
 
-  // The implementation of `HolderClient`.
+  // Implementation of `HolderClient`.
 
   invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void {
     this.#lastInvalidation += 1

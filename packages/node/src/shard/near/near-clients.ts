@@ -1,11 +1,14 @@
-// The near caches of all clients of this node: their holders by id, and their statistics.
+// Node-wide state for the clients' near caches: their holders by id, and statistics for operators.
 import { durationBoundsMs, DurationHistogram } from '@quorate/storage'
 import { RecentClients, TokenCounts } from '../../base/client-records.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { NearDelay, NearMeasures, NearStatus } from '../../status.ts'
 import type { Holder } from './holder.ts'
 
-/** A client is reported if answers have waited this long for it. A healthy client in the same region needs far less. */
+/**
+ * A client is reported to operators if it delays answers for this long. A healthy client in the same region confirms invalidations far
+ * sooner.
+ */
 const DELAY_MS_MIN = 100
 
 const ID_BYTES = 6
@@ -18,12 +21,12 @@ interface ReleasingClient {
 
 export class NearClients {
   readonly counts = { reads: 0, grants: 0, recalls: 0 }
-  /** How long answers have waited at the barriers of all shards. */
+  /** How long answers have waited at the invalidation barriers of all shards. */
   readonly waits: DurationHistogram = new DurationHistogram()
-  /** Monotonic ms. */
+  /** Monotonic time in ms. */
   readonly now: () => number
   readonly #deps: Pick<NodeContext, 'random' | 'event'>
-  /** Holders from their first grant until they are gone. */
+  /** Holders by id, from their first grant until their final invalidation has completed. */
   readonly #holders = new Map<number, { readonly holder: Holder; readonly client: ReleasingClient }>()
   readonly #delays: RecentClients<Omit<NearDelay, 'lastMsAgo'>>
   readonly #awaited = new TokenCounts((token) => ({ token, sumMs: 0, delays: 0 }))
@@ -34,7 +37,7 @@ export class NearClients {
     this.#delays = new RecentClients(deps.now)
   }
 
-  /** Holder ids are random, not sequential, because a client may send an id that it got from an earlier process of this node. */
+  /** Holder ids are random rather than sequential, because a client may present an id from before this node restarted. */
   randomId(): number {
     const id = 1 + Buffer.from(this.#deps.random.bytes(ID_BYTES)).readUIntLE(0, ID_BYTES)
     return this.#holders.has(id) ? this.randomId() : id
@@ -44,7 +47,7 @@ export class NearClients {
     this.#holders.set(holder.id, { holder, client })
   }
 
-  /** Keeps an ended holder until its last invalidation ends, so that its client can still release it over a new connection. */
+  /** Keeps an ended holder until its final invalidation completes, so that its client can still release it over a new connection. */
   ended(holder: Holder): void {
     holder.end().whenEnded(() => this.forget(holder))
   }
@@ -53,7 +56,7 @@ export class NearClients {
     this.#holders.delete(holder.id)
   }
 
-  /** Ends the holders that a client has released. A client cannot release the holders of another token. */
+  /** Ends the holders that a client has released. A client cannot release holders that belong to another token. */
   release(ids: readonly number[], token: string | null): void {
     for (const id of ids) {
       const known = this.#holders.get(id)
@@ -61,7 +64,7 @@ export class NearClients {
     }
   }
 
-  /** Records that answers have waited `ms` for an invalidation of this client. */
+  /** Records that answers waited `ms` for this client to confirm an invalidation. */
   delayed({ address, token }: Pick<NearDelay, 'address' | 'token'>, ms: number): void {
     const awaited = this.#awaited.of(token)
     awaited.sumMs += ms

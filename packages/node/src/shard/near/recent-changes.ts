@@ -1,13 +1,13 @@
-// Records when this node applied a shard's versions. A new leader serves sufficiently old entries without waiting for the near caches of
-// its predecessors (docs/internals/near-cache.md, "A new leader").
+// Tracks when this node applied a shard's recent versions. A new leader can serve sufficiently old versions without waiting for the near
+// caches of its predecessors (docs/internals/near-cache.md, "A new leader").
 import { limits } from '@quorate/protocol'
 
-/** Samples within this many ms are merged, so that a busy shard keeps only about a dozen. */
+/** Samples within this interval are merged, so that even a busy shard keeps only about a dozen. */
 const STEP_MS = 50
 
 interface VersionSample {
   readonly since: number
-  /** At this moment, monotonic ms, all versions up to `version` were applied here. */
+  /** Monotonic time in ms by which this node had applied all versions up to `version`. */
   at: number
   version: number
 }
@@ -27,7 +27,7 @@ export class RecentChanges {
     while ((this.#samples[1]?.at ?? now) <= now - limits.nearWaitMs) this.#samples.shift()
   }
 
-  /** Returns the highest version that is so old that no near cache can still hold the value it replaced; 0 if none is known. */
+  /** Returns the highest version applied so long ago that no near cache can still hold the value it replaced, or 0 if unknown. */
   settledVersion(now: number): number {
     return this.#samples.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
   }

@@ -1,4 +1,5 @@
-// Records the versions that a replica has recently applied, and keeps an invalidation barrier while the replica leads.
+// Near cache support for a shard's replica. Every replica tracks its recently applied versions, and the leader also has an invalidation
+// barrier.
 import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../../replication/group/replica.ts'
 import { InvalidationBarrier, type BarrierDeps } from './invalidation-barrier.ts'
@@ -13,7 +14,7 @@ export class ShardBarriers {
     this.#deps = { host, replica, clients, recent: new RecentChanges() }
   }
 
-  /** The barrier of the term in which the replica leads; null if it does not lead. */
+  /** The barrier for the current term, or null if the replica is not the leader. */
   get current(): InvalidationBarrier | null {
     this.roleChanged()
     return this.#barrier
@@ -25,7 +26,7 @@ export class ShardBarriers {
     if (isLeader) this.#barrier ??= new InvalidationBarrier(this.#deps)
   }
 
-  /** Called after each log entry. */
+  /** Called after each log entry is applied. */
   applied(): void {
     const { host, replica, recent } = this.#deps
     const { state } = replica

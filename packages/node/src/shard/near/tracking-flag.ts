@@ -1,11 +1,11 @@
-// The replicated flag that says whether near caches may hold keys of a shard, as one leader sets and clears it
+// Sets and clears a shard's tracking flag during one leader term. The replicated flag warns later leaders that near caches may hold keys
 // (docs/internals/near-cache.md, "A new leader").
 import { encodeSection } from '@quorate/protocol'
 import type { Replica } from '../../replication/group/replica.ts'
 
 /**
- * `unknown` until the leader has applied an entry of its own term. Invariant: keys are granted only in the phase `set`, so that the log of
- * every later leader has the tracking flag, and no entry that clears it.
+ * The phase is `unknown` until the leader has applied an entry of its own term. Invariant: keys are granted only in the phase `set`, so
+ * every later leader's log contains the entry that set the flag and no entry that clears it.
  */
 export type TrackingPhase = 'unknown' | 'clear' | 'setting' | 'set' | 'clearing'
 
@@ -21,12 +21,12 @@ export class TrackingFlag {
     return this.#phase
   }
 
-  /** Adopts the value that earlier leaders left in the log. */
+  /** Adopts the flag's value from earlier leaders. */
   initialize(isSet: boolean): void {
     this.#phase = isSet ? 'set' : 'clear'
   }
 
-  /** Queues the entry that sets or clears the tracking flag. The caller proposes it. */
+  /** Queues the log entry that sets or clears the flag. The caller must then propose the queue. */
   change(to: 'set' | 'clear'): void {
     const from = this.#phase
     if (from !== (to === 'set' ? 'clear' : 'set'))
@@ -36,7 +36,7 @@ export class TrackingFlag {
     const requester = {
       answers: () => void (this.#phase = to),
       refused: () => void (this.#phase = from),
-      // Leadership was lost, so nothing more is granted.
+      // Leadership was lost, so no more keys are granted and the phase no longer matters.
       open: () => {},
     }
     const bytes = encodeSection({ kind: 'mark', group, isTracked: to === 'set' })

@@ -1,27 +1,28 @@
-// A shard leader's record of which holders cache which keys, and which invalidations an answer about a key must wait for.
+// The tracking table of a shard's leader. Records which holders cache which keys, and which invalidations an answer about a key must wait
+// for.
 import { type ScanSection, slotOf } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'
 import type { Invalidation } from './invalidation.ts'
 
-/** The memory overhead of a tracked key, and of each of its holders. */
+/** Memory overhead per tracked key, and per holder of that key. */
 const KEY_OVERHEAD_BYTES = 400
 const HOLDER_BYTES = 40
 
-/** Stands for every slot in `blockSlot`. */
+/** Pass this to `blockSlot` to block every slot. */
 export const ALL_SLOTS = -1
 
-/** A key that is cached, being invalidated or about to be written. Invariant: no other key is in the table. */
+/** A key that is cached by a client, being invalidated, or about to be written. Invariant: the table contains no other keys. */
 export interface TrackedKey {
-  /** One character for each byte of the key. */
+  /** The key as a string with one character per byte. */
   readonly name: string
   readonly slot: number
-  /** Invariant: all of them have the same answer, as every change of the key empties this set. */
+  /** Invariant: all holders cache the same answer, because every change to the key empties this set. */
   readonly holders: Set<Holder>
-  /** The deadline of the entry that the holders have, log time; 0 without one, and for a miss. */
+  /** The cached entry's deadline in log time, or 0 if it has no deadline or a miss is cached. */
   expiresAt: number
   readonly invalidations: Set<Invalidation>
-  /** Sections that name the key, and wait to be applied. */
+  /** Number of writes to the key that are waiting to be applied. */
   writes: number
 }
 
@@ -29,15 +30,15 @@ const bytesOf = ({ name, holders }: TrackedKey): number =>
   holders.size === 0 ? 0 : KEY_OVERHEAD_BYTES + name.length + holders.size * HOLDER_BYTES
 
 export class TrackingTable {
-  /** By name, the oldest first. */
+  /** Tracked keys by name, oldest first. */
   readonly #keys = new Map<string, TrackedKey>()
   /** The keys that have open invalidations. */
   readonly #invalidating = new Set<TrackedKey>()
-  /** By slot: open invalidations that every answer about a key of the slot waits for. */
+  /** For each slot, the open invalidations that block every answer about a key in that slot. */
   readonly #slotBlockers = new Map<number, Set<Invalidation>>()
-  /** No tracked entry expires before this log time. It may be too low. */
+  /** A lower bound on the log time at which the next tracked entry expires. */
   #earliestDeadline = Infinity
-  /** The sum of `bytesOf`. */
+  /** The sum of `bytesOf` over all tracked keys. */
   #bytes = 0
 
   get isEmpty(): boolean {
@@ -48,7 +49,7 @@ export class TrackingTable {
     return (this.#keys.get(keyName(key))?.holders.size ?? 0) > 0
   }
 
-  /** Records that the holder remembers the key. Returns false, and notes nothing, if a write of the key is in flight. */
+  /** Records that the holder caches the key. Returns false and records nothing if a write to the key is in flight. */
   grant(key: Uint8Array, holder: Holder, expiresAt: number): boolean {
     const name = keyName(key)
     let known = this.#keys.get(name)
@@ -66,8 +67,8 @@ export class TrackingTable {
   }
 
   /**
-   * Invalidates the keys of a write before it is logged, and stops granting them until `writeEnded`, so that invalidation overlaps the disk
-   * sync. This is only an optimization: the keys are invalidated again when the write is applied.
+   * Invalidates a write's keys before it enters the log, and blocks new grants for them until `writeEnded`. This is only an optimization
+   * that overlaps the invalidations with the disk sync: the keys are invalidated again when the write is applied.
    */
   writeBegins(keys: readonly Uint8Array[]): TrackedKey[] {
     const written = this.isEmpty ? [] : keys.flatMap((key) => this.#keys.get(keyName(key)) ?? [])
@@ -92,8 +93,8 @@ export class TrackingTable {
   }
 
   /**
-   * Returns the invalidations that an answer about this key must wait for. An entry expires without any command, so an expired key is
-   * invalidated here, before the first answer can report it missing.
+   * Returns the invalidations that an answer about this key must wait for. An entry expires without any command once the log clock passes
+   * its deadline, so this method also invalidates an expired entry before an answer can reveal the expiry.
    */
   awaitedFor(key: Uint8Array, clock: number): Invalidation[] {
     const known = this.#keys.get(keyName(key))
@@ -107,19 +108,19 @@ export class TrackingTable {
     ]
   }
 
-  /** Like `awaitedFor`, for all keys that a page of this scan can contain. */
+  /** Like `awaitedFor`, for all keys that a page of this scan could contain. */
   awaitedForScan({ slots, prefix }: ScanSection, clock: number): Invalidation[] {
     this.#invalidateExpired(clock)
     const start = keyName(prefix)
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
   }
 
-  /** Returns every open invalidation. */
+  /** Returns all open invalidations. */
   awaitedForAll(): Invalidation[] {
     return this.#awaitedIn(() => true, '')
   }
 
-  /** Invalidates all keys of these slots. Returns every open invalidation in them. */
+  /** Invalidates all keys in these slots, and returns the slots' open invalidations. */
   invalidateSlots(slots: readonly number[]): Invalidation[] {
     const leaving = new Set(slots)
     for (const known of this.#keys.values()) if (leaving.has(known.slot)) this.#invalidate(known)
@@ -127,8 +128,8 @@ export class TrackingTable {
   }
 
   /**
-   * Makes answers about every key of the slot wait for these invalidations, as if the slot were one key. An operation on several keys needs
-   * that: after a `transact` of a and b, nobody may see the new b while a near cache still has the old a.
+   * Makes answers about any key in the slot wait for these invalidations, as if the slot were one key. Multi-key operations need this:
+   * after a `transact` on keys a and b, no client may see the new b while a near cache still holds the old a.
    */
   blockSlot(slot: number, invalidations: readonly Invalidation[]): void {
     for (const invalidation of invalidations) {
@@ -142,7 +143,7 @@ export class TrackingTable {
     }
   }
 
-  /** Invalidates the oldest keys until the table takes at most this many bytes. */
+  /** Invalidates the oldest keys until the table fits in `bytesMax`. */
   trim(bytesMax: number): void {
     for (const known of this.#keys.values()) {
       if (this.#bytes <= bytesMax) return
@@ -150,7 +151,7 @@ export class TrackingTable {
     }
   }
 
-  /** Removes the holders that are gone. They need no invalidation, so this only frees memory. */
+  /** Removes holders whose final invalidation has completed. This only frees memory, because they need no further invalidations. */
   dropGone(): void {
     for (const known of this.#keys.values()) {
       this.#bytes -= bytesOf(known)

@@ -1,17 +1,17 @@
-// Cuts records into the batches that frames carry.
+// Splits watch records into batches, one per frame.
 import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
 import type { Batch } from './watcher.ts'
 import type { HistoryRecord } from './history-window.ts'
 
-/** A batch ends with the change, or the `transact`, that reaches this many bytes. */
+/** A batch is complete once it reaches this size. A change or a `transact` is never split. */
 const BATCH_BYTES = 65_536
 
 export const isSameTransact = (one: HistoryRecord | undefined, other: HistoryRecord | undefined): boolean =>
   one?.type === 'change' && other?.type === 'change' && one.transactionVersion === other.transactionVersion
 
 /**
- * Returns at least one batch; the last one reaches `upTo`. Returns null if a `transact` does not fit a frame, which takes several megabytes
- * of values whose time to live it has changed.
+ * Returns at least one batch, and the last batch reports progress up to `upTo`. Returns null if a `transact` does not fit in a frame, which
+ * happens only if it changed the ttl of several megabytes of values.
  */
 export function batchesOf(
   records: readonly HistoryRecord[],

@@ -1,4 +1,5 @@
-// Delivers changes from a shard leader's history window to its watchers, for one term (docs/internals/watch.md, "At the leader").
+// Delivers a shard's changes from the leader to its watchers, for one term and one history window (docs/internals/watch.md, "At the
+// leader").
 import {
   encodeWatchBatch,
   encodeWatchRecord,
@@ -17,9 +18,12 @@ import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
 import type { HistoryRecord, HistoryWindow } from './history-window.ts'
 
-/** One turn replays about this many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
+/**
+ * Approximate number of history records replayed per event loop turn, which takes a few milliseconds. Remaining watchers wait for the next
+ * turn (rule 20).
+ */
 const REPLAY_STEPS = 20_000
-/** A replay counts one more step each time it has sent this many bytes. */
+/** A replay is charged one extra step each time it has sent this many bytes. */
 const STEP_BYTES = 256
 
 export interface FeedDeps {
@@ -29,7 +33,7 @@ export interface FeedDeps {
   readonly watches: Pick<Watches, 'moveOf' | 'throttle'>
 }
 
-/** A watcher that is about to start, with its start position as resolved when the window's head was read. */
+/** A watcher that is about to start, with its start position and the shard's served slots as of the captured window head. */
 interface PendingWatcher {
   readonly watcher: Watcher
   readonly from: WatchPosition | WatchEnd
@@ -39,10 +43,10 @@ interface PendingWatcher {
 export class Feed {
   readonly deps: FeedDeps
   readonly #watcherGroups = new WatcherGroups()
-  /** All watchers that have not ended: those in `#watcherGroups`, in `#joining` and at the barrier. */
+  /** All active watchers, whether they are in `#watcherGroups`, in `#joining`, or waiting at the invalidation barrier. */
   readonly #watchers = new Set<Watcher>()
   readonly #joining = new Set<Watcher>()
-  /** Invariant: everything up to here has passed the barrier, and has been sent to every watcher in `#watcherGroups`. */
+  /** Invariant: everything up to this position has passed the invalidation barrier and was sent to every watcher in `#watcherGroups`. */
   #delivered: WatchProgress
   #isAtBarrier = false
 
@@ -73,7 +77,8 @@ export class Feed {
   }
 
   end(why: WatchEnd): void {
-    // Send the latest progress first. The next leader's window may start after the last position that an idle stream received.
+    // Send a final progress update. The next leader's history may start only recently, after the last position that an idle stream
+    // received.
     if (why !== 'gap') {
       const batch = {
         bytes: encodeWatchBatch(this.#delivered, this.deps.replica.state.clock, []),
@@ -85,13 +90,13 @@ export class Feed {
     for (const watcher of this.#watchers) watcher.end(why)
   }
 
-  /** Schedules the delivery of new changes for the end of the turn, or after the throttle's pause. */
+  /** Schedules delivery of new changes for the end of the turn, or for the end of the throttle's pause. */
   wake(): void {
     const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#delivered))
     if (isDue) this.deps.watches.throttle.soon(this.#advance)
   }
 
-  /** Only one stretch of the window is at the barrier at a time, so that no change overtakes another (rule 28). */
+  /** Only one range of changes waits at the invalidation barrier at a time, so that changes are never reordered (rule 28). */
   readonly #advance = (): void => {
     if (this.#isAtBarrier || this.isEmpty) return
     const { head } = this.deps.window
@@ -124,8 +129,8 @@ export class Feed {
       case 'now':
         return slot === null || replica.state.slotOwner(slot).state === 'owned' ? head : 'MOVED'
       case 'after':
-        // No leader can have delivered a change that this leader has not applied, so a later position belongs to history lost in a
-        // recovery.
+        // This leader has applied everything that any leader has delivered. A position beyond the head must therefore come from history
+        // that a recovery lost.
         return isAfter(origin, head) ? 'gap' : origin
       case 'birth':
         return window.birth ?? 'gap'
@@ -164,7 +169,9 @@ export class Feed {
     }
   }
 
-  /** Sends the watcher the changes that it missed, and adds it to its group once it has caught up. Returns the number of steps used. */
+  /**
+   * Sends the watcher the changes it missed, and adds it to its watcher group if it has caught up. Returns the work done, in replay steps.
+   */
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
     const watcherGroup = new WatcherGroup(watcher.filter)
     const records: HistoryRecord[] = []

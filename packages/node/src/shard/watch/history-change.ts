@@ -1,23 +1,23 @@
-// A change in a history window. Most changes are never sent, yet all survive long enough to burden the garbage collector. So a change is
-// one small object, and its key and value stay in a chunk until they are needed.
+// One entry change in a history window. Most changes are never sent, but all survive long enough to burden the garbage collector. Each is
+// therefore a single small object, whose key and bytes stay in a chunk until they are needed.
 import { changeBytes, ChangeChunk, type TaggedChange } from '@quorate/protocol'
 
 /** Small records share chunks of this size, and larger ones have a chunk of their own. */
 const CHUNK_BYTES = 16_384
 const SHARED_BYTES_MAX = 2_048
-/** What the objects of a change and of a chunk take on the heap of Node 20. */
+/** Heap size of a change object and of a chunk object on Node 20. */
 const CHANGE_OVERHEAD_BYTES = 190
 const CHUNK_OVERHEAD_BYTES = 500
 
-/** What a window knows of a change besides its record. */
+/** The metadata that the history window stores alongside a change's encoded record. */
 export interface ChangeInfo {
-  /** The latest slot move in which the shard had taken a step when the change was applied. */
+  /** The id of the newest slot move in which the shard had taken a step at the time of the change. */
   readonly move: number
-  /** When it was applied here, monotonic ms. */
+  /** Monotonic time in ms at which this replica applied the change. */
   readonly at: number
-  /** The change only prolongs a time to live. */
+  /** True if the change only extends the entry's ttl. */
   readonly isRenewal: boolean
-  /** The version of the first change of its `transact`, or its own. */
+  /** The version of the first change in the same `transact`, or this change's own version outside a transaction. */
   readonly transactionVersion: number
 }
 
@@ -29,7 +29,7 @@ export class HistoryChange implements ChangeInfo {
   readonly at: number
   readonly isRenewal: boolean
   readonly transactionVersion: number
-  /** The length of the record. */
+  /** The length of the encoded record. */
   readonly bytes: number
   readonly #chunk: ChangeChunk
   readonly #start: number
@@ -60,7 +60,7 @@ export class HistoryChange implements ChangeInfo {
   }
 }
 
-/** Hands out the memory for the changes of one window. A chunk is garbage once the window has dropped its last change. */
+/** Allocates memory for one history window's changes. A chunk is garbage-collected once the window has dropped the chunk's last change. */
 export class ChunkAllocator {
   #shared: ChangeChunk | null = null
 

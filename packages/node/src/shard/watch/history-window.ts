@@ -1,4 +1,4 @@
-// The recent changes of a shard's replica, from which a stream can resume (docs/internals/watch.md, "The window").
+// A replica's window of recent changes, from which a watch stream can resume (docs/internals/watch.md, "The window").
 import {
   type RemovalReason,
   isAfter,
@@ -11,17 +11,20 @@ import {
 import type { EntryChange, ShardState, SlotChange } from '@quorate/state-machine'
 import { ChunkAllocator, HistoryChange } from './history-change.ts'
 
-/** Memory that the record of a move takes, and each of its slots. */
+/** Memory used per move record, and per slot in that record. */
 const MOVE_BYTES = 250
 const SLOT_BYTES = 40
 
-/** The other shard of the move is looked up when the record is sent: a follower may apply a step before its node hears of the move. */
+/**
+ * A slot move in the history. The other shard involved is looked up only when the record is sent, because a follower may apply a step
+ * before its node learns of the move.
+ */
 export interface HistoryMove extends WatchProgress {
   readonly type: 'move'
-  /** When it was applied here, monotonic ms. */
+  /** Monotonic time in ms at which this replica applied the step. */
   readonly at: number
   readonly record: Omit<WatchedMove, 'other'>
-  /** The record's slots as a set, for fast lookup by the many watchers of single keys. */
+  /** The record's slots as a set, for fast matching against single-key watches, of which there may be very many. */
   readonly slots: ReadonlySet<number>
   readonly isUndone: boolean
 }
@@ -37,7 +40,7 @@ const bytesOf = (kept: HistoryRecord): number =>
   kept.type === 'change' ? kept.memoryBytes : MOVE_BYTES + SLOT_BYTES * kept.slots.size
 
 export class HistoryWindow {
-  /** In the order of positions. The places before `#first` have been dropped, and are empty. */
+  /** Ordered by position. The elements before `#first` have been dropped and are undefined. */
   #records: (HistoryRecord | undefined)[] = []
   #first = 0
   #bytes = 0
@@ -47,7 +50,7 @@ export class HistoryWindow {
   #isComplete: boolean
   readonly #chunks = new ChunkAllocator()
 
-  /** Begins with the log entry that was just applied. Call `applied` for that entry, too. */
+  /** Creates a window that starts with the log entry just applied. The caller must also call `applied` for that entry. */
   constructor(state: WindowState) {
     const [first] = state.changes
     const version = first === undefined ? state.lastVersion : first.version - 1
@@ -56,7 +59,7 @@ export class HistoryWindow {
     this.#isComplete = state.lastVersion === 0 && state.stats.slots === 0
   }
 
-  /** Begins after the log entry that was just applied: no stream may go on from before it. */
+  /** Creates a window that starts after the log entry just applied, so that no stream can resume from before that entry. */
   static after(state: WindowState): HistoryWindow {
     const window = new HistoryWindow(state)
     window.#floor = { version: state.lastVersion, index: state.appliedIndex }
@@ -73,7 +76,7 @@ export class HistoryWindow {
     return this.#bytes
   }
 
-  /** The position before the shard's first slot came; null if the window does not reach back so far. */
+  /** The position before the shard received its first slot, or null if the window does not reach back that far. */
   get birth(): WatchPosition | null {
     return this.#isComplete ? this.#floor : null
   }
@@ -82,7 +85,7 @@ export class HistoryWindow {
     return !isAfter(this.#floor, position)
   }
 
-  /** Takes the changes of the log entry that was just applied. */
+  /** Records the changes of the log entry that was just applied. */
   applied(state: WindowState, now: number): void {
     const { appliedIndex: index, lastVersion: version, slotChange } = state
     const stepped = slotChange === null || slotChange.move > limits.moveMax ? 0 : slotChange.move
@@ -93,7 +96,7 @@ export class HistoryWindow {
       this.#appendChange(change, transactionVersion, state.clock, now)
     }
     if (slotChange !== null) this.#appendMove(slotChange, now)
-    // A watch that began while the shard was empty must not receive the shard's earlier changes.
+    // If the shard has lost its last slot, a watch that starts while it is empty must not receive the earlier history.
     if (slotChange !== null && slotChange.closed.length > 0 && state.stats.slots === 0)
       this.#isComplete = false
   }
@@ -144,7 +147,7 @@ export class HistoryWindow {
       yield kept
   }
 
-  /** Returns the position just before this move brought the slot; null if the window has no such record. */
+  /** Returns the position just before the slot arrived in this move, or null if the window has no such record. */
   beforeArrival(slot: number, move: number): WatchPosition | null {
     const found = this.#records.findLast(
       (kept) =>
@@ -156,7 +159,7 @@ export class HistoryWindow {
     return found === undefined ? null : { version: found.version, index: found.index - 1 }
   }
 
-  /** Drops the oldest record again and again, while `isDue` says so. */
+  /** Drops the oldest records for as long as `isDue` returns true. */
   trim(isDue: (oldest: HistoryRecord) => boolean): void {
     for (let kept = this.#records[this.#first]; kept !== undefined && isDue(kept);) {
       this.#bytes -= bytesOf(kept)
@@ -172,7 +175,10 @@ export class HistoryWindow {
   }
 }
 
-/** A placeholder may take the place of a value, most often of one that has expired and is not swept yet. No sweep will report that value. */
+/**
+ * Also checks the old deadline, because a placeholder may replace a value that has expired but was not swept yet. No sweep would report
+ * that expiry.
+ */
 function reasonOf({ kind, deadlineBefore }: EntryChange, clock: number): RemovalReason {
   if (kind === 'expired' || kind === 'evicted') return kind
   return deadlineBefore !== 0 && deadlineBefore <= clock ? 'expired' : 'deleted'

@@ -1,4 +1,5 @@
-// Keeps a replica's history window while watchers need it, and a feed while the replica leads.
+// Watch support for a shard's replica. Every replica keeps a history window while watches need it, and the leader also runs a feed for the
+// watchers.
 import { encodeSection, isAfter, type WatchProgress } from '@quorate/protocol'
 import type { ShardState, SlotChange } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
@@ -16,18 +17,21 @@ export interface ShardWatchDeps {
   readonly watches: Watches
 }
 
-/** These steps can remove or restore entries without recording a change. */
+/** These move steps can make entries disappear or reappear without a corresponding change record. */
 const breaking: ReadonlySet<SlotChange['step']> = new Set(['found', 'fence', 'own'])
 
 export class ShardWatch {
   readonly #deps: ShardWatchDeps
   #window: HistoryWindow | null = null
-  /** The bytes that this window contributes to the node's total. */
+  /** This window's contribution to the node-wide `windowBytes` total. */
   #countedBytes = 0
   #feed: Feed | null = null
-  /** When slots were last arriving, in monotonic ms. Their watchers may follow them, even if this shard has no other watchers. */
+  /**
+   * Monotonic time in ms at which slots last began to move in. A window is kept for their watchers, which may follow even if this shard has
+   * no watchers yet.
+   */
   #arrivingAt = -Infinity
-  /** When the replica last had a watcher or did not lead, monotonic ms. */
+  /** Monotonic time in ms at which the replica last had a watcher or was not the leader. */
   #wantedAt: number
   #isProposing = false
 
@@ -40,12 +44,12 @@ export class ShardWatch {
     return this.#window !== null || this.#deps.replica.state.isWatched
   }
 
-  /** The position delivered to all active streams; null if there are none. */
+  /** The position up to which changes were delivered to all started streams, or null if there are no such streams. */
   get delivered(): WatchProgress | null {
     return this.#feed?.delivered ?? null
   }
 
-  /** Called after each log entry, and after the barrier has seen it. */
+  /** Called after each log entry is applied and the invalidation barrier has processed it. */
   applied(): void {
     const { host, replica, watches } = this.#deps
     const { state } = replica
@@ -55,14 +59,14 @@ export class ShardWatch {
     const now = host.now()
     if (isArriving) this.#arrivingAt = now
     if (step !== undefined && breaking.has(step)) return this.#replace(HistoryWindow.after(state))
-    // A snapshot has replaced the state if the indexes do not follow each other.
+    // A gap in the indexes means that a snapshot has replaced the state, so start a new window.
     if (this.#window?.head.index !== state.appliedIndex - 1) this.#replace(new HistoryWindow(state))
     this.#window?.applied(state, now)
     this.#trim(now)
     this.#feed?.wake()
   }
 
-  /** Takes a watcher after a linearizable read, so that the head of the window is not behind anything that the client knows. */
+  /** Adds a watcher. Call this after a linearizable read, so that the window's head includes everything the client has already seen. */
   join(watcher: Watcher): void {
     const { host, replica, barriers, watches } = this.#deps
     const { state } = replica
@@ -71,7 +75,7 @@ export class ShardWatch {
     if (barrier === null || state.appliedTerm !== barrier.term) return watcher.end('NOT_LEADER')
     this.#wantedAt = host.now()
     if (!state.isWatched) this.#propose(true)
-    // A stream starts only once all replicas keep a window. Until then the client retries.
+    // A stream must not start until all replicas are certain to retain its changes. The client retries.
     if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('not_ready')
     this.#feed ??= new Feed({ replica, barrier, window, watches })
     this.#feed.join(watcher)
@@ -106,7 +110,7 @@ export class ShardWatch {
     if (window === null) return
     const { delivered } = this
     const bytesMax = watches.quotaFor(this.#countedBytes)
-    // Undelivered records are kept, unless they alone exceed the size limit.
+    // Keep undelivered records, unless they alone exceed the node-wide limit.
     window.trim((oldest) =>
       delivered !== null && isAfter(oldest, delivered)
         ? window.bytes > WINDOWS_BYTES
@@ -140,7 +144,7 @@ export class ShardWatch {
     replica.proposals.enqueue({
       bytes: encodeSection({ kind: 'watched', group: replica.group, isWatched }),
       requester: { answers: done, refused: done, open: done },
-      // Apply reports no changes for the entry that turns watching on, so that entry must contain nothing else.
+      // Apply reports no changes for the log entry that sets `isWatched`, so that entry must contain nothing else.
       needsOwnEntry: true,
     })
     host.turn.at('propose', replica.proposeQueued)

@@ -1,16 +1,19 @@
-// Limits the fraction of a node's time spent on watchers. Sending a frame to each of a thousand connections takes many milliseconds,
-// however few changes it has. After such a fan-out the feeds pause, and the changes made meanwhile are batched.
+// Limits the fraction of a node's time spent on watchers. Sending a frame to each of a thousand connections takes many milliseconds, even
+// with few changes. After each such fan-out the feeds pause, and the changes made during the pause are sent in one batch.
 import type { CpuLoad, Timer, Timers } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 
-/** A node is busy if it worked for this fraction of the last sample. A sample covers the time between fan-outs and has a minimum length. */
+/**
+ * A node is busy if it worked for more than this fraction of the last sample. A sample covers at least `SAMPLE_MS` of time outside
+ * fan-outs.
+ */
 const BUSY_FRACTION = 1 / 3
 const SAMPLE_MS = 50
-/** A pause lasts this many times as long as the preceding fan-out. */
+/** The pause after a fan-out to watchers lasts this multiple of the fan-out's duration. */
 const PAUSE_FACTOR_BUSY = 32
 const PAUSE_FACTOR_IDLE = 1
 const PAUSE_MS_MAX = 1_000
-/** Shorter pauses only add up, so that a few watchers never wait for a timer. */
+/** Shorter pauses are accumulated rather than taken, so that a small number of watchers never waits for a timer. */
 const PAUSE_MS_MIN = 2
 
 export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {
@@ -24,9 +27,9 @@ export class WatchThrottle {
   /** Invariant: the timer runs exactly while this set is not empty. */
   readonly #waiting = new Set<() => void>()
   #timer: Timer | null = null
-  /** When the last fan-out ended, and the fan-out time that pauses had not yet compensated, in ms. */
+  /** When the last fan-out ended (monotonic, in ms), and how much fan-out time had not yet been offset by a pause. */
   #debt = { since: -Infinity, fanOutMs: 0 }
-  /** When the present sample began, how long the thread had been busy by then, and the time of the waves since, all in ms. */
+  /** The current sample's start time, the thread's total busy time at that point, and the time spent on fan-outs since, all in ms. */
   #sample = { at: -Infinity, busyMs: 0, fanOutMs: 0 }
   #factor = PAUSE_FACTOR_IDLE
 
@@ -40,7 +43,7 @@ export class WatchThrottle {
     if (this.#timer === null) this.#poll()
   }
 
-  /** Runs a wave now, and lengthens the pause for the time that it takes. */
+  /** Runs a fan-out to watchers now, and extends the pause in proportion to its duration. */
   wave(send: () => void): void {
     const { now } = this.#deps
     const beganAt = now()
@@ -51,14 +54,14 @@ export class WatchThrottle {
     this.#debt = { since: endedAt, fanOutMs: owedMs + endedAt - beganAt }
   }
 
-  /** Drops the work that waits. */
+  /** Cancels all pending work. */
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null
     this.#waiting.clear()
   }
 
-  /** Looks again after each sample, so that a short burst of work does not cause a long pause. */
+  /** Recomputes the pause after each sample, so that a short burst of work does not cause a long pause. */
   readonly #poll = (): void => {
     const { now, timers, turn } = this.#deps
     const leftMs = this.#pauseLeft(now())
@@ -66,7 +69,7 @@ export class WatchThrottle {
       this.#timer = timers.after(Math.ceil(Math.min(leftMs, SAMPLE_MS)), this.#poll)
       return
     }
-    // All feeds get their wave, so that a busy shard cannot keep the watchers of another waiting.
+    // Run every waiting feed, so that a busy shard cannot starve another shard's watchers.
     for (const work of this.#waiting) turn.at('clients', work)
     this.stop()
   }

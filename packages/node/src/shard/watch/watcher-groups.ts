@@ -1,4 +1,4 @@
-// The watchers of one shard, grouped by what they want. A change finds its topics without a examine the others.
+// The watchers of one shard, grouped and indexed by filter, so that a change is matched without scanning unrelated groups.
 import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'
@@ -7,7 +7,7 @@ import type { HistoryRecord } from './history-window.ts'
 /** All watchers with the same filter. */
 export class WatcherGroup {
   readonly watchers: Set<Watcher> = new Set()
-  /** One character for each byte of the key or prefix. */
+  /** The key or prefix as a string with one character per byte. */
   readonly name: string
   readonly slot: number | null
   readonly #filter: WatchFilter
@@ -30,7 +30,7 @@ export class WatcherGroup {
 }
 
 export class WatcherGroups {
-  /** By the length of the name, then by the name. Invariant: no map, list or topic in here is empty. */
+  /** Indexed by name length, then by name. Invariant: no nested map, array or group is empty. */
   readonly #byLength = new Map<number, Map<string, WatcherGroup[]>>()
 
   get isEmpty(): boolean {
@@ -63,7 +63,7 @@ export class WatcherGroups {
     return [...this.#byLength.values()].flatMap((named) => [...named.values()].flat())
   }
 
-  /** Returns the records that each topic wants, in their order. Topics that want none are left out. */
+  /** Returns the matching records for each group, in order. Groups with no matches are omitted. */
   matchAll(records: Iterable<HistoryRecord>): Map<WatcherGroup, HistoryRecord[]> {
     const sorted = new Map<WatcherGroup, HistoryRecord[]>()
     const offer = (groups: readonly WatcherGroup[], kept: HistoryRecord): void => {

@@ -1,25 +1,25 @@
-// One stream of a client, as a shard's leader sees it.
+// One client watch stream, as seen by a shard's leader.
 import type { OverloadReason, StreamEnd, WatchFilter, WatchOrigin, WatchProgress } from '@quorate/protocol'
 
-/** Encoded records, for all watchers that want them. */
+/** Records that are encoded once and sent to all matching watchers. */
 export interface Batch {
   readonly bytes: Uint8Array
   /** The number of changes among the records. */
   readonly changes: number
 }
 
-/** Why a stream ends, with the reason in place of `OVERLOADED`. */
+/** The reason why a stream ends, with `OVERLOADED` replaced by the specific overload reason. */
 export type WatchEnd = Exclude<StreamEnd, 'OVERLOADED'> | OverloadReason
 
 export interface Watcher {
   readonly filter: WatchFilter
   readonly origin: WatchOrigin
-  /** Bytes that the client still takes. */
+  /** Remaining flow control credit, in bytes. */
   readonly credit: number
   readonly hasEnded: boolean
   begun(head: WatchProgress, served: Uint8Array | null): void
-  /** Sends the batch, or ends the stream if the client takes no more. */
+  /** Sends the batch, or ends the stream if the client cannot accept more. */
   deliver(batch: Batch): void
-  /** Ends the stream, unless it has ended, and makes the watcher leave its shard. */
+  /** Ends the stream and removes the watcher from its shard. Idempotent. */
   end(why: WatchEnd): void
 }

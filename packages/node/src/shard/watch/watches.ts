@@ -1,14 +1,17 @@
-// What the watches of all shards and connections of a node share: memory, time, counts, and the shards of recent moves.
+// Node-wide state for watches: the memory budget, the throttle, counters, and the source and target shards of recent moves.
 import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../../status.ts'
 import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
 
-/** Five minutes: a window keeps a change for this long, and outlives the last watcher by as much, so that a program can restart. */
+/**
+ * A history window retains each change for five minutes, and outlives its last watcher by the same time, so that a program can restart and
+ * resume.
+ */
 export const WINDOW_MS = 300_000
-/** 64 MiB for all windows of a node. */
+/** Memory limit for all history windows of a node (64 MiB). */
 export const WINDOWS_BYTES = 67_108_864
-/** Moves whose shards are remembered. */
+/** Maximum number of slot moves whose source and target shards are remembered. */
 const MOVES_MAX = 4_096
 
 export interface WatchesDeps extends WatchThrottleDeps {
@@ -31,9 +34,9 @@ export class Watches {
   /** The replicas that have a window, and the connections that have streams. */
   readonly #replicas = new Set<Tickable>()
   readonly #connections = new Set<Tickable>()
-  /** By number, the oldest first. */
+  /** Slot moves by id, oldest first. */
   readonly #moves = new Map<number, { readonly from: GroupId; readonly to: GroupId }>()
-  /** Null while both sets are empty. */
+  /** Null while `#replicas` and `#connections` are both empty. */
   #timer: Timer | null = null
 
   constructor(deps: WatchesDeps) {
@@ -41,17 +44,20 @@ export class Watches {
     this.throttle = new WatchThrottle(deps)
   }
 
-  /** False in a cluster in which nobody can have watched yet. */
+  /** False while the cluster's feature level is too low for any watch to exist. */
   get mayBeUsed(): boolean {
     return this.#deps.plan.record.plan.level >= levels.watches
   }
 
-  /** Returns the size limit of a window that now has `ownBytes`: whatever the other windows leave, but at least an equal quota. */
+  /**
+   * Returns the memory quota for a window that currently uses `ownBytes`: all memory that other windows are not using, but at least an
+   * equal portion.
+   */
   quotaFor(ownBytes: number): number {
     return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)
   }
 
-  /** Records the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
+  /** Records the moves in progress. A shard's log contains only a move's id, but a watcher needs to know the other shard involved. */
   recordMoves(moves: readonly SlotMove[]): void {
     for (const { id, from, to } of moves) this.#moves.set(id, { from, to })
     for (const id of this.#moves.keys()) {

@@ -2,7 +2,7 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { type Cache, connect } from '../src/index.ts'
-import { createFakeCluster } from './support/fake-cluster.ts'
+import { createFakeCluster, must } from './support/fake-cluster.ts'
 import { ending, refused } from './support/scripted.ts'
 
 const TAGS = ['user:1', 'user:2', 'news']
@@ -12,7 +12,7 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number }> 
   const cluster = await createFakeCluster()
   const { time, runtime, addresses } = cluster
   const random = createSeededRandom(seed)
-  const pick = <T>(items: readonly T[]): T => items[Math.floor(random.next() * items.length)] as T
+  const pick = <T>(items: readonly T[]): T => must(items[Math.floor(random.next() * items.length)])
   const pause = (maxMs: number) =>
     new Promise<void>((resolve) => void time.timers.after(random.next() * maxMs, resolve))
   const rows = TAGS.map((tag) => ({ tag, count: 0, invalidated: 0, hardInvalidated: 0 }))
@@ -53,7 +53,7 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number }> 
     if (!stale) row.hardInvalidated = Math.max(row.hardInvalidated, count)
   }
   const evict = async () => {
-    for (const { entries } of cluster.groups.values()) entries.delete(pick([...entries.keys()]))
+    for (const { entries } of cluster.groups.values()) entries.delete(pick(['', ...entries.keys()]))
   }
 
   cluster.script = () => (random.next() < 0.1 ? refused('OVERLOADED') : 'serve')

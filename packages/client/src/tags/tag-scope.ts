@@ -148,7 +148,7 @@ export const formatMoment = ({ origin, moment }: TagStamp): Moment =>
   `${origin}-${String(moment).padStart(16, '0')}`
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function parseMoment(text: Moment): TagStamp {
+export function parseMoment(text: unknown): TagStamp {
   const [, origin, digits] = (typeof text === 'string' && /^([\da-f]{16})-(\d{16})$/.exec(text)) || []
   const moment = Number(digits)
   if (origin !== undefined && Number.isSafeInteger(moment)) return { origin, moment }

@@ -11,6 +11,7 @@ export type {
   WhenAway,
 } from './api/get-or-set-options.ts'
 export type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
+export type { LimitOptions, LimitResult } from './api/limit.ts'
 export type { LeadOptions, Lock, LockContext, LockedWork, Locking, LockOptions } from './api/lock.ts'
 export type {
   CloseOptions,

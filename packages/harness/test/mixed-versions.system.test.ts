@@ -106,6 +106,20 @@ test('locks, watches and near caches go on while the lead passes between the las
   }
 }, 180_000)
 
+test('rate limits are refused beside a node of 66dfe779, whichever node leads, and work after its upgrade', async () => {
+  const limit = (): Promise<unknown> => cache.limit('{rate}', { max: 2, window: '1h' })
+  for (const leader of ['n1', 'n3']) {
+    await gatherLeaders(leader)
+    expect(await Promise.allSettled([limit(), cache.incr('{rate}beside')])).toMatchObject([
+      { reason: { code: 'MIXED_VERSIONS', outcome: 'not-done' } },
+      { status: 'fulfilled' },
+    ])
+  }
+  await restart(launcher)
+  await cluster.waitUntilServed(TIMEOUT_MS)
+  await expect.poll(() => limit().catch(() => null), { timeout: TIMEOUT_MS }).toMatchObject({ remaining: 1 })
+}, 180_000)
+
 test('a node of 507e88b that is upgraded beside others of it stays outside, and can go back', async () => {
   const place = path.join(directory, 'first')
   const first = unpackRelease('507e88b', path.join(place, 'release')).launcher

@@ -30,7 +30,10 @@ const TOUCHED = 12
 const PAGE = 13
 const SLOTS = 14
 const UNCHANGED = 15
-/** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are reserved for future results. */
+const WITHIN_LIMIT = 32
+const OVER_LIMIT = 33
+const WRONG_TYPE = 34
+/** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
 const refusalCodes: readonly RefusalCode[] = [
@@ -85,6 +88,8 @@ export function answerBytesMax(answer: Answer): number {
     case 'lost':
       return result.value === null ? fixed : fixed + valueLength(result.value)
     case 'absent':
+    case 'limited':
+    case 'wrongType':
     case 'counted':
     case 'deleted':
     case 'touched':
@@ -148,6 +153,10 @@ function resultCodeOf(result: Result) {
       return result.existed ? DELETED : NOT_DELETED
     case 'counted':
       return COUNTED
+    case 'limited':
+      return result.allowed ? WITHIN_LIMIT : OVER_LIMIT
+    case 'wrongType':
+      return WRONG_TYPE
     case 'notANumber':
       return NOT_A_NUMBER
     case 'overflow':
@@ -196,6 +205,10 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.natural(result.version, 'version')
       writer.integer(result.integer, 'integer')
       return
+    case 'limited':
+      writer.natural(result.remaining, 'remaining')
+      writer.natural(result.resetMs, 'resetMs')
+      return
     case 'sessionOpened':
       writer.u32(result.session.group, 'session group')
       writer.natural(result.session.version, 'session version')
@@ -220,6 +233,7 @@ function writeResult(writer: ByteWriter, result: Result): void {
     case 'deleted':
     case 'notANumber':
     case 'overflow':
+    case 'wrongType':
     case 'done':
     case 'absent':
       return
@@ -249,6 +263,13 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
       const group = reader.u32()
       return { type: 'sessionOpened', session: { group, version: reader.natural() } }
     }
+    case WITHIN_LIMIT:
+    case OVER_LIMIT: {
+      const remaining = reader.natural()
+      return { type: 'limited', allowed: type === WITHIN_LIMIT, remaining, resetMs: reader.natural() }
+    }
+    case WRONG_TYPE:
+      return { type: 'wrongType' }
     case DONE:
       return { type: 'done' }
     case ENTRY: {

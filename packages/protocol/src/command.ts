@@ -1,12 +1,15 @@
 import type { GroupId } from './identity.ts'
 import { type Level, levels } from './levels.ts'
 import type { LockAcquisitionInfo } from './lock.ts'
+import { limitValueBytes } from './rate-limit.ts'
 import type { Page } from './scan.ts'
 import { INTEGER_LENGTH, type Value } from './value.ts'
 
 export type CommandBody =
   | KeyCommandBody
   | { readonly op: 'incr'; readonly by: number }
+  /** Counts `cost` for `windowMs`, unless the key's total would exceed `max` (decision 53). */
+  | { readonly op: 'limit'; readonly max: number; readonly windowMs: number; readonly cost: number }
   /** Applies all of the changes, or none of them if any condition fails. */
   | { readonly op: 'transact'; readonly changes: readonly Change[] }
 
@@ -59,7 +62,7 @@ export interface CommandForm {
   readonly options?: readonly ('condition' | 'ttl' | 'evict')[]
   /** The fields of a numeric command, in their order on the wire. */
   readonly operands?: Readonly<Record<string, 'int'>>
-  /** The length, with its tag, of the longest value that a numeric command stores. The leader reserves capacity for it. */
+  /** The maximum number of value bytes, with the tag, that a numeric command adds to a shard. The leader reserves capacity for them. */
   readonly storedBytesMax?: number
 }
 
@@ -87,6 +90,14 @@ export const commandForms: {
   touch: { code: 4, level: 0, results: ['touched'], options: ['condition', 'ttl'] },
   persist: { code: 5, level: 0, results: ['touched'], options: ['condition'] },
   transact: { code: 6, level: levels.transactions, results: ['written'] },
+  limit: {
+    code: 8,
+    level: levels.rateLimits,
+    results: ['limited', 'wrongType'],
+    operands: { max: 'int', windowMs: 'int', cost: 'int' },
+    // An existing value grows by at most one bucket, which is less than a new value takes.
+    storedBytesMax: 1 + limitValueBytes(1),
+  },
 }
 
 /** Returns true for a command that has a condition. */
@@ -378,6 +389,14 @@ export type Result =
   | { readonly type: 'counted'; readonly version: number; readonly integer: number }
   | { readonly type: 'notANumber' }
   | { readonly type: 'overflow' }
+  | {
+      readonly type: 'limited'
+      readonly allowed: boolean
+      readonly remaining: number
+      readonly resetMs: number
+    }
+  /** `limit` found a value that is not a rate limit. */
+  | { readonly type: 'wrongType' }
   | { readonly type: 'sessionOpened'; readonly session: SessionId }
   | { readonly type: 'done' }
   /**

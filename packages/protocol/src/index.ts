@@ -33,7 +33,7 @@ export { Glob } from './glob.ts'
 
 // Writes: commands, the sections that carry them on the wire and in the log, and their answers.
 export * from './command.ts'
-export { COMMAND_EXPANSION_MAX } from './section/command-layout.ts'
+export { commandExpansionMax } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
 export { encodeSection, sectionBytes } from './section/encode-section.ts'
 export {
@@ -186,6 +186,7 @@ export {
   type LockRequest,
   type LockRequestBody,
 } from './lock.ts'
+export { decodeLimitValue, encodeLimitValue, LIMIT_BUCKETS_MAX, type LimitBucket } from './rate-limit.ts'
 export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFeatures } from './levels.ts'
 
 // Functions that copy decoded bytes, for callers that need to retain them.

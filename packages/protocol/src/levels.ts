@@ -33,6 +33,8 @@ export const levels = {
   addressHints: 8,
   /** Pub/sub messages may exceed the size limit for values. This does not raise the plan's level. */
   largeMessages: 9,
+  /** `limit` in logs. */
+  rateLimits: 10,
 } as const
 
 export type Level = (typeof levels)[keyof typeof levels]
@@ -41,7 +43,7 @@ export type Level = (typeof levels)[keyof typeof levels]
  * The data directory format that each plan level requires. A level that adds anything to logs needs a new format, so that a downgraded node
  * refuses to open its directory instead of skipping log entries.
  */
-const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4 } as const
+const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4, 10: 5 } as const
 
 /** Returns null if the level needs no particular format. */
 export function directoryFormatOf(level: number): (typeof formatsByLevel)[Level] {

@@ -121,6 +121,13 @@ const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
     fc.record({ op: fc.constant('touch' as const), ...common, condition, ttl }),
     fc.record({ op: fc.constant('persist' as const), ...common, condition }),
     fc.record({ op: fc.constant('incr' as const), ...common, by: integer }),
+    fc.record({
+      op: fc.constant('limit' as const),
+      ...common,
+      max: integer,
+      windowMs: integer,
+      cost: integer,
+    }),
     fc
       .record({ op: fc.constant('transact' as const), ...common, changes })
       .map((command) => ({ ...command, key: command.changes[0]?.key ?? command.key })),
@@ -313,6 +320,13 @@ const result: fc.Arbitrary<Result> = fc.oneof(
   }),
   fc.record({ type: fc.constant('deleted' as const), existed: fc.boolean() }),
   fc.record({ type: fc.constant('counted' as const), version: natural, integer }),
+  fc.record({
+    type: fc.constant('limited' as const),
+    allowed: fc.boolean(),
+    remaining: natural,
+    resetMs: natural,
+  }),
+  fc.record({ type: fc.constant('wrongType' as const) }),
   fc.constantFrom<Result>({ type: 'notANumber' }, { type: 'overflow' }, { type: 'done' }, { type: 'absent' }),
   fc.record({ type: fc.constant('sessionOpened' as const), session }),
   fc.record({ type: fc.constant('entry' as const), version: natural, value, expiresAt: natural }),

@@ -87,7 +87,10 @@ test('the header says what the leader needs', () => {
           ? original.commands.reduce((sum, one) => sum + (one.op === 'transact' ? one.changes.length : 0), 0)
           : 0,
       settles: original.kind === 'commands' && original.commands.some((one) => one.settles === true),
-      level: original.kind === 'commands' && original.commands.some(({ op }) => op === 'transact') ? 3 : 0,
+      level:
+        original.kind === 'commands'
+          ? Math.max(...original.commands.map(({ op }) => (op === 'limit' ? 10 : op === 'transact' ? 3 : 0)))
+          : 0,
       notAfterMax:
         original.kind === 'commands'
           ? Math.max(...original.commands.map(({ notAfter }) => notAfter))

@@ -2,6 +2,7 @@
 import type { NamedRun } from '@quorate/harness'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
+import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
@@ -10,6 +11,7 @@ import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
   firstGet,
+  limitBenchmark,
   lockBenchmark,
   near,
   inProcessClients,

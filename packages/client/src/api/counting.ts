@@ -4,6 +4,7 @@ import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
+import { limitCommand, type LimitOptions, type LimitResult, limitResultOf } from './limit.ts'
 import { promiseTry } from './promise-try.ts'
 import { ttlOf } from './ttl.ts'
 
@@ -11,10 +12,16 @@ import { ttlOf } from './ttl.ts'
 export interface Counting {
   /**
    * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` applies only if this call creates the
-   * counter, so it can be the window of a rate limit. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
+   * counter. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
    * the sum is not a safe integer; both are `not-done`. A keyspace's `ttl` does not apply.
    */
   incr(key: Key, by?: number, options?: IncrOptions<Duration>): Promise<number>
+  /**
+   * Counts a call against a sliding-window rate limit. All processes together are allowed at most `max` within any `window` of the
+   * cluster's clock. A call over the limit resolves with `allowed: false`, and is not counted. Rejects with `VALUE_INVALID` if the key
+   * holds another kind of value, and with `MIXED_VERSIONS` while a node is too old for rate limits.
+   */
+  limit(key: Key, options: LimitOptions): Promise<LimitResult>
 }
 
 export interface CommandRunner {
@@ -39,6 +46,10 @@ export abstract class CountingCache implements Counting {
 
   incr(key: Key, by = 1, options: IncrOptions<Duration> = none): Promise<number> {
     return promiseTry(() => increment(this.#runner, key, by, options))
+  }
+
+  limit(key: Key, options: LimitOptions): Promise<LimitResult> {
+    return promiseTry(() => this.#runner.run(key, limitCommand(options), options, limitResultOf))
   }
 }
 

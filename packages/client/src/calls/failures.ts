@@ -113,6 +113,7 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
     'check that the nodes are running and that their client addresses can be reached from here',
   ],
   ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
+  ['MIXED_VERSIONS', 'a node is too old for this operation: upgrade all nodes'],
   ['TOO_OLD', 'raise maxAge, or use a linearizable read'],
   [
     'OVERLOADED',

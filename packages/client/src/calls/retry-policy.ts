@@ -1,7 +1,7 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX } from '../limits.ts'
-import type { Call } from './call.ts'
+import type { Call, Request } from './call.ts'
 
 /**
  * - `elsewhere`: retry immediately at the hinted leader or the next replica.
@@ -80,4 +80,13 @@ export function backoffMs(
 ): number {
   const rounds = Math.max(failedRounds, Math.min(overloadCount - 1, OVERLOAD_ROUNDS_MAX))
   return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
+}
+
+/**
+ * Whether another call in the request may have caused the refusal, so that this call should be retried alone. One forbidden key fails a
+ * whole request. So does one newer command at an older node, which clients can still reach after the cluster has excluded it.
+ */
+export function mayConcernAnotherCall(code: ErrorCode, call: Call, request: Request): boolean {
+  if (code === 'NOT_ALLOWED') return request.commands > call.commands
+  return (code === 'BAD_FRAME' || code === 'MIXED_VERSIONS') && request.needsLevel && !call.needsLevel
 }

@@ -15,6 +15,7 @@ import type { Age, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
   isFinal,
+  mayConcernAnotherCall,
   retriesImmediately,
   type RetryAction,
   retryActionFor,
@@ -66,6 +67,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #replicas: NearestReplicas
   readonly #breaker: CircuitBreaker
   #closed = false
+  /** The highest level of a command that the cluster has applied for this client. A cluster's level never falls. */
+  #confirmedLevel = 0
 
   constructor(
     runtime: ClientRuntime,
@@ -103,6 +106,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   /** Starts a call. Its timeout is measured from `now`. */
   start(call: Call, now: number): void {
+    if (call.form !== null && call.form.level > this.#confirmedLevel) call.unconfirmedLevel = call.form.level
     this.deadlines.enter(call, now)
     this.#attempt(call, now)
   }
@@ -254,6 +258,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       if (answer.code === 'MOVED' && request.isMarked) this.#settle(call, request)
       return this.refused(call, request, answer, null, null)
     }
+    if (call.unconfirmedLevel > this.#confirmedLevel) this.#confirmedLevel = call.unconfirmedLevel
     if (answer.result.type === 'sessionOpened' && call instanceof OpenSessionCall) {
       const { session } = answer.result
       const grant = request.destination.takeGrant(session)
@@ -282,16 +287,14 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   refused(
     call: Call,
     request: Request,
-    why: CodeWithReason,
+    { code: given, reason }: CodeWithReason,
     leader: string | null,
     time: LogTime | null,
   ): void {
-    const { code: given, reason } = why
     const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
     call.openAttempts -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
-    // A single forbidden key fails the whole request, so retry each call separately to get its own result.
-    const isShared = code === 'NOT_ALLOWED' && request.commands > call.commands
+    const isShared = mayConcernAnotherCall(code, call, request)
     if (isShared) call.isUnbatched = true
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
     const message = `${request.destination.address} answered ${code}${missingRight(call, code)}${overloadCause(reason)}`

@@ -232,8 +232,8 @@ export class UserOperations implements CallOwner {
     const call = new UserCall(body.op, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
-    // Send newer commands alone, because a node that does not support one command refuses the whole request.
-    call.isUnbatched = call.needsLevel
+    // A transaction travels alone, because a shard that has no capacity for its changes refuses the whole request.
+    call.isUnbatched = body.op === 'transact'
     call.pins = body.op === 'set' && body.evict === false
     if ('before' in body) call.before = body.before
     call.slot = slotOf(key)

@@ -1,6 +1,14 @@
 // Converts a user's value to its wire format and back.
 import { messageOf } from '@quorate/runtime'
-import { isPlaceholder, limits, decodeLockValue, QuorateError, VACANT, type Value } from '@quorate/protocol'
+import {
+  isPlaceholder,
+  limits,
+  decodeLimitValue,
+  decodeLockValue,
+  QuorateError,
+  VACANT,
+  type Value,
+} from '@quorate/protocol'
 import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { placeholder } from './placeholder.ts'
@@ -116,6 +124,9 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
     // fail at the first lock.
     const claim = decodeLockValue(value.bytes)
     if (claim !== null) return { quorateLock: claim.id, ttl: claim.ttl, holder: claim.holder }
+    // The same applies to a rate limit.
+    const buckets = decodeLimitValue(value.bytes)
+    if (buckets !== null) return { quorateLimit: buckets }
     throw new QuorateError(
       'VALUE_INVALID',
       'not-done',

@@ -464,6 +464,11 @@ function execute(group: FakeGroup, command: Command, clock: number): Result {
   if (command.op === 'transact') return transact(group, command.changes, clock)
   const key = nameOf(command.key)
   const entry = liveEntry(group, key, clock)
+  // The fake keeps no window: it answers as a shard answers a key's first call.
+  if (command.op === 'limit')
+    return entry === undefined
+      ? { type: 'limited', allowed: true, remaining: command.max - command.cost, resetMs: command.windowMs }
+      : { type: 'wrongType' }
   if (command.op === 'incr') {
     if (entry !== undefined && entry.value.type !== 'integer') return { type: 'notANumber' }
     const integer = (entry?.value.type === 'integer' ? entry.value.integer : 0) + command.by

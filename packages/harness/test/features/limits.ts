@@ -79,8 +79,15 @@ export const limits: readonly Limit[] = [
     columns: ['full cluster'],
     rows: /Rate limit/,
     outcome: 'lost',
-    page: 'guide/recipes.md',
-    sentence: 'A full cluster can evict an idle counter, which restarts its window.',
+    page: 'guide/rate-limits.md',
+    sentence: 'A full cluster can evict a rate limit, which then starts again from zero.',
+  },
+  {
+    columns: ['upgrade'],
+    rows: /Rate limit/,
+    outcome: 'refused',
+    page: 'guide/rate-limits.md',
+    sentence: 'While a node is too old for rate limits, `limit` rejects with `MIXED_VERSIONS`.',
   },
   {
     columns: ['full cluster'],

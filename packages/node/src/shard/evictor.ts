@@ -3,7 +3,7 @@
  * writes in flight, and proposes evictions as soon as the shard exceeds the limit. Apply never checks the limit.
  */
 import {
-  COMMAND_EXPANSION_MAX,
+  commandExpansionMax,
   encodeSection,
   limits,
   type OverloadReason,
@@ -28,11 +28,11 @@ export const EVICT_RETRY_MS = 1
 export const EVICT_IDLE_MS = 100
 
 /** Maximum number of bytes by which an entry can be larger than the command that creates it. */
-const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + COMMAND_EXPANSION_MAX
-/** Like `COMMAND_GROWTH`, for one change in a transaction. A change is encoded with 8 bytes in addition to its key and value. */
+const commandGrowth = (level: number): number => ENTRY_OVERHEAD_BYTES + commandExpansionMax(level)
+/** Like `commandGrowth`, for one change in a transaction. A change is encoded with 8 bytes in addition to its key and value. */
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
 /** Bytes that `admit` charges for a lock in addition to its key and value. A lock section has 33 bytes of overhead. */
-const LOCK_GROWTH = 33 + COMMAND_GROWTH
+const LOCK_GROWTH = 33 + commandGrowth(0)
 /** Maximum size of a lock. Its value has 66 bytes in addition to the holder's name. */
 const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
 /**
@@ -112,14 +112,14 @@ export class Evictor {
    * reason.
    */
   admit(
-    { kind, bytes, count, changes, pins, keeps }: SectionHeader,
+    { kind, bytes, count, changes, pins, keeps, level }: SectionHeader,
     requester: Requester,
   ): Requester | OverloadReason {
     const limit = this.#limit
     if (limit === 0) return requester
     // The state's size may not yet include writes that an earlier leader admitted.
     if (!this.#hasAppliedEarlierTerms) return 'not_ready'
-    const growth = bytes + count * COMMAND_GROWTH + changes * CHANGE_GROWTH
+    const growth = bytes + count * commandGrowth(level) + changes * CHANGE_GROWTH
     const { bytes: held, pinnedBytes } = this.#state.stats
     const locks = kind === 'lock' ? 1 : 0
     const isReserved = locks > 0 && this.#fitsLockReserve(this.#pendingLocks + locks)

@@ -43,16 +43,20 @@ export const commandLayouts = Object.fromEntries(
 /** The size of the fields up to and including `notAfter`. */
 export const FIXED_BYTES = 20
 
+const expansions = Object.values(commandLayouts).map(({ op, level, operands }) => ({
+  level,
+  bytes: (commandForms[op].storedBytesMax ?? 0) - FIXED_BYTES - operands.length * FLOAT_BYTES,
+}))
+
 /**
- * The maximum number of bytes by which a stored key and value can exceed the size of the command that wrote them. Negative if they are
- * always smaller.
+ * Returns the maximum by which a stored key and value are longer than their command; negative if they are always shorter. Only commands up
+ * to `level` count, so that a new command does not change which older writes a full shard admits.
  */
-export const COMMAND_EXPANSION_MAX: number = Math.max(
-  ...Object.values(commandLayouts).map(
-    ({ op, operands }) =>
-      (commandForms[op].storedBytesMax ?? 0) - FIXED_BYTES - operands.length * FLOAT_BYTES,
-  ),
-)
+export function commandExpansionMax(level: number): number {
+  let max = -FIXED_BYTES
+  for (const expansion of expansions) if (expansion.level <= level) max = Math.max(max, expansion.bytes)
+  return max
+}
 
 /** Returns the length on the wire of a command with a key of `keyBytes`. */
 export function commandBytes(command: CommandBody, keyBytes: number): number {

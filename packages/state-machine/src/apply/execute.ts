@@ -1,10 +1,11 @@
 // Computes the effect of a command on one entry. These functions are pure, and independent of sessions, slots and the store.
 import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
-import { encodeValue, limits } from '@quorate/protocol'
+import { decodeLimitValue, encodeLimitValue, encodeValue, limits } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
 import { type Entry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
+import { decideLimit } from './sliding-window.ts'
 
 /**
  * The outcome of a command. `entry` is null if the entry was removed. Every change consumes the next version. If nothing changed, the
@@ -41,6 +42,8 @@ export function isUnknownCommand(command: Command | Change): boolean {
       return isInvalid(command.condition)
     case 'incr':
       return !Number.isSafeInteger(command.by)
+    case 'limit':
+      return command.max < 0 || command.cost < 0 || isInvalidTtl(command.windowMs)
     case 'transact':
       return command.changes.some(isUnknownCommand)
     default:
@@ -55,6 +58,7 @@ export type SingleCommand = { readonly key: Uint8Array } & (KeyCommandBody | Num
 export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind']>> = {
   set: 'set',
   incr: 'counted',
+  limit: 'set',
   touch: 'redated',
   persist: 'redated',
   del: 'deleted',
@@ -77,6 +81,8 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
       return { changed: true, entry: null, result: { type: 'deleted', existed: true } }
     case 'incr':
       return increment(command.key, command.by, before, writeContext.version)
+    case 'limit':
+      return limit(command, before, writeContext)
     case 'touch':
       if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       return updateDeadline(
@@ -116,6 +122,22 @@ function increment(key: Uint8Array, by: number, before: MaybeEntry, version: num
   // An increment preserves the entry's deadline and pinned flag.
   const entry = makeEntry(key, encoded, version, before?.deadline ?? 0, before?.pinned ?? false)
   return { changed: true, entry, result: { type: 'counted', version, integer } }
+}
+
+function limit(
+  command: Extract<SingleCommand, { op: 'limit' }>,
+  before: MaybeEntry,
+  { clock, version }: WriteContext,
+): Execution {
+  const value = before === null ? null : entryValue(before)
+  const stored = value === null ? [] : value.type === 'bytes' ? decodeLimitValue(value.bytes) : null
+  if (stored === null) return { changed: false, result: { type: 'wrongType' } }
+  const { result, buckets } = decideLimit(stored, command, clock)
+  if (buckets === null) return { changed: false, result }
+  const encoded = encodeValue({ type: 'bytes', bytes: encodeLimitValue(buckets) })
+  // The entry expires with its last bucket, so an idle key takes no space.
+  const deadline = buckets.at(-1)?.[0] ?? clock
+  return { changed: true, entry: makeEntry(command.key, encoded, version, deadline, false), result }
 }
 
 export function conditionHolds(condition: Condition, before: MaybeEntry): boolean {

@@ -33,7 +33,17 @@ export interface StoredAnswer {
 }
 
 /** The tag of each result type in the disk format. */
-const tag = { written: 1, lost: 2, deleted: 3, counted: 4, notANumber: 5, overflow: 6, touched: 7 } as const
+const tag = {
+  written: 1,
+  lost: 2,
+  deleted: 3,
+  counted: 4,
+  notANumber: 5,
+  overflow: 6,
+  touched: 7,
+  limited: 9,
+  wrongType: 10,
+} as const
 type ResultTag = (typeof tag)[keyof typeof tag]
 /** The tag of a `MovedAnswer`. It occurs only in shards whose slots have moved. */
 const MOVED_TAG = 8
@@ -114,6 +124,12 @@ function encodeResult(row: RowWriter, result: StoredResult): void {
       row.number(result.version)
       row.number(result.integer)
       break
+    case 'limited':
+      row.u8(result.allowed ? 1 : 0)
+      row.number(result.remaining)
+      row.number(result.resetMs)
+      break
+    case 'wrongType':
     case 'notANumber':
     case 'overflow':
       break
@@ -145,6 +161,10 @@ function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
       return { type: 'notANumber' }
     case tag.overflow:
       return { type: 'overflow' }
+    case tag.limited:
+      return { type: 'limited', allowed: row.u8() === 1, remaining: row.number(), resetMs: row.number() }
+    case tag.wrongType:
+      return { type: 'wrongType' }
     case tag.touched:
       return { type: 'touched', version: row.number() }
     default:
@@ -189,6 +209,9 @@ function answerBytes(result: StoredResult): number {
       return HEAD_BYTES + 1
     case 'counted':
       return HEAD_BYTES + 16
+    case 'limited':
+      return HEAD_BYTES + 17
+    case 'wrongType':
     case 'notANumber':
     case 'overflow':
       return HEAD_BYTES

@@ -14,6 +14,7 @@ import type {
 import { encodeLockValue, encodeValue, slotOf } from '@quorate/protocol'
 import { makeEntry } from '../../src/entries/entry.ts'
 import type { AppliedEntry } from '../../src/index.ts'
+import { modelLimit } from './limit-model.ts'
 import { plain } from './plain.ts'
 
 interface ModelEntry {
@@ -389,6 +390,10 @@ export class ShardModel {
     if (command.op === 'transact') return this.#transact(command.changes)
     const name = nameOf(command.key)
     const before = this.#visible(name, this.clock)
+    if (command.op === 'limit')
+      return modelLimit(command, before?.value, this.clock, (value, deadline) =>
+        this.#put(name, value, deadline, false),
+      )
     if (command.op === 'incr') {
       if (before?.value.type === 'bytes') return { type: 'notANumber' }
       const sum = BigInt(before?.value.type === 'integer' ? before.value.integer : 0) + BigInt(command.by)

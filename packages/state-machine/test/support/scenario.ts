@@ -134,6 +134,15 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ op: fc.constant('persist' as const), sequence, notAfter, key, condition }),
   fc.record({ op: fc.constant('del' as const), sequence, notAfter, key, condition }),
   fc.record({
+    op: fc.constant('limit' as const),
+    sequence,
+    notAfter,
+    key,
+    max: fc.nat(4),
+    windowMs: ttl,
+    cost: fc.nat(2),
+  }),
+  fc.record({
     op: fc.constant('incr' as const),
     sequence,
     notAfter,

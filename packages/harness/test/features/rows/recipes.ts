@@ -42,12 +42,19 @@ const cacheAside = recipe('Cache-aside in Express', (use) => ({
 const rateLimit = recipe('Rate limit', (use) => ({
   prefix: 'rate:',
   write: async (writer) => {
-    const allow = (app: App): Promise<unknown> => use('allow', app)('ada', 2)
-    const first = await allow(writer)
-    await prolong(writer, 'rate:ada')
-    return async (app) => [first, await allow(app), await allow(app)]
+    // These calls count for an hour, so that they outlast a busy machine.
+    const code = await writer.cache.limit('rate:ada', { max: 100, window: '1h', cost: 99 }).then(
+      () => null,
+      (error: unknown) => (error as { code: string }).code,
+    )
+    const visit = (app: App): Promise<unknown> =>
+      new Promise((resolve) => {
+        const response = { writeHead: (status: number) => ({ end: () => resolve(status) }) }
+        void use('rateLimit', app)({ ip: 'ada' }, response, (error: unknown) => resolve(error ?? 200))
+      })
+    return async (app) => [code, await visit(app), await visit(app)]
   },
-  outcomes: { kept: [true, true, false], lost: [true, true, true] },
+  outcomes: { kept: [null, 200, 429], lost: [null, 200, 200], refused: ['MIXED_VERSIONS', 200, 200] },
 }))
 
 // This recipe is one call, and declares no function.

@@ -51,8 +51,7 @@ const level = {
   name: 'level',
   transform: {
     filter: { id: /storage[\\/]src[\\/]state[\\/]level-database\.ts$/ },
-    handler: (code) =>
-      replaced(code, "{ Level } from 'level'", "{ ClassicLevel as Level } from 'classic-level'"),
+    handler: (code) => replaced(code, "import('level')).Level", "import('classic-level')).ClassicLevel"),
   },
 }
 /** Names the launcher in `dist`, as the command starts itself again for each node of `quorate dev`. */
@@ -85,7 +84,13 @@ rmSync(dist, { recursive: true, force: true })
 await build({ ...inputs, cli: sourceOf('cli') }, [workspace, level, launcher, pageFolder, builtins], {
   format: 'esm',
 })
-await build(inputs, [workspace, level], { format: 'cjs', exports: 'named', dir: commonJs })
+// Jest refuses `import()` in CommonJS, so it becomes `require`.
+await build(inputs, [workspace, level], {
+  format: 'cjs',
+  dynamicImportInCjs: false,
+  exports: 'named',
+  dir: commonJs,
+})
 await build(inputs, [workspace, level, types], { format: 'esm', comments: true })
 for (const name of readdirSync(dist)) if (name.endsWith('.d.ts')) finishTypes(name)
 await buildPage()

@@ -1,6 +1,6 @@
 // Opens, closes and deletes LevelDB databases, and translates their errors for operators. No other module does so directly.
-import { chownAllToParent, isError } from '@quorate/runtime'
-import { Level } from 'level'
+import { chownAllToParent, isError, messageOf } from '@quorate/runtime'
+import type { Level as LevelClass } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
 import { classifyDiskError, StorageRefusedError } from '../failure.ts'
 
@@ -27,6 +27,7 @@ export async function openDatabase<Database>(
   directory: string,
   options: DatabaseOptions,
 ): Promise<OpenedDatabase<Database>> {
+  const Level = await loadLevel()
   await mkdir(directory, { recursive: true })
   const inodeKey = await markOpen(directory)
   const database = new Level<Uint8Array, Uint8Array>(directory, {
@@ -55,16 +56,29 @@ export async function openDatabase<Database>(
   }
 }
 
-/** In Node, `Level` is ClassicLevel, but its type declarations include only the API that browsers also support. */
-const { destroy } = Level as unknown as { readonly destroy: (directory: string) => Promise<void> }
-
 /** Deletes the LevelDB database in a directory. LevelDB holds its own lock while doing so. */
 export async function deleteDatabase(directory: string): Promise<void> {
+  // In Node `Level` is ClassicLevel, but its types only show what browsers have too.
+  const { destroy } = (await loadLevel()) as unknown as {
+    readonly destroy: (directory: string) => Promise<void>
+  }
   const inodeKey = await markOpen(directory)
   try {
     await destroy(directory)
   } finally {
     open.delete(inodeKey)
+  }
+}
+
+/** The installation is broken. This must never count as damage, or an operator would delete a healthy directory. */
+class LevelLoadError extends Error {}
+
+/** Loads the native module at its first use, so that a node in memory runs without it. */
+async function loadLevel(): Promise<typeof LevelClass> {
+  try {
+    return (await import('level')).Level
+  } catch (error) {
+    throw new LevelLoadError(`cannot load classic-level: ${messageOf(error)}`, { cause: error })
   }
 }
 
@@ -79,7 +93,7 @@ async function markOpen(directory: string): Promise<string> {
 
 /** Classifies a failure to open or delete a database. The failure is reported as `DAMAGED` only if no system error explains it. */
 export function classifyDatabaseError(what: string, error: unknown): unknown {
-  if (error instanceof StorageRefusedError) return error
+  if (error instanceof StorageRefusedError || error instanceof LevelLoadError) return error
   const cause = isError(error) && error.cause !== undefined ? error.cause : error
   const message = `${what}: ${String(cause)}`
   const refusal = classifyDiskError(cause, message)

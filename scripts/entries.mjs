@@ -5,6 +5,7 @@
 export const entries = {
   index: 'client',
   node: 'node',
+  testing: 'testing',
   keyv: 'keyv',
   'express-session': 'express-session',
   unstorage: 'unstorage',

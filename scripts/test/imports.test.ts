@@ -17,6 +17,7 @@ const allowed: Record<string, readonly string[]> = {
   certificates: [],
   node: ['cluster', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
   client: ['protocol', 'runtime', 'transport'],
+  testing: ['client', 'node', 'protocol', 'runtime', 'storage', 'transport'],
   // It runs in a browser.
   page: [],
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.

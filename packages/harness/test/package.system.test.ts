@@ -100,6 +100,30 @@ test('where nothing can require an ES module, as in Jest, it is CommonJS', async
   expect(await run(project, 'jest.cjs', program, '--no-experimental-require-module')).toBe(used)
 })
 
+test.each([
+  ['memory.mjs', "import { createTestCache } from 'quorate/testing'"],
+  ['memory.cjs', "const { createTestCache } = require('quorate/testing')"],
+])('a test cache needs no native module, and lets %s exit without a close', async (name, header) => {
+  const program = `${header}
+    createTestCache({ nearCacheBytes: 1_000_000 }).then(async (cache) => {
+      await cache.set('key', 1, { ttl: '1d' })
+      const before = await cache.get('key')
+      await cache.advanceTime('1d')
+      console.log(before, await cache.get('key'))
+    })`
+  const flags = ['--no-addons', '--no-experimental-require-module']
+  expect(await run(project, name, program, ...flags)).toBe('1 undefined\n')
+})
+
+test('a node that cannot load LevelDB names the module, and does not blame its directory', async () => {
+  const program = `import { createNode } from 'quorate/node'
+    const node = createNode({ name: 'n1', dataDirectory: process.argv[1] + '.data' })
+    await node.start().catch((error) => console.log(error.code, error.message))`
+  expect(await run(project, 'addons.mjs', program, '--no-addons')).toMatch(
+    /^undefined cannot load classic-level/,
+  )
+})
+
 test('errors of every entry are instances of the one class', async () => {
   for (const name of ['express-session', 'keyv', 'unstorage'])
     symlinkSync(path.join(checkout, 'node_modules', name), path.join(project, 'node_modules', name))

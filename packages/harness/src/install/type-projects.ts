@@ -5,6 +5,9 @@ import path from 'node:path'
 /** A program that uses the client and a node. It compiles only if the types of both are found and precise. */
 const PROGRAM = `import { type Cache, connect, QuorateError } from 'quorate'
 import { createNode, type QuorateNode } from 'quorate/node'
+import { createTestCache } from 'quorate/testing'
+
+export const inMemory = (): Promise<Cache> => createTestCache({ timeout: '1s' })
 
 interface User {
   name: string

@@ -6,6 +6,7 @@ import path from 'node:path'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
+import { testCacheSuite } from '../install/test-cache-suite.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
 import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
@@ -24,6 +25,9 @@ const USE = `
   const value = await cache.get('key')
   await cache.close()
   await node.stop()`
+
+const TEST_CACHE_IMPORTS = `import assert from 'node:assert'
+  import { createTestCache } from 'quorate/testing'`
 
 /** Each scenario gets an empty directory and the package tarball, and throws if it fails. */
 const scenarios: Record<string, (folder: string, file: string) => Promise<void>> = {
@@ -64,7 +68,10 @@ const scenarios: Record<string, (folder: string, file: string) => Promise<void>>
         expect(codec.decode(codec.encode([row, structuredClone(row)]))).toEqual([row, row])
       })`
     writeFileSync(path.join(folder, 'it.test.js'), text)
-    await runIn(folder, 'npx', 'jest')
+    const header = `const assert = require('node:assert')
+      const { createTestCache } = require('quorate/testing')`
+    writeFileSync(path.join(folder, 'memory.test.js'), testCacheSuite(header, 'jest.useFakeTimers()'))
+    await runIn(folder, 'npx', 'jest', '--testTimeout=60000')
   },
   'used in a Vitest test': async (folder, file) => {
     await installInto(folder, file, 'vitest@4')
@@ -75,7 +82,15 @@ const scenarios: Record<string, (folder: string, file: string) => Promise<void>>
         expect(value).toBe('value')
       }, 60_000)`
     writeFileSync(path.join(folder, 'it.test.js'), text)
-    await runIn(folder, 'npx', 'vitest', 'run')
+    const header = `${TEST_CACHE_IMPORTS}; import { test, vi } from 'vitest'`
+    writeFileSync(path.join(folder, 'memory.test.js'), testCacheSuite(header, 'vi.useFakeTimers()'))
+    await runIn(folder, 'npx', 'vitest', 'run', '--testTimeout=60000')
+  },
+  'used in a node:test test': async (folder, file) => {
+    await installInto(folder, file)
+    const header = `${TEST_CACHE_IMPORTS}; import { mock, test } from 'node:test'`
+    writeFileSync(path.join(folder, 'memory.test.mjs'), testCacheSuite(header, 'mock.timers.enable()'))
+    await runIn(folder, process.execPath, '--test', 'memory.test.mjs')
   },
   'type-checked with and without @types/node': async (folder, file) => {
     const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`)

@@ -2,7 +2,7 @@ import type { Timer, Timers } from '../timers.ts'
 import { clearTimeout, now, setImmediate, setTimeout } from './native-timers.ts'
 
 /** Node replaces any longer delay with 1 ms and prints a warning, so longer waits are split into several timers. */
-const DELAY_MS_MAX = 2_147_483_647
+export const DELAY_MS_MAX = 2_147_483_647
 
 /** Timers of the event loop. An armed timer keeps the process alive, as `setTimeout` does. */
 export function createRealTimers(): Timers {

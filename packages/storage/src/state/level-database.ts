@@ -58,7 +58,7 @@ export async function openDatabase<Database>(
 
 /** Deletes the LevelDB database in a directory. LevelDB holds its own lock while doing so. */
 export async function deleteDatabase(directory: string): Promise<void> {
-  // In Node `Level` is ClassicLevel, but its types only show what browsers have too.
+  // In Node, `Level` is ClassicLevel, but its type declarations include only the API that browsers also support.
   const { destroy } = (await loadLevel()) as unknown as {
     readonly destroy: (directory: string) => Promise<void>
   }

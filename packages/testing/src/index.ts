@@ -1,0 +1,1 @@
+export { createTestCache, type TestCache, type TestCacheOptions } from './test-cache.ts'

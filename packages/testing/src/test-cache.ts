@@ -1,0 +1,85 @@
+// A client with its own node in memory, for the tests of applications (docs/guide/testing.md).
+import { type Cache, connect, type ConnectOptions, type Duration, durationMs } from '@quorate/client'
+import { limits, QuorateError } from '@quorate/protocol'
+import { startMemoryNode } from './memory-node.ts'
+import { TestTime } from './test-time.ts'
+
+const NETWORK_OPTIONS = ['runtime', 'tls', 'token'] as const
+
+/** The options of `connect`, except those for the network. */
+export type TestCacheOptions = Omit<ConnectOptions<Duration>, 'runtime' | 'tls' | 'token'>
+
+/** A client that owns a node in memory. `close` also closes the node's other clients, and discards the node with its entries. */
+export interface TestCache extends Cache {
+  /**
+   * Advances the cache's time by up to ten years, without waiting for it. Entries expire and operations in flight time out, but locks stay
+   * held and watches stay open. `Date` and the program's own timers do not move.
+   * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`; always `not-done`.
+   */
+  advanceTime(duration: Duration): Promise<void>
+  /**
+   * Connects another client to the same node, to play a second process. The new client inherits no options.
+   * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`; always `not-done`.
+   */
+  connect(options?: TestCacheOptions): Promise<Cache>
+}
+
+/**
+ * Starts an empty node that uses no file and no port, and resolves with its client. Each call has its own entries and its own time.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export async function createTestCache(options?: TestCacheOptions): Promise<TestCache> {
+  const time = new TestTime()
+  const { node, clientRuntime } = await startMemoryNode(time)
+  const others: Promise<Cache>[] = []
+  let isClosed = false
+
+  const assertOpen = (): void => {
+    if (isClosed) throw new QuorateError('CLOSED', 'not-done', 'the test cache is closed')
+  }
+  const connectClient = async (given: TestCacheOptions = {}): Promise<Cache> =>
+    connect(node.endpoint, { ...checkedOptions(given), runtime: clientRuntime })
+
+  const cache = await connectClient(options).catch(async (error: unknown) => {
+    await node.stop()
+    throw error
+  })
+  const closeClient = cache.close.bind(cache)
+  // Extend the client itself instead of wrapping it, so that the code under test gets the same class as in production.
+  return Object.assign<Cache, Pick<TestCache, 'advanceTime' | 'connect' | 'close'>>(cache, {
+    advanceTime: async (duration) => {
+      assertOpen()
+      await time.advance(checkedAdvanceMs(duration))
+    },
+    connect: async (given) => {
+      assertOpen()
+      const other = connectClient(given)
+      others.push(other)
+      return other
+    },
+    close: async (closeOptions) => {
+      await closeClient(closeOptions)
+      isClosed = true
+      await Promise.allSettled(others.map(async (other) => (await other).close(closeOptions)))
+      await node.stop()
+    },
+  })
+}
+
+function checkedOptions(options: ConnectOptions<Duration>): TestCacheOptions {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw argumentInvalid('a test cache takes only an object of options, and no endpoints')
+  const refused = NETWORK_OPTIONS.find((name) => options[name] !== undefined)
+  if (refused === undefined) return options
+  throw argumentInvalid(`a test cache has no network, so it does not take the option ${refused}`)
+}
+
+function checkedAdvanceMs(duration: Duration): number {
+  const ms = durationMs(duration, 'the time to advance')
+  if (ms >= 0 && ms <= limits.ttlMs) return Math.ceil(ms)
+  throw argumentInvalid(`the time to advance must be from 0 to ${limits.ttlMs} ms, got ${duration}`)
+}
+
+function argumentInvalid(message: string): QuorateError {
+  return new QuorateError('ARGUMENT_INVALID', 'not-done', message)
+}

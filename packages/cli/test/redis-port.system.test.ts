@@ -2,6 +2,7 @@
 import { createAuthority, createCertificate } from '@quorate/certificates'
 import { connect } from '@quorate/client'
 import { createNode, type NodeEvent, type NodeOptions, type QuorateNode } from '@quorate/node'
+import { tagStatePrefix } from '@quorate/protocol'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect as dial, Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -156,4 +157,24 @@ test('FLUSHALL does not let `quorate lock --once` repeat a job within its period
   await cache.set('shown:once', { startedAt: 1 })
   expect(await sendCommands(dial(port, '127.0.0.1'), 'FLUSHALL', 'EXISTS shown:once')).toBe('+OK\r\n:0\r\n')
   expect(await claim()).toBeFalsy()
+})
+
+test('a copy of a tagged entry keeps its tags, KEYS hides tag state, and FLUSHALL deletes both in any scope', async () => {
+  const { port, node } = await open({}, {})
+  const cache = await connect(node.clientAddress, { timeout: 30_000 })
+  ends.push(() => cache.close())
+  const send = (line: string): Promise<string> => sendCommands(dial({ port, host: '127.0.0.1' }), line)
+  const shop = cache.keyspace('shop:', { tagScope: 'shop:' })
+  await shop.set('a', 'old', { tags: ['news'] })
+  expect(await send('KEYS *')).toBe('*1\r\n$6\r\nshop:a\r\n')
+
+  await cache.set('{a}1', 'old', { tags: ['news'] })
+  expect(await send('COPY {a}1 {a}2')).toBe(':1\r\n')
+  expect(await cache.get('{a}2')).toBe('old')
+  await cache.invalidate('news')
+  expect(await cache.get('{a}2')).toBeUndefined()
+
+  await send('FLUSHALL')
+  const keys = ['shop:a', '{a}1', `${tagStatePrefix('shop:')}tag/news`]
+  expect([...(await cache.delMany(keys)).values()]).toEqual([false, false, false])
 })

@@ -3,6 +3,7 @@
 import {
   decodeTaggedValue,
   isTagStateKey,
+  KEEPS_TAG_HEADER,
   type ScannedEntry,
   type TaggedValue,
   type Value,
@@ -89,7 +90,9 @@ export class TaggedReads {
     this.#decoder = decoder
     this.#innerDecoder = new AnswerDecoder({ ...policy })
     this.#defaultQuery = { tags: options.tags ?? NO_TAGS, allowStale: false }
-    this.#isVerbatim = options.tags === undefined && options.codec === resolveCodec('raw')
+    this.#isVerbatim =
+      options.tags === undefined &&
+      (options.codec === resolveCodec('raw') || KEEPS_TAG_HEADER in options.codec)
     this.value = this.#isVerbatim ? decoder.value : this.#mapper(shapes.value, this.#defaultQuery)
     this.entry = this.#isVerbatim ? decoder.entry : this.#mapper(shapes.entry, this.#defaultQuery)
   }

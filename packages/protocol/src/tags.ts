@@ -14,6 +14,12 @@ const COUNT_AT = MOMENT_AT + 8
 const TAGS_AT = COUNT_AT + 2
 const STATE_MARK = utf8('\0tags{')
 
+/**
+ * A codec with this property receives tagged values with their header and unchecked, as the raw codec does. Tools that copy or delete
+ * entries need that: a copy without the header would outlive its invalidation, and a check would hide the entries of other scopes.
+ */
+export const KEEPS_TAG_HEADER: unique symbol = Symbol.for('quorate.keepsTagHeader')
+
 export interface TagHeader {
   /** A hash of the cluster's ID and the tag scope, as 16 hexadecimal digits. Moments of different origins are not comparable. */
   readonly origin: string

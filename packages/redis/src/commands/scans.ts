@@ -1,6 +1,6 @@
 // Commands that operate on all keys of a database.
 import { type OperationEvent, QuorateError } from '@quorate/client'
-import { isPlaceholder, limits, slotOf, startsWith } from '@quorate/protocol'
+import { isPlaceholder, isTagStateKey, limits, slotOf, startsWith } from '@quorate/protocol'
 import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
 import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
 import { matcherOf } from '../keyspace/glob.ts'
@@ -201,7 +201,9 @@ async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): 
   const observer = ({ result }: OperationEvent): void => {
     if (result?.type !== 'page') return
     for (const { key, value } of result.entries)
-      if (value.type === 'bytes' && isPlaceholder(value.bytes)) found.push(Buffer.from(key))
+      // Scans also hide tag state, which would otherwise stay for ever if its entries had no time to live.
+      if (isTagStateKey(key) || (value.type === 'bytes' && isPlaceholder(value.bytes)))
+        found.push(Buffer.from(key))
   }
   const isOwn = (key: Buffer): boolean => isAll || prefix.length > 0 || !hasPrefix(key)
   const entries = cache.scan(isAll ? new Uint8Array() : new Uint8Array(prefix), { observer })

@@ -1,5 +1,6 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
+import { KEEPS_TAG_HEADER } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
 
@@ -10,7 +11,8 @@ class OpaqueBytes extends Uint8Array {}
  * Encodes values as MessagePack, like native clients by default. Bytes that are not valid MessagePack are passed through. JSON text is not
  * mistaken for MessagePack, because it would parse as a small integer with trailing bytes.
  */
-export const redisCodec: Codec = {
+export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true } = {
+  [KEEPS_TAG_HEADER]: true,
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),
   decode: (bytes) => {
     try {

@@ -20,7 +20,12 @@ export interface ClientOptions extends OutputOptions, AccessFlags {
   readonly endpoints: readonly string[]
   /** The timeout in ms. */
   readonly timeout: number
+  /** Only commands with `tagScopeOption` have it. */
+  readonly tagScope?: string
 }
+
+export const tagScopeOption = (): Option =>
+  new Option('--tag-scope <prefix>', 'the tagScope of the programs that write the tagged entries')
 
 export function addClientOptions(command: Command): Command {
   command
@@ -94,13 +99,18 @@ export async function openCache(
   call: CallOptions,
   choice: CodecChoice = {},
 ): Promise<Cache> {
-  const { endpoints, timeout } = options
+  const { endpoints, timeout, tagScope } = options
   rejectTokenInEndpoints(endpoints)
   const access = resolveAccess(options, endpoints)
   const waiting = () => `connecting to ${endpoints.join(',')} for up to ${timeout / 1000} s`
   const progress = showProgress(context, waiting, progressDelayMs)
   try {
-    return await context.connect(endpoints, { ...call, ...access, ...choice })
+    return await context.connect(endpoints, {
+      ...call,
+      ...access,
+      ...choice,
+      ...(tagScope !== undefined && { tagScope }),
+    })
   } catch (error) {
     const hint = error instanceof QuorateError ? connectHint(error.message, options) : null
     if (error instanceof QuorateError && hint !== null)

@@ -1,6 +1,7 @@
 // The environment that a command runs in: terminal I/O, a way to connect to a cluster, and the abort signal.
 import type {
   Admin,
+  Codec,
   CodecName,
   ConditionalResult,
   Entry,
@@ -13,6 +14,7 @@ import type {
   Scanned,
   ScanOptions,
   ShardMap,
+  Tagging,
   TtlOption,
   Watch,
   WatchOptions,
@@ -45,7 +47,7 @@ export interface CliContext {
   /** Connects to a cluster. Unless `codec` is given, the codec of each value is detected automatically. */
   readonly connect: (
     endpoints: readonly string[],
-    options: CallOptions & Access & CodecChoice,
+    options: CallOptions & Access & CodecChoice & { readonly tagScope?: string },
   ) => Promise<Cache>
 }
 
@@ -60,7 +62,7 @@ export interface Screen {
 }
 
 export interface CodecChoice {
-  readonly codec?: CodecName
+  readonly codec?: CodecName | Codec
 }
 
 export interface CallOptions {
@@ -70,7 +72,7 @@ export interface CallOptions {
 }
 
 /** The part of `@quorate/client`'s cache that the commands need. */
-export interface Cache {
+export interface Cache extends Pick<Tagging, 'invalidate' | 'invalidateAll'> {
   readonly admin: Admin
   getEntry(
     key: string,
@@ -107,7 +109,8 @@ export interface Cache {
 
 export type ScannedKey = Scanned<unknown, Uint8Array>
 
-export type CacheEntry = Pick<Entry, 'value' | 'version'> & Partial<Pick<Entry, 'expiresAt' | 'ttl' | 'age'>>
+export type CacheEntry = Pick<Entry, 'value' | 'version'> &
+  Partial<Pick<Entry, 'expiresAt' | 'ttl' | 'age' | 'tags'>>
 
 /** A write has at most one of these three conditions. */
 export interface WriteCondition {

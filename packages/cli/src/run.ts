@@ -18,6 +18,7 @@ import { addHealth } from './commands/health.ts'
 import { addHot } from './commands/hot.ts'
 import { addImport } from './commands/import.ts'
 import { addIncr } from './commands/incr.ts'
+import { addInvalidate } from './commands/invalidate.ts'
 import { addLocate } from './commands/locate.ts'
 import { addLock } from './commands/lock.ts'
 import { addMoves } from './commands/moves.ts'
@@ -53,6 +54,7 @@ const data = [
   addGet,
   addSet,
   addDel,
+  addInvalidate,
   addIncr,
   addTouch,
   addPersist,

@@ -5,6 +5,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { type Cache, type CodecName, connect } from '@quorate/client'
+import { tagStatePrefix } from '@quorate/protocol'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { QuorateSessionStore } from '../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../keyv/src/index.ts'
@@ -120,6 +121,17 @@ describe.each([
 ])('%s and %s', (saving, loading, name) => {
   const save = (...flags: string[]) => typed(saving, file(name), '--force', '--rate', '0', ...flags)
   const load = (...flags: string[]) => typed(loading, file(name), '--rate', '0', ...flags)
+
+  test('tagged entries come back with their tags, and those that were invalidated meanwhile stay so', async () => {
+    for (const key of ['a', 'b']) await cache.set(key, key, { tags: [key] })
+    expect(await save()).toMatchObject({ entries: 2 })
+    await cache.invalidate('a')
+    await loseEverything()
+    await load('--replace', '--prefix', '')
+    expect([await cache.get('a'), await cache.get('b')]).toEqual([undefined, 'b'])
+    await cache.invalidate('b')
+    expect(await cache.get('b')).toBeUndefined()
+  })
 
   test('Keyv finds its entries again, wherever and however they were stored, but not those that it cleared', async () => {
     const json = await connectAs('all', 'json')
@@ -294,5 +306,43 @@ describe('a token with a prefix', () => {
     await expect(limited.transact(changes)).rejects.toThrow('all of the keys "{t}a", "{t}b"')
     await expect(limited.scan('b')[Symbol.asyncIterator]().next()).rejects.toThrow('the prefix "b"')
     await expect(limited.watch({ key: 'b' }).ready).rejects.toThrow('the key "b"')
+  })
+})
+
+describe('tags', () => {
+  const scope = ['--tag-scope', 'shop:']
+
+  test('an import skips the tag state that an older release exported', async () => {
+    await cache.set('a', 1, { tags: ['a'] })
+    await cache.invalidate('a')
+    writeFileSync(file('old.jsonl'), `${JSON.stringify({ key: `${tagStatePrefix('')}tag/a`, value: 1 })}\n`)
+    expect(await typed('import', file('old.jsonl'), '--replace')).toMatchObject({ written: 0, leftOut: 1 })
+    expect(await cache.get('a')).toBeUndefined()
+  })
+
+  test('invalidate ends the entries of its tags and its scope, and get and scan show the others', async () => {
+    const shop = cache.keyspace('shop:', { tagScope: 'shop:' })
+    for (const key of ['a', 'b']) await shop.set(key, key, { tags: [key], allowStale: true })
+    await typed('invalidate', 'a')
+    expect(await typed('get', 'shop:a', ...scope)).toMatchObject({ value: 'a', tags: ['a'] })
+    await typed('invalidate', 'a', '--stale', ...scope)
+    expect(await shop.getEntry('a', { allowStale: true })).toMatchObject({ stale: true })
+    await typed('invalidate', 'a', ...scope)
+    expect(await shop.getEntry('a', { allowStale: true })).toBeUndefined()
+    expect(await typed('scan', ...scope)).toMatchObject([{ key: 'shop:b', value: 'b' }])
+    await typed('invalidate', '--all', ...scope)
+    expect(await typed('scan', ...scope)).toEqual([])
+  })
+
+  test.each([[[]], [['a', '--all']], [['--all', '--stale']], [['']], [['a', '--tag-scope', '{}']]])(
+    'invalidate refuses the arguments %j',
+    async (args) => {
+      expect(await typedAs('all', 'invalidate', ...args)).toMatchObject({ code: 2, out: '' })
+    },
+  )
+
+  test('del --prefix deletes tagged entries of any scope', async () => {
+    await cache.keyspace('shop:', { tagScope: 'shop:' }).set('a', 1, { tags: ['a'] })
+    expect(await typed('del', '--prefix', 'shop:')).toMatchObject({ count: 1 })
   })
 })

@@ -108,6 +108,12 @@ export class FakeCache implements Cache {
   lock(): never {
     throw new Error('a fake cache has no locks')
   }
+  invalidate(): never {
+    throw new Error('a fake cache has no tags')
+  }
+  invalidateAll(): never {
+    return this.invalidate()
+  }
   map: ShardMap = shardMap([])
   shardMap(): ShardMap {
     return this.map

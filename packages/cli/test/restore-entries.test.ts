@@ -1,5 +1,5 @@
 // What a restore does with keys that exist already.
-import { encodeLockValue } from '@quorate/protocol'
+import { encodeLockValue, tagStatePrefix } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { emptyRestoreCounts, restoreEntries, type RestoreDeps } from '../src/backup/restore-entries.ts'
 import { SavedGenerations } from '../src/backup/saved-generations.ts'
@@ -28,4 +28,10 @@ test('--replace overwrites a value, but does not put a saved lock over one that 
   const counts = emptyRestoreCounts()
   await restoreEntries(work as unknown as RestoreDeps, counts)
   expect([overwritten, counts.written, counts.present]).toEqual([['app:name'], 1, 1])
+})
+
+test('no prefix selects the state of tags', () => {
+  const key = Buffer.from(`${tagStatePrefix('app:')}tag/news`)
+  const entry = { key, value: Uint8Array.of(0, 1), pinned: false, expiresAt: 0 }
+  for (const prefix of [[], [''], ['app:']]) expect(restoredSelectionOf({ prefix })(entry)).toBe('keys')
 })

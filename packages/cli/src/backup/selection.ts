@@ -2,6 +2,7 @@
 import {
   type CopiedEntry,
   ENDED_SESSION_PREFIX,
+  isTagStateKey,
   type KeyvCompanion,
   keyvCompanionOf,
   decodeLockValue,
@@ -34,11 +35,14 @@ export type Selection = (
 
 export type KeySelection = (entry: Pick<CopiedEntry, 'key'>) => 'keys' | null
 
+/** No flag selects tag state, because an old copy of it would revive the entries that were invalidated since (rule 34). */
 export function selectionOf({ prefix = [], except = [] }: SelectionFlags): KeySelection {
   const wanted = prefix.map((text) => Buffer.from(text))
   const unwanted = except.map((text) => Buffer.from(text))
   return ({ key }) =>
-    (wanted.length > 0 && !isIncluded(key, wanted)) || (unwanted.length > 0 && isExcluded(key, unwanted))
+    isTagStateKey(key) ||
+    (wanted.length > 0 && !isIncluded(key, wanted)) ||
+    (unwanted.length > 0 && isExcluded(key, unwanted))
       ? 'keys'
       : null
 }

@@ -1,5 +1,6 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
-import { isDecodedLock, QuorateError } from '@quorate/protocol'
+import { isDecodedLock, KEEPS_TAG_HEADER, QuorateError } from '@quorate/protocol'
+import { anyCodec } from '../any-codec.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -15,6 +16,9 @@ interface DelFlags extends ClientOptions, ConfirmOptions {
 }
 
 const DELETE_BATCH_SIZE = 1_000
+
+/** With this codec, a scan also finds tagged entries that are invalidated or belong to another scope. */
+const codec = { ...anyCodec, [KEEPS_TAG_HEADER]: true }
 
 export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
@@ -67,7 +71,7 @@ async function confirmPrefixDelete(
 function deleteAll(context: CliContext, options: DelFlags, keys: readonly string[]): Promise<ExitCode> {
   const { prefix, output } = options
   const [key] = keys
-  return withCache(context, options, async (cache, call) => {
+  const work = async (cache: Cache, call: CallOptions): Promise<ExitCode> => {
     if (key !== undefined && keys.length === 1) {
       const deleted = await cache.del(key, call)
       await printOne(context, options, { record: { deleted }, table: '', name: deleted ? key : null })
@@ -108,7 +112,8 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     if (output !== 'name')
       await printOne(context, options, { record, table: `deleted ${count}\n`, name: null })
     return count > 0 ? exitCodes.done : exitCodes.notFound
-  })
+  }
+  return withCache(context, options, work, { codec })
 }
 
 /**

@@ -2,7 +2,7 @@
 import { Option } from 'commander'
 import { choiceOption, parseDurationOrZero } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, tagScopeOption, withCache } from '../client-options.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { formatValue, printOne, reportMiss } from '../output.ts'
@@ -33,6 +33,7 @@ export const addGet: AddCommand = (program, context, finish) => {
         .argParser(parseDurationOrZero)
         .implies({ consistency: 'stale' }),
     )
+    .addOption(tagScopeOption())
     .addHelpText(
       'after',
       examples(
@@ -50,7 +51,7 @@ export const addGet: AddCommand = (program, context, finish) => {
             reportMiss(context, options, key)
             return exitCodes.notFound
           }
-          const { value, version, expiresAt, age } = entry
+          const { value, version, expiresAt, age, tags } = entry
           const record = {
             key,
             value,
@@ -59,6 +60,8 @@ export const addGet: AddCommand = (program, context, finish) => {
             expiresAt,
             /** Stale reads only: an upper bound on the value's staleness, in ms. */
             age,
+            /** Only for a tagged entry. */
+            tags,
           }
           const text = formatValue(value)
           // Pipes and files get the exact value. Escape it for a terminal, which would otherwise interpret escape sequences.

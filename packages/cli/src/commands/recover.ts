@@ -176,4 +176,5 @@ function tableOf(groups: readonly LostGroup[]): string {
 
 const warning = (lost: readonly string[]): string =>
   `Acknowledged writes stored only on ${lost.join(', ')} will be lost. In-flight operations may be applied twice or not at all.
-${lost.join(', ')} can never rejoin the cluster. Do not restart them: they could serve stale values.\n`
+${lost.join(', ')} can never rejoin the cluster. Do not restart them: they could serve stale values.
+If programs use tags, run "quorate invalidate --all" for each tag scope afterwards, because invalidations may be lost too.\n`

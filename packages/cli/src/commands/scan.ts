@@ -1,7 +1,13 @@
 // `quorate scan [PREFIX]`
 import { isUtf8 } from 'node:buffer'
 import { integerBetween } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  tagScopeOption,
+  useStdoutColor,
+  withCache,
+} from '../client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext, ScannedKey } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -23,6 +29,7 @@ export const addScan: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('scan [prefix]'))
     .description('list the entries with a key prefix; --timeout applies to each page of up to 1,000')
     .option('--limit <n>', 'stop after this many entries', integerBetween(1, Number.MAX_SAFE_INTEGER))
+    .addOption(tagScopeOption())
     .addHelpText(
       'after',
       examples(

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { QuorateError, type Watch, type WatchEvent } from '@quorate/client'
 import { integerBetween } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, tagScopeOption, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -33,6 +33,7 @@ export const addWatch: AddCommand = (program, context, finish) => {
       'stop after this many entries and changes',
       integerBetween(1, Number.MAX_SAFE_INTEGER),
     )
+    .addOption(tagScopeOption())
     .addHelpText(
       'after',
       examples(

@@ -55,6 +55,13 @@ export const limits: readonly Limit[] = [
     sentence: 'In a new cluster, fencing tokens therefore begin again',
   },
   {
+    columns: ['restore', 'restore --prefix', 'import', 'import --prefix'],
+    rows: /^tagged entry/,
+    outcome: 'lost',
+    page: 'operations/backup.md',
+    sentence: 'In another cluster, all tagged entries are misses.',
+  },
+  {
     columns: ['FLUSHDB', 'FLUSHALL'],
     rows: /^lock$|One cron job|--once/,
     outcome: 'kept',
@@ -91,7 +98,7 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['full cluster'],
-    rows: /^(plain|expiring) entry|^getOrSet|^express-session$|^Keyv|^unstorage|Cache-aside|^Redis database/,
+    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|Cache-aside|^Redis database/,
     outcome: 'lost',
     page: 'guide/client.md',
     sentence: 'A full cluster evicts entries that were not used recently',

@@ -5,5 +5,6 @@ import { entries } from './entries.ts'
 import { locks } from './locks.ts'
 import { recipes } from './recipes.ts'
 import { redis } from './redis.ts'
+import { tagged } from './tags.ts'
 
-export const rows: readonly Row[] = [...entries, ...locks, ...adapters, ...recipes, ...redis]
+export const rows: readonly Row[] = [...entries, tagged, ...locks, ...adapters, ...recipes, ...redis]

@@ -7,6 +7,7 @@ import { lockBenchmark } from './locks.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
+import { tagBenchmark } from './tags/tags.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
@@ -17,5 +18,6 @@ export const namedRuns: readonly NamedRun[] = [
   inProcessClients,
   pageCost,
   fairnessBenchmark,
+  tagBenchmark,
   watchBenchmark,
 ]

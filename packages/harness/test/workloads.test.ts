@@ -154,11 +154,14 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
   return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
+/** The memory store has no tags, so tags-workload.test.ts covers that workload. */
+const names = workloads.map(({ name }) => name).filter((name) => name !== 'tags')
+
 it('each workload has a store that it finds', () => {
-  expect(new Set(broken.map(([name]) => name))).toEqual(new Set(workloads.map(({ name }) => name)))
+  expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))
 })
 
-it.each(workloads.map(({ name }) => name))('%s passes a right store', async (name) => {
+it.each(names)('%s passes a right store', async (name) => {
   // A store that refuses nothing was not overloaded.
   const bugs = name === 'overload' ? sometimes('set', refuse) : {}
   expect(await findings(named(name), bugs)).toEqual([])

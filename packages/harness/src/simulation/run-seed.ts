@@ -152,7 +152,8 @@ class SeedRun {
 
     this.#loadFromMs = world.time.nowMs
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
-    clients.start(drawWorkloads(world.seed, plan, this.#options), evictions)
+    const mix = drawWorkloads(world.seed, plan, this.#options)
+    clients.start(mix, evictions)
     this.#nemesis.start()
     await world.pass(plan.durationMs)
     await this.#nemesis.stop()
@@ -164,7 +165,10 @@ class SeedRun {
     if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)
     await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
     await waitForConvergence(cluster)
-    this.#evictions.checkKeys([...clients.histories.values()].flat())
+    const tolerated = this.#evictions.operations.filter(({ key }) =>
+      mix.some(({ workload }) => workload.simulated?.toleratesEviction?.(key)),
+    )
+    this.#evictions.checkKeys([...clients.histories.values(), tolerated].flat())
     this.#invariants.check(true)
     if (this.#options.schedule === undefined)
       this.#coverageViolations.push(...this.#checkFloor(), ...clients.lacks())

@@ -113,7 +113,8 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
 export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrides = {}): DrawnWorkload[] {
   const requested = [...(overrides.cache === true ? [fills] : []), ...(overrides.workloads ?? [])]
-  const drawn = workloads
+  const isExclusive = requested.some(({ simulated }) => simulated?.isExclusive === true)
+  const drawn = (isExclusive ? [] : workloads)
     .filter(({ name, simulated }) =>
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
@@ -158,7 +159,8 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
   }
   const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && requested.every(judgesEvictions)
   const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
-  const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES)) : 0
+  const extraBytes = requested.reduce((sum, { simulated }) => sum + (simulated?.extraShardBytes ?? 0), 0)
+  const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES) + extraBytes) : 0
   const heals = random.chance(HEALING_PROBABILITY) || plans
   const settings = heals
     ? { ...plan.settings, replaceAfterMs: random.between(...REPLACE_AFTER_MS) }

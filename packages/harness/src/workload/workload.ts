@@ -33,6 +33,12 @@ export interface SimulatedLoad {
   readonly clients?: number
   /** True if `judge` takes `context.evictions` into account. Otherwise the workload never runs with eviction enabled. */
   readonly judgesEvictions?: boolean
+  /** A run that requests this workload draws no others besides `combined`, so that it is cheaper. Default false. */
+  readonly isExclusive?: boolean
+  /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
+  readonly extraShardBytes?: number
+  /** Identifies its keys that may be evicted although they appear in no recorded operation. Default: none. */
+  readonly toleratesEviction?: (key: string) => boolean
 }
 
 /** The environment that a run provides to a workload. */

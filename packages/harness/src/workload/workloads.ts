@@ -9,6 +9,7 @@ import { overload } from './overload.ts'
 import { readers } from './readers.ts'
 import { scan } from './scan.ts'
 import { set } from './set.ts'
+import { tags } from './tags.ts'
 import { transfers } from './transfers.ts'
 import { watch } from './watch.ts'
 import { windows } from './windows.ts'
@@ -59,6 +60,7 @@ export const workloads: readonly Workload[] = [
   scan,
   transfers,
   fills,
+  tags,
   locks,
   watch,
   large,

@@ -1,0 +1,99 @@
+// Checks that no read returns an invalidated value (docs/correctness.md, rule 34). Each tag stands for a database row with a revision. A
+// writer raises the revision and then invalidates the tag, so every read that begins afterwards must show at least that revision.
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('tags')
+
+/** A revision for each row, in the order of the tags. */
+type Revisions = readonly number[]
+
+/** A cached value. */
+export interface LoadedRows {
+  /** The sequence number of its load. */
+  readonly load: number
+  readonly tags: readonly string[]
+  /** Covers all rows, because a read may name tags that the entry lacks. */
+  readonly revisions: Revisions
+  /** Set if it was built from another cached value. */
+  readonly isNested?: true
+}
+
+/** `all` stands for `invalidateAll`, which is not atomic and so promises nothing about nested values. */
+export type InvalidationKind = 'hard' | 'soft' | 'all'
+
+export interface TaggedRead {
+  readonly description: string
+  /** The tags that the read names. */
+  readonly tags?: readonly string[] | undefined
+  readonly allowStale?: boolean | undefined
+}
+
+export class TagChecker {
+  readonly violations: Violation[] = []
+  /** Reads that returned a value whose load began before the read. Only these could have broken the rule. */
+  hits = 0
+  /** Acknowledged invalidations. */
+  invalidations = 0
+  readonly #tags: readonly string[]
+  #loads = 0
+  #revisions: Revisions
+  /** The highest revisions whose invalidation was acknowledged. Replaced and never modified, so that a read can keep a snapshot. */
+  #acknowledged: Readonly<Record<InvalidationKind, Revisions>>
+
+  constructor(tags: readonly string[]) {
+    const zeros = tags.map(() => 0)
+    this.#tags = tags
+    this.#revisions = zeros
+    this.#acknowledged = { hard: zeros, soft: zeros, all: zeros }
+  }
+
+  /** Reads the database. */
+  load(tags: readonly string[]): LoadedRows {
+    this.#loads += 1
+    return { load: this.#loads, tags, revisions: this.#revisions }
+  }
+
+  /** Builds a value that takes the rows of `inner` from the cache, and the others from the database. */
+  loadFrom(inner: LoadedRows): LoadedRows {
+    const revisions = this.#tags.map(
+      (tag, at) => (inner.tags.includes(tag) ? inner.revisions : this.#revisions)[at] ?? 0,
+    )
+    return { ...this.load(inner.tags), revisions, isNested: true }
+  }
+
+  /** Changes the rows of the tags. Call the returned function when their invalidation has resolved. */
+  commit(tags: readonly string[], kind: InvalidationKind): () => void {
+    const written = this.#tags.map((tag, at) => (tags.includes(tag) ? (this.#revisions[at] ?? 0) + 1 : 0))
+    this.#revisions = highest(this.#revisions, written)
+    return () => {
+      this.invalidations += 1
+      this.#acknowledged = { ...this.#acknowledged, [kind]: highest(this.#acknowledged[kind], written) }
+    }
+  }
+
+  /** Call this before a read begins, and the returned function with each value that it returns. */
+  beginRead({
+    description,
+    tags = [],
+    allowStale = false,
+  }: TaggedRead): (value: LoadedRows | undefined) => void {
+    const [{ hard, soft, all }, loads] = [this.#acknowledged, this.#loads]
+    return (value) => {
+      if (value === undefined) return
+      if (value.load <= loads) this.hits += 1
+      const required = highest(highest(hard, allowStale ? [] : soft), value.isNested ? [] : all)
+      for (const tag of new Set([...value.tags, ...tags])) {
+        const at = this.#tags.indexOf(tag)
+        if ((value.revisions[at] ?? 0) >= (required[at] ?? 0)) continue
+        this.violations.push(
+          violation(
+            `${description} returned revision ${value.revisions[at]} of ${tag}, but began after the invalidation for revision ${required[at]}: ${JSON.stringify(value)}`,
+          ),
+        )
+      }
+    }
+  }
+}
+
+const highest = (one: Revisions, other: Revisions): Revisions =>
+  one.map((revision, at) => Math.max(revision, other[at] ?? 0))

@@ -4,6 +4,7 @@ import type { Cache } from '@quorate/client'
 import { advisory, atLeast, reportOnly, type Stat } from '../stat.ts'
 
 const ENTRIES = 1_000
+const LOAD_BATCH_SIZE = 50
 /** Each tick starts this many separate invalidations, and as many reads. That makes 100 of each per second. */
 const CALLS_PER_TICK = 20
 const TICK_MS = 200
@@ -27,7 +28,9 @@ export async function measureHitRate({ cache, minutes }: HitRateOptions): Promis
   const hitsAmong = async (users: readonly number[]): Promise<number> =>
     (await Promise.all(users.map(isHit))).filter(Boolean).length
 
-  await hitsAmong(range(0, 2 * ENTRIES))
+  // Load in batches, because a load that waits for longer than its lease is not stored.
+  for (let first = 0; first < 2 * ENTRIES; first += LOAD_BATCH_SIZE)
+    await hitsAmong(range(first, LOAD_BATCH_SIZE))
   const startMs = performance.now()
   let [calls, hits] = [0, 0]
   do {

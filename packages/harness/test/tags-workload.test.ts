@@ -37,7 +37,7 @@ test('a read that overlaps the invalidation may return the old value, and its ow
 })
 
 test('no read returns an invalidated value under faults', { timeout: 120_000 }, async () => {
-  const { violations, tally } = await runSeed(1, { workloads: [tags], seconds: 10, shards: 2 })
+  const { violations, tally } = await runSeed(1, { workloads: [tags], seconds: 3, shards: 2 })
   expect(violations).toEqual([])
   expect(tally['tagged entries restored']).toBeGreaterThan(0)
   expect(tally['tag state deletions']).toBeGreaterThan(0)

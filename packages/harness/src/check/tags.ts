@@ -26,6 +26,8 @@ export interface TaggedRead {
   /** The tags that the read names. */
   readonly tags?: readonly string[] | undefined
   readonly allowStale?: boolean | undefined
+  /** Set for a second check of the same read, which must not count as another hit. */
+  readonly isRecheck?: boolean
 }
 
 export class TagChecker {
@@ -76,11 +78,12 @@ export class TagChecker {
     description,
     tags = [],
     allowStale = false,
+    isRecheck = false,
   }: TaggedRead): (value: LoadedRows | undefined) => void {
     const [{ hard, soft, all }, loads] = [this.#acknowledged, this.#loads]
     return (value) => {
       if (value === undefined) return
-      if (value.load <= loads) this.hits += 1
+      if (value.load <= loads && !isRecheck) this.hits += 1
       const required = highest(highest(hard, allowStale ? [] : soft), value.isNested ? [] : all)
       for (const tag of new Set([...value.tags, ...tags])) {
         const at = this.#tags.indexOf(tag)

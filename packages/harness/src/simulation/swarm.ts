@@ -66,6 +66,7 @@ const ATTEMPTS_MEAN_MIN = 10
 const SHARDS_USUAL = 4
 const SHARDS_MAX = 64
 
+const CLIENTS_MIN = 4
 const SPARES_MAX = 2
 
 /** A third of the runs are limited to a few entries per shard, so that nearly every write causes an eviction. */
@@ -114,6 +115,7 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
 export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrides = {}): DrawnWorkload[] {
   const requested = [...(overrides.cache === true ? [fills] : []), ...(overrides.workloads ?? [])]
   const isExclusive = requested.some(({ simulated }) => simulated?.isExclusive === true)
+  const combinedClients = isExclusive ? CLIENTS_MIN : plan.clients
   const drawn = (isExclusive ? [] : workloads)
     .filter(({ name, simulated }) =>
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
@@ -123,7 +125,7 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
   const byName = new Map([combined, ...drawn, ...requested].map((workload) => [workload.name, workload]))
   return [...byName.values()].map((workload) => ({
     workload,
-    clients: workload === combined ? plan.clients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
+    clients: workload === combined ? combinedClients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
   }))
 }
 
@@ -141,7 +143,7 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     // run.
     spares: (enabled.includes('members') && nodes === 3) || plans ? spares : 0,
     shards: random.chance(0.5) ? SHARDS_USUAL : Math.floor(SHARDS_MAX ** random.next()),
-    clients: 4 + random.below(8),
+    clients: CLIENTS_MIN + random.below(8),
     settings: {
       segmentBytes: 65_536,
       retainBytes: tiny ? 65_536 : 131_072,

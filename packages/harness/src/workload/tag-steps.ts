@@ -86,9 +86,13 @@ export class TagSteps {
   }
 
   loadPage(): Promise<LoadedRows> {
-    return this.#getOrSet(this.#worker.random.pick(PAGES), undefined, async () =>
-      this.#run.checker.loadFrom(await this.loadRow()),
-    )
+    return this.#getOrSet(this.#worker.random.pick(PAGES), undefined, async () => {
+      // A read inside a loader must be fresh, even with `staleWhileRevalidate`.
+      const check = this.#beginRead({ description: 'getOrSet inside a loader', isRecheck: true })
+      const row = await this.loadRow()
+      check(row)
+      return this.#run.checker.loadFrom(row)
+    })
   }
 
   async setSince(): Promise<void> {

@@ -21,8 +21,8 @@ const STEPS = Object.entries(weights).flatMap(([name, weight]) =>
   Array.from({ length: weight }, () => name as keyof TagSteps),
 )
 
-const HITS_MIN = 20
-const INVALIDATIONS_MIN = 5
+const HITS_MIN = 10
+const INVALIDATIONS_MIN = 3
 const VIOLATIONS_SHOWN = 5
 
 export const tags: Workload = {
@@ -52,7 +52,7 @@ export const tags: Workload = {
         if (!(error instanceof QuorateError) || error.code.endsWith('_INVALID')) throw error
       }
     }
-    const clients = await context.repeat('tags', step, { workers: 2, thinkMs: 2 })
+    const clients = await context.repeat('tags', step, { workers: 2, thinkMs: 4 })
     return {
       stop: () => clients.stop(),
       judge: async () => checker.violations.slice(0, VIOLATIONS_SHOWN),

@@ -33,7 +33,7 @@ export interface SimulatedLoad {
   readonly clients?: number
   /** True if `judge` takes `context.evictions` into account. Otherwise the workload never runs with eviction enabled. */
   readonly judgesEvictions?: boolean
-  /** A run that requests this workload draws no others besides `combined`, so that it is cheaper. Default false. */
+  /** A run that requests this workload draws no others besides a small `combined`, so that it is cheaper. Default false. */
   readonly isExclusive?: boolean
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number

@@ -21,7 +21,7 @@ const base = ['base', 'event.ts', 'node.ts', 'status.ts']
 const roots = ['client-service.ts', 'create-node.ts', 'index.ts']
 
 const ownerOf = (file: string) =>
-  innermostFirst.find(({ folder }) => file.startsWith(`${folder}/`))?.name ?? file.split('/', 1)[0]
+  innermostFirst.find(({ folder }) => file.startsWith(`${folder}/`))?.name ?? file.replace(/\/.*/, '')
 
 const imports = importsOf('node', 'src')
   .filter(({ from }) => from.startsWith('.'))

@@ -11,7 +11,10 @@ const DEFAULT_SYSTEMS: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'r
 const NATIVE_LINES = 'write-1,write-256,write-1024,write-16x64,read-1,lease-1,read-256,mix-256'
 /** The workloads that `--lines redis` expands to. */
 const REDIS_LINES = 'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50'
-/** The default workloads of `--alone-too`: one client, 16 clients and a Redis pipeline, each with 1,024 writes in flight. */
+/**
+ * The default workloads of `--alone-too`, which repeats each run without the background reader. All three keep 1,024 writes in flight: from
+ * one client, from 16 clients and through a Redis pipeline.
+ */
 const ALONE_TOO_LINES = 'write-1024,write-16x64,redis-pipeline-1024'
 /** Two builds are compared under full load, so that CPU time reflects the cost of operations rather than idle overhead. */
 const BASELINE_LINES = 'write-256,read-256'
@@ -36,7 +39,7 @@ export interface BenchOptions {
   readonly loadSpecs: readonly LoadSpec[]
   /** Whether a background client reads ten times a second during each workload. */
   readonly lightClient: boolean
-  /** Whether each run is repeated without the light client. */
+  /** Whether each run is repeated without the background reader that `lightClient` enables. */
   readonly aloneToo: boolean
   readonly runs: number
   readonly measuredMs: number

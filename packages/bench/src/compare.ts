@@ -15,7 +15,7 @@ import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
 import { redisPackages, startRedis } from './systems/redis.ts'
 
-/** A 0.3.0 node only treats a client as its sole client once no other client has sent a request for 5 s. */
+/** How long to wait until a 0.3.0 node treats a client as its only client. That requires 5 s without a request from any other client. */
 const ALONE_AFTER_MS = 5_500
 
 interface Starter {
@@ -90,7 +90,7 @@ async function runInterleaved(
 ): Promise<void> {
   const withLightClient = options.aloneToo ? [true, false] : [options.lightClient]
   const turns = systems.flatMap((system) => withLightClient.map((lightClient) => ({ system, lightClient })))
-  /** The systems that most recently ran this workload without the light client. */
+  /** The systems whose last run of this workload had no background reader (`lightClient`). */
   const alone = new Set<System>()
   for (let run = 1; run <= options.runs; run++)
     for (const { system, lightClient } of run % 2 === 1 ? turns : turns.toReversed()) {

@@ -15,7 +15,7 @@ const RECOVERY_TIMEOUT_MS = 60_000
 const POLL_MS = 50
 /** A shard has recovered if its last successful write is at most this old. */
 const RECOVERED_WITHIN_MS = 250
-/** A single writer could be stuck waiting for its timeout and miss the moment when the shard recovers. */
+/** Each shard has several writers, because a single one could be waiting for its timeout and miss the moment when the shard recovers. */
 const WRITERS_PER_SHARD = 2
 /** Bounds the search for one key in each shard. This many tries per shard are enough even if the keys hash unevenly. */
 const KEYS_PER_SHARD = 64

@@ -1,4 +1,4 @@
-// The greedy client process of the `shares` run, which sends requests as fast as it can.
+// The greedy client process of the fairness benchmark (`run shares`). It sends requests as fast as it can.
 import { serveCommands } from '@quorate/harness'
 import { GreedyClient, type GreedyCommand } from './runs/fairness/greedy-client.ts'
 

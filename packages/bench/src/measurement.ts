@@ -15,9 +15,14 @@ export const systemNames = [
 export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**
- * A `read` is linearizable, except on the `ceiling` system, which does not confirm reads. `lease` is a leader lease read on Quorate and a
- * plain read elsewhere. A `mix` has nine reads per write, on skewed keys. The other kinds use the Redis protocol, even for Quorate:
- * `redis-pipeline` writes through ioredis with automatic pipelining, and the rest are `redis-benchmark` tests.
+ * The kinds of workload:
+ * - `read` is linearizable, except on the `ceiling` system, which has no consensus.
+ * - `lease` is a leader lease read on Quorate, and a plain read elsewhere.
+ * - `mix` has nine reads per write, on skewed keys.
+ * - `redis-pipeline` writes through ioredis with automatic pipelining.
+ * - The other `redis-*` kinds are `redis-benchmark` tests.
+ *
+ * All `redis-*` kinds use the Redis protocol, even for Quorate.
  */
 export const loadKinds = [
   'write',

@@ -36,8 +36,8 @@ const WARMUP_LOADS: readonly LoadSpec[] = [
 ]
 
 /**
- * Runs warm-up loads for `settleMs`, and lets the last one finish. Real servers are long-running, so start-up costs should not affect the
- * results. If all of the system's workloads use the Redis protocol, they replace the default warm-up loads.
+ * Warms up the system for at least `settleMs`, because real servers are long-running and start-up costs should not affect the results. A
+ * system whose workloads all use the Redis protocol is warmed up with those workloads instead of the default ones.
  */
 export async function warmUp(
   system: System,

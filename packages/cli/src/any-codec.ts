@@ -31,8 +31,8 @@ export const anyCodec: Codec = {
 const DEPTH_MAX = 500
 
 /**
- * Each encoded element takes at least one byte, so a value with more elements than bytes must reference itself, which a MessagePack
- * extension allows.
+ * Detects circular values, which a MessagePack extension allows, by counting elements. Each encoded element takes at least one byte, so a
+ * value with more elements than bytes must reference itself.
  */
 function isPrintable(value: unknown, elementsMax: number): boolean {
   let elementCount = 0

@@ -30,8 +30,9 @@ export function parseAdvertiseAddress(text: string): string {
 }
 
 /**
- * Parses `H:P,H:P` or `quorate://H:P,H:P`. The port defaults to 7400. A `quorates://` scheme is kept as a prefix of the first endpoint. A
- * token in the URL is dropped, but its `@` is kept in that prefix as a marker.
+ * Parses `H:P,H:P` or `quorate://H:P,H:P`. The port defaults to 7400.
+ *
+ * For later checks, the first endpoint keeps a `quorates://` scheme, and an `@` if the URL had a token. The token itself is dropped.
  */
 export function parseEndpoints(text: string): string[] {
   const [, secure = '', rest = ''] = /^(?:quorate(s?):\/\/)?(.*?)\/?$/is.exec(text.trim()) ?? []

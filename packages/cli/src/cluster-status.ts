@@ -48,7 +48,7 @@ export interface ShardSummary {
   /** The slowest replica's lag, in log entries. */
   readonly lagMax: number
   readonly keys: number
-  /** As reported by the leader, or else by the first replica. */
+  /** The size reported by the leader, or by the first replica if there is no leader. */
   readonly bytes: number
   readonly hits: number
   readonly misses: number
@@ -57,7 +57,7 @@ export interface ShardSummary {
   readonly lastVersion: number
   readonly slots: number
   readonly replicas: number
-  /** Stopped and `condemned` replicas, with the reasons. */
+  /** Stopped and quarantined (`condemned`) replicas, with the reasons. */
   readonly failing: readonly string[]
 }
 

@@ -65,8 +65,8 @@ const usageErrorCodes: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /**
- * Converts an error thrown while connecting into a connection failure. Whatever the endpoint replied, it is not a node of a serving
- * cluster. Usage errors and Ctrl-C are returned unchanged.
+ * Converts an error thrown while connecting into a connection failure, because any such error means that the endpoint is not a node of a
+ * serving cluster. Usage errors and Ctrl-C are returned unchanged.
  */
 export function connectFailure(error: unknown, advice: string | null = null): unknown {
   if (!(error instanceof QuorateError) || usageErrorCodes.has(error.code) || error.code === 'ABORTED')

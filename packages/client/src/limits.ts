@@ -32,18 +32,21 @@ export const OUTAGE_ROUNDS_MAX = 3
 export const OVERLOAD_ROUNDS_MAX = 3
 /** Scales down the backoff after the first refusal by a shard that is still receiving the slot, which takes about 10 ms. */
 export const ARRIVING_BACKOFF = 0.2
-/** A lower bound on how long a node throttles a request before refusing it, in ms. The node waits a quarter of the default `timeout`. */
+/**
+ * The minimum time for which a node delays a throttled request before refusing it, in ms. This is slightly below the node's actual delay, a
+ * quarter of the default `timeout`.
+ */
 export const THROTTLED_MS_MIN: number = limits.operationTimeoutMsDefault / 5
 /** How long to wait for a node to accept a connection, in ms. */
 export const WELCOME_TIMEOUT_MS = 1_500
 /**
- * How long a connection that reached its host may take to finish the handshake, in ms. Calls use other nodes meanwhile. A busy process
- * accepts one connection per event loop turn, so clients that kept redialing would swamp it with abandoned connections.
+ * The handshake timeout for a connection that has reached its host, in ms. Calls use other nodes meanwhile. The timeout is long because a
+ * busy node accepts only one connection per event loop turn, and redialing would swamp it with abandoned connections.
  */
 export const HANDSHAKE_TIMEOUT_MS = 10_000
 /**
- * A session that has been idle this long gets no new writes, in ms: nine of the ten minutes after which the shard expires it. A write sent
- * in an expired session could not be retried, and would end as `unknown`.
+ * The idle time in ms after which the client stops using a session: nine minutes, because the shard expires it after ten. A write sent in
+ * an expired session could not be retried, and would end as `unknown`.
  */
 export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
 /** How often a call that is waiting for a session checks whether it should keep waiting, in ms. */
@@ -64,13 +67,13 @@ export const OUTAGE_MS_MIN = 3_000
  * from starving the event loop and missing the end of the outage.
  */
 export const OUTAGE_PAUSE_MS = 12
-/** The minimum interval between expedited outage probes, in ms. */
+/** The minimum interval, in ms, at which a failing operation may trigger an early probe of an unresponsive shard. */
 export const OUTAGE_PROBE_INTERVAL_MS = 250
 /** The minimum interval between shard map refreshes, in ms. While slots move, every reply may report an outdated map. */
 export const MAP_REFRESH_MS_MIN = 100
 /** The upper limit of the refresh interval, which grows while no node responds, in ms. */
 export const MAP_REFRESH_MS_MAX = 1_600
-/** A cluster is considered replaced once only another cluster has answered at its addresses for this many ms. */
+/** The cluster is considered replaced if, for this many ms, all responses at its addresses have come from a different cluster. */
 export const REPLACED_MS_MIN = 1_000
 /**
  * How long `close` waits to release the fill leases of aborted loaders, in ms. An unreleased lease blocks other clients until it expires.
@@ -108,8 +111,8 @@ export const UPDATE_TICKET_MS = 500
 /** The longest fill lease that a caller may request, in ms. */
 export const FILL_LEASE_MS_MAX = 60_000
 /**
- * The default fill lease is this fraction of the `timeout`, capped at `FILL_LEASE_MS`. If the loading process dies, the others wait that
- * long and still need time to load. The lease must also outlast an election, during which it cannot be renewed.
+ * The default duration of a fill lease is this fraction of the `timeout`, capped at `FILL_LEASE_MS`. It must be short enough that other
+ * clients still have time to load if the lease holder dies. It must also outlast an election, during which it cannot be renewed.
  */
 export const FILL_LEASE_FRACTION = 0.4
 export const FILL_LEASE_MS = 2_000
@@ -120,7 +123,7 @@ export const FILL_RENEWALS = 4
  * hung loader alive, and it would block them all forever.
  */
 export const FILL_LOAD_MS = 20_000
-/** `getOrSet` waits for the cluster for its `timeout` divided by this, then loads without it. The remaining time is for the loader. */
+/** `getOrSet` waits `timeout / FILL_TIMEOUT_DIVISOR` for the cluster, then runs the loader without the cluster in the remaining time. */
 export const FILL_TIMEOUT_DIVISOR = 3
 /** How long a key stays marked as uncacheable, in ms. Each further load of an uncacheable value restarts this period. */
 export const FILL_UNCACHEABLE_MS = 10_000

@@ -8,7 +8,7 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 
-/** The single replica from which a group continues, once the recovery is recorded in that replica's own log. */
+/** The only surviving replica of a group. It is reported after the recovery has been recorded in its own log. */
 export interface Survivor {
   readonly group: GroupId
   readonly incarnation: number

@@ -16,8 +16,8 @@ export const metaReplicas = (nodes: number): number =>
   nodes >= META_REPLICAS_MAX ? META_REPLICAS_MAX : Math.min(nodes, 3)
 
 /**
- * Returns the planner's target size for the meta group. On three or four machines it is three regardless of the node count, because two of
- * five members would share a machine (decision 22).
+ * Returns the planner's target size for the meta group. On three or four machines the size is three, however many nodes there are, because
+ * with five members two would share a machine (decision 22).
  */
 export const desiredMetaReplicas = (nodes: number, machines: number): number =>
   Math.max(3, metaReplicas(machines >= 3 ? machines : nodes))

@@ -49,8 +49,8 @@ const LABEL_BYTES_MAX = 255
 const BYTES_PER_SECOND_MIN = 1_048_576
 
 /**
- * `change` is unvalidated client input. `slots` has the ids of retired shards, and `shardBytesMin` is the minimum quota of `maxBytes` per
- * shard.
+ * Applies `change`, which is unvalidated client input, to the plan. `slots` has the ids of retired shards. `shardBytesMin` is the smallest
+ * part of `maxBytes` that a shard may be given.
  */
 export function changePlan(
   map: ShardMap,

@@ -3,10 +3,11 @@ import { type ClusterPlan, type DirId, type MapNode, serializePlan, type ShardMa
 import { isPlanText, type PlanRecord } from './plan-record.ts'
 
 /**
- * Returns the serialized plan to propose before `successor` is added to the map, or null if there is nothing to inherit. The plan must come
- * first: once the successor has taken over the name, the map links it to its predecessor only by an address, which may change. The plan may
- * therefore mention a directory that is not in the map yet. A crash between the two steps is harmless, because the node repeats its join
- * request.
+ * Returns a serialized plan in which `successor` inherits its predecessor's settings, or null if there is nothing to inherit.
+ *
+ * Propose this plan before adding the successor to the map, even though it mentions a directory that the map lacks. Afterwards the
+ * successor has taken over the name, and only an address, which may change, links the two nodes. A crash between the two steps is harmless,
+ * because the node repeats its join request.
  */
 export function planForSuccessor(
   { nodes }: ShardMap,

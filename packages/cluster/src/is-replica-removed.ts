@@ -2,8 +2,8 @@
 import type { MapGroup, ShardMap } from '@quorate/protocol'
 
 /**
- * Returns true if the map is newer than the incarnation but does not list it in the group. Even an outdated map is proof, because the meta
- * group drops an incarnation only after the group's log has removed it, and never restores it.
+ * Returns true if the map was made after the replica's id (`incarnation`) was issued, but does not list that id in the group. Even an
+ * outdated map is proof, because the meta group drops a replica only after the group's log has removed it, and never restores it.
  */
 export function isReplicaRemoved(map: ShardMap, group: MapGroup | undefined, incarnation: number): boolean {
   if (incarnation >= map.nextIncarnation) return false

@@ -14,9 +14,9 @@ export function nodesWithCopy({ replicas, change }: MapGroup, before: readonly D
 }
 
 /**
- * Returns the nodes to which an open membership change copies data. The map does not mark new replicas, but a change gives them consecutive
- * incarnations that are the highest in the group. A replica created just before them is mistaken for a new one, which only makes its node
- * wait a little longer.
+ * Returns the nodes to which an open membership change copies data. The map does not mark new replicas, so they are inferred: their ids
+ * (incarnations) are consecutive and the highest in the group. An existing replica with the preceding id is mistaken for a new one, which
+ * only makes its node wait a little longer.
  */
 export function joiningNodes({ replicas }: Pick<MapGroup, 'replicas'>, { target }: MapChange): DirId[] {
   const newest = replicas.toSorted((one, other) => other.incarnation - one.incarnation)

@@ -3,9 +3,10 @@ import type { ClusterPlan, DirId, MapGroup, MapNode } from '@quorate/protocol'
 import { isSuperseded } from './superseded.ts'
 
 /**
- * Returns the machine of each node, or null if it is unknown. A label takes precedence over an address. An unlabelled node is on the same
- * machine as the other nodes with its host address, unless their labels differ, which means that the address is a proxy or a name for
- * several machines.
+ * Returns the machine of each node, or null if it is unknown. A `host` label takes precedence over an address.
+ *
+ * An unlabelled node shares the machine of the other nodes with the same host address. This does not apply if those nodes have different
+ * labels, because the address is then a proxy or a name for several machines.
  */
 export function machinesOf(
   nodes: readonly MapNode[],
@@ -49,8 +50,10 @@ export function sharedMachines(
 }
 
 /**
- * Selects the nodes of a bootstrap list that form the cluster: the first on each machine. The `open` command ignores machines when it
- * places shards, and must behave the same as in older versions, so the other nodes join later and get their replicas from the planner. With
+ * Selects the initial nodes of a cluster from the bootstrap list: the first node on each machine. The rest join later and get their
+ * replicas from the planner.
+ *
+ * This is needed because the `open` command ignores machines when it places shards, and must stay compatible with older versions. With
  * fewer machines than `copies`, replicas have to share machines anyway, so all nodes are selected.
  */
 export function selectBootstrapNodes<Listed extends { readonly address: string }>(

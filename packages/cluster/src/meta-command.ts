@@ -22,13 +22,13 @@ export type MetaCommand =
       /** The size limit for the entries of all shards together, in bytes; 0 means no limit. */
       readonly bytesMax: number
     }
-  /** Creates the shards, once all initial nodes are members of the meta group. Legal only once, after `form`. */
+  /** Creates the shards after all initial nodes have joined the meta group. May be applied only one time, after `form`. */
   | { readonly type: 'open' }
   /** Adds an empty node that has requested to join. For an existing `dirId`, it only updates the addresses. */
   | { readonly type: 'addNode'; readonly node: MapNode }
   /**
-   * Replaces the plan. Proposed only once all nodes support this command, because older nodes would skip it (docs/internals/shards.md,
-   * "Mixed versions").
+   * Replaces the plan. It is not proposed until all nodes support this command, because older nodes would skip it
+   * (docs/internals/shards.md, "Mixed versions").
    */
   | { readonly type: 'plan'; readonly text: string }
   | MembershipCommand

@@ -136,7 +136,7 @@ export class MetaState implements ReplicatedState {
     return this.#clock
   }
 
-  /** The meta group has no versions besides its epochs, which are log indexes. */
+  /** Returns the map's epoch, which is a log index, because the meta group has no separate version counter. */
   get lastVersion(): number {
     return this.#fields.map.epoch
   }
@@ -284,7 +284,7 @@ export class MetaState implements ReplicatedState {
     )
     this.#fields.slots = slots
     this.#change(slots.epoch, map)
-    // Raise the plan's epoch, so that this plan supersedes any newer plan that nodes received but the meta group has lost.
+    // Raise the plan's epoch. Nodes may still hold a later plan that the meta group has lost, and the recovered plan must supersede it.
     if (this.#fields.plan.epoch > 0) this.#fields.plan = { ...this.#fields.plan, epoch: slots.epoch }
   }
 

@@ -106,8 +106,8 @@ class ReplicationAnalysis {
   /** Nodes that may host replicas, whether they are present or not. */
   readonly #hosts: readonly DirId[]
   /**
-   * The number of nodes that host shards, and their ids without superseded directories. Cached, because `#isOutage` runs for every
-   * under-replicated group.
+   * `size` is the number of nodes that host shards. `known` lists their ids, without the old directories of wiped nodes. Cached, because
+   * `#isOutage` runs for every under-replicated group.
    */
   #shardHosts: { readonly size: number; readonly known: readonly DirId[] } | null = null
 
@@ -122,7 +122,7 @@ class ReplicationAnalysis {
     this.#hosts = map.nodes.map(({ dirId }) => dirId).filter((node) => !out.has(node))
   }
 
-  /** A superseded directory is never present: even if it was in contact a moment ago, it will not return. */
+  /** The old directory of a wiped node is never present: even if it was in contact a moment ago, it will not return. */
   isPresent(node: DirId): boolean {
     return !this.#superseded.has(node) && this.#views.isPresent(node)
   }

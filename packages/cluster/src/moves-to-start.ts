@@ -4,9 +4,12 @@ import { joiningNodes } from './joining-nodes.ts'
 import type { PlannedMove } from './placement-plan.ts'
 
 /**
- * Returns the moves that may start now, in order. At most `plan.movesAtOnce` changes are open in total, and each node receives one replica
- * at a time. A move that has to wait reserves its target nodes against later moves. Open changes for which `isOverdue` returns true are
- * exempt from these limits.
+ * Returns the moves that may start now, in order, within these limits:
+ * - At most `plan.movesAtOnce` changes are open in total.
+ * - Each node receives one replica at a time.
+ * - A move that has to wait reserves its target nodes, so later moves cannot take them.
+ *
+ * Open changes for which `isOverdue` returns true are exempt from the limits.
  */
 export function movesToStart(
   map: ShardMap,

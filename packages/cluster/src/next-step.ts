@@ -9,7 +9,8 @@ export interface MembershipChangeView {
   readonly self: number
   readonly change: MapChange
   /**
-   * The latest configuration in the log. `mayChange` is true once both this configuration and an entry of the current term are committed.
+   * The latest configuration in the log. `mayChange` is true after both this configuration and an entry of the current term have been
+   * committed.
    */
   readonly configuration: Configuration
   readonly mayChange: boolean

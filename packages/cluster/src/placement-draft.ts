@@ -34,7 +34,10 @@ export interface DraftNode extends FailureDomain {
   readonly shards: Set<DraftShard>
   /** Equals `shards.size`. Stored separately, because planning may compare it a million times. */
   load: number
-  /** The node's failure domain class. Nodes of the same class are equally good for spreading any shard that none of them hosts yet. */
+  /**
+   * Groups nodes with equivalent failure domains. Adding any node of a class to a shard gives the same spread, if none of them hosts the
+   * shard yet.
+   */
   readonly domainClass: number
 }
 

@@ -12,8 +12,8 @@ export interface PlacementViews {
   /** Whether this replica is damaged and has to be rebuilt. */
   readonly isQuarantined: (group: GroupId, node: DirId) => boolean
   /**
-   * Whether replicas may be moved apart when their addresses show that they are on the same machine. False while an older node that only
-   * considers labels is reachable: as the next meta leader, it would move them back to balance the load.
+   * Whether replicas may be moved apart when their addresses show that they share a machine. False while an older node is reachable. Older
+   * versions ignore addresses, so if that node became the meta leader, it would move the replicas back to balance the load.
    */
   readonly spreadOverMachines: boolean
 }

@@ -44,9 +44,8 @@ function bestExchange({ receivers, minPenaltyGain }: PlacementDraft, shard: Draf
 const gainOf = ({ from, to }: Exchange): number => from.load - to.load
 
 /**
- * Moves replicas from the most loaded to the least loaded nodes, while their loads differ by at least two and labels allow it. Afterwards,
- * two nodes differ by at most one if a replica can move between them. A shard with a single replica is not moved until there are nodes for
- * two more.
+ * Moves replicas from the most loaded to the least loaded nodes, until their replica counts differ by at most one or labels prevent further
+ * moves. A shard with a single replica is not moved until there are nodes for two more replicas.
  */
 export function balanceNodes(draft: PlacementDraft, copies: number): void {
   const isMovable = (shard: DraftShard): boolean =>
@@ -69,8 +68,8 @@ export function balanceNodes(draft: PlacementDraft, copies: number): void {
 }
 
 /**
- * The nodes that may give up replicas, each with the domain classes for which it has no suitable replica. This cache avoids retrying
- * thousands of pairs.
+ * Maps each node that may give up replicas to the classes of receivers (`domainClass`) for which it has no suitable replica. This cache
+ * avoids retrying thousands of node pairs.
  */
 type Donors = ReadonlyMap<DraftNode, Set<number>>
 

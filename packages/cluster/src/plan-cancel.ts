@@ -3,9 +3,12 @@ import type { DirId, GroupId, ShardMap } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 
 /**
- * Returns the next open change that cannot finish because it waits for a lost or quarantined replica, or null. Losing an existing member is
- * no reason to cancel while the others form a quorum, because copying may take hours and would restart endlessly. `isJoining` returns
- * whether the change copies data to a node. No change is cancelled before `isPastGracePeriod` returns true.
+ * Returns the next open change that cannot finish because it waits for a lost or quarantined replica, or null.
+ *
+ * Losing an existing member does not cancel a change while the others form a quorum, because copying may take hours and would restart
+ * endlessly.
+ *
+ * `isJoining` returns whether the change copies data to a node. No change is cancelled before `isPastGracePeriod` returns true.
  */
 export function planCancel(
   { groups }: ShardMap,

@@ -105,8 +105,8 @@ const oddSize = (copies: number, { members }: DraftShard, joining: number): numb
   oddAtMost(Math.min(copies, members.length + joining - members.filter(isCandidate).length))
 
 /**
- * Returns the best `count` members. It first drops members that are damaged, then unreachable, then drained, then bad for the spread, and
- * finally the most loaded.
+ * Returns the best `count` members. Members are dropped in this order: damaged, unreachable, drained, worst for the spread over failure
+ * domains, most loaded.
  */
 function keepBest(shard: DraftShard, members: readonly DraftNode[], count: number): DraftNode[] {
   const staying = [...members]

@@ -8,9 +8,10 @@ import { PlacementDraft } from './placement-draft.ts'
 import type { PlacementPlan, PlacementViews } from './placement-plan.ts'
 
 /**
- * Returns the membership changes that make this map match the plan, in order: repairs, replica counts, manual moves, drains, spread by
- * labels, and load balance. Every change preserves a live quorum. If nodes and manual moves are unchanged, planning again from the result
- * yields no moves. Without `isAutomatic`, only manual moves and drains are planned.
+ * Returns the membership changes that make this map match the plan. They are ordered by purpose: repairs, replica counts, manual moves,
+ * drains, spread by labels, load balance. Without `isAutomatic`, only manual moves and drains are planned.
+ *
+ * Every change preserves a live quorum. Planning again from the result yields no moves, unless the nodes or manual moves have changed.
  */
 export function planPlacement(
   map: ShardMap,

@@ -27,8 +27,8 @@ export function planRecord(epoch: number, text: string): PlanRecord {
 }
 
 /**
- * Returns false if 0.2.0 nodes would read a lower level from the plan's text than this version does. These nodes allow transactions without
- * an explicit level, but move no slots until the text states the level.
+ * Returns whether the plan's text explicitly states its feature level. If it does not, 0.2.0 nodes assume a lower level than this version
+ * does: they allow transactions, but move no slots.
  */
 export const hasExplicitLevel = ({ text, plan }: PlanRecord): boolean =>
   (JSON.parse(text) as Partial<ClusterPlan>).level === plan.level

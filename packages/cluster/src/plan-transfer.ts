@@ -48,8 +48,8 @@ export interface PlannedTransfer {
  */
 const DIFFERENCE_MIN = 2
 /**
- * The maximum fraction of all leaderships that is transferred at once. Up to 31 shards move one at a time, but a thousand shards do not
- * take minutes.
+ * The maximum fraction of all leaderships in one batch of transfers. A cluster with up to 31 shards transfers one at a time, while larger
+ * batches keep a thousand shards from taking minutes.
  */
 const BATCH_FRACTION = 1 / 16
 /** A node at or above this utilization is busy, and transfers leaderships to nodes with spare capacity. */
@@ -116,8 +116,9 @@ function pickTransfer(
 }
 
 /**
- * New leaderships take several seconds to show in a node's utilization, so they are transferred one at a time. There is no limit if one
- * node could handle the whole load, or if the placement does not depend on utilization.
+ * Returns how many leaderships to transfer per batch when colocating leaders. Normally this is one, because a transfer takes several
+ * seconds to show in the receiver's utilization. There is no limit if one node could handle the whole load, or if the placement ignores
+ * utilization.
  */
 function colocationBatchSize({ own, others, rule }: LeaderView): number {
   const all = [own, ...others.values()]

@@ -61,9 +61,12 @@ export const LABELS_PENALTY: number = WEIGHT ** 2
 export const MACHINE_PENALTY = 1
 
 /**
- * Returns a penalty for the spread of the replicas; 0 is ideal. The label criteria dominate: first the number of replicas by which a zone
- * exceeds half of `size`, then the pairs on one host, then the pairs in one zone. The address criteria follow: the same excess for a
- * machine, then the pairs on one machine.
+ * Returns a penalty for the spread of the replicas; 0 is ideal. The criteria, most important first:
+ * 1. the number of replicas by which a `zone` exceeds half of `size`
+ * 2. pairs of replicas with the same `host` label
+ * 3. pairs with the same `zone` label
+ * 4. like 1, but for machines inferred from addresses
+ * 5. pairs on the same machine
  *
  * If hosts nest within zones, this is a sum of convex functions over nested sets. A placement that no single swap improves is then optimal,
  * and greedily adding the best node keeps it optimal, so the planner only has to consider single swaps.

@@ -6,8 +6,8 @@ import { type DirId, type MapNode, META_GROUP, type ShardMap } from '@quorate/pr
 export const supersededName = ({ dirId }: Pick<MapNode, 'dirId'>): string => `was-${dirId}`
 
 /**
- * A renamed directory is superseded only if its successor has the same address, which proves that it cannot be running. A different address
- * means that a second process took the name by mistake.
+ * Whether this is the old directory of a wiped node that has rejoined. The successor must have taken over both its name and its address,
+ * which proves that the old process is not running. With a different address, a second process took the name by mistake.
  */
 export const isSuperseded = (node: MapNode, nodes: readonly MapNode[]): boolean =>
   node.name === supersededName(node) &&

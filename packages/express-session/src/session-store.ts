@@ -60,7 +60,7 @@ export class QuorateSessionStore extends session.Store {
     callbackify(() => this.#sessions.touch(id, data))(callback)
   }
 
-  /** Returns all sessions by id. Sessions that begin or end during the call may be missing, also in `length` and `clear`. */
+  /** Returns all sessions by id. Like `length` and `clear`, it may miss sessions that begin or end during the call. */
   override all(callback: Callback<Record<string, session.SessionData>>): void {
     callbackify(() => this.#sessions.all())(callback)
   }

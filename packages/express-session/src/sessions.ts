@@ -34,9 +34,10 @@ const sessionCodec: Codec = {
 }
 
 /**
- * A session that this process has read is written only if it still exists, so a request in flight can never resurrect an ended session.
- * Data that this process did not read may be a new session, so it is instead checked against the temporary tombstones of ended sessions.
- * Ids are random, so a tombstone never blocks a new session.
+ * Prevents a request in flight from resurrecting an ended session:
+ * - A session that this process has read is written only if it still exists.
+ * - Any other session may be new, so it is checked against the temporary tombstones of ended sessions instead. Ids are random, so a
+ *   tombstone never blocks a new session.
  */
 export class Sessions {
   readonly #entries: Keyspace<session.SessionData>

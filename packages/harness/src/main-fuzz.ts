@@ -10,7 +10,8 @@ import { ResourceMeter } from './fuzz/resource-meter.ts'
 import type { FuzzInput, FuzzTarget } from './fuzz/target.ts'
 
 /**
- * The process is replaced once its memory has grown by this much, because an input could reuse that memory without being charged for it.
+ * The process is replaced when its memory has grown by this much. Otherwise an input could reuse already allocated memory and evade the
+ * memory cap.
  */
 const KEPT_BYTES_MAX = 192 * MIB
 const PREVIEW_BYTES = 240

@@ -15,7 +15,8 @@ import { stores } from './store/stores.ts'
 const program = new Command('quorate-harness')
   .description('inject faults into a store under load, and check the history of its clients')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE))
-  // Named runs have some of the same flags as `run`, so flags after the name must be parsed by the named run.
+  // The subcommands of `run` have some of the same flags as `run` itself, so flags after a subcommand's name must be parsed by the
+  // subcommand.
   .enablePositionalOptions()
 
 const run = addCommand(program, customTrial).hook('preSubcommand', (parent, named) => {

@@ -75,7 +75,8 @@ async function testMutant(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Pr
 }
 
 /**
- * Reruns the tests that caught mutants on unmodified sources, because a test that also fails there proves nothing. Returns the problems.
+ * Takes the tests that caught mutants and reruns them without any mutant, because a test that always fails proves nothing. Returns the
+ * problems.
  */
 async function recheck(found: readonly Found[]): Promise<string[]> {
   const copy = new WorkspaceCopy(workspace)

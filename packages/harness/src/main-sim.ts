@@ -44,7 +44,8 @@ async function runMany(
   const failures = new Map<number, string[]>()
   const fail = (seed: number, ...lines: string[]): void =>
     void failures.set(seed, [...(failures.get(seed) ?? []), ...lines])
-  // With `twice`, both passes run concurrently on half of the workers each, so that every worker keeps using its JIT-compiled code.
+  // With `twice`, every seed runs two times. The two passes run concurrently on half of the workers each, so that every worker keeps its
+  // JIT-compiled code.
   const lanes = twice ? Math.ceil(jobs / 2) : jobs
   const first = runSeeds(program, orders, lanes, defaultEnvironment, (report) => {
     const { seed } = report

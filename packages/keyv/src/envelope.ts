@@ -4,8 +4,8 @@
 import type { Entry } from '@quorate/client'
 
 /**
- * Keyv measures a ttl from the call, and the cluster from the arrival of the write. If the two expiry times differ by more than this bound
- * on an operation's duration, the clocks are skewed and the cluster's clock wins.
+ * An upper bound on a write's duration. Keyv starts a TTL at the call and the cluster when the write arrives, so their expiry times can
+ * differ by this much. A larger difference means clock skew, and the cluster's time is used.
  */
 const IN_FLIGHT_MS_MAX = 5_000
 /**

@@ -4,8 +4,10 @@ import { SEPARATOR, isPrefixed } from './namespaces.ts'
 import { KeyLocation, type Stored, dataOf } from './key-location.ts'
 
 /**
- * A key prefixed with its namespace is stored under the name that Keyv 5 gives it. If Keyv omits the namespace (`useKeyPrefix: false`, or
- * no namespace) and the key could collide with another, it is stored in an isolated keyspace, where namespaces cannot collide.
+ * Keys are stored in one of two places:
+ * - A key that is prefixed with its namespace keeps the name that Keyv 5 gives it.
+ * - A key without that prefix (`useKeyPrefix: false`, or no namespace) is stored in an isolated keyspace if it could collide with a key of
+ *   another namespace.
  */
 export class KeyLayout {
   readonly #joined: Keyspace<Stored>
@@ -19,8 +21,10 @@ export class KeyLayout {
   }
 
   /**
-   * Returns the location to which the key is written. For a key that Keyv 5 passes without its namespace, also returns the location that
-   * release 0.1.0 used. `isBare` means that keys never include their namespace, even if they appear to.
+   * Returns the location to which the key is written. If Keyv 5 passed the key without its namespace, the location that release 0.1.0 used
+   * follows.
+   *
+   * With `isBare`, the key is never treated as prefixed, even if it starts with the namespace.
    */
   of(namespace: string, key: string, isBare: boolean): readonly [KeyLocation, ...KeyLocation[]] {
     const { length } = namespace

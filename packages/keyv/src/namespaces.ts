@@ -26,7 +26,7 @@ export class Namespaces {
 
   /**
    * Adds a namespace. If `isAlone`, only one Keyv instance uses the adapter, so `name` replaces its previous namespace.
-   * @throws TypeError if the namespace belongs to a second Keyv whose keys cannot be distinguished from the first's.
+   * @throws TypeError if the keys of two Keyv instances would be indistinguishable.
    */
   add(name: string, isAlone: boolean): void {
     const others = isAlone ? [] : this.#names.filter((other) => other !== name)

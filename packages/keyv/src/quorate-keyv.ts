@@ -57,7 +57,7 @@ export class QuorateKeyv extends EventEmitter {
   }
 
   /**
-   * Read only by Keyv 6, when it attaches a store. Undefined makes Keyv pass TTLs instead of deadlines, and delegate namespaces to the
+   * Only Keyv 6 reads this, when it attaches a store. Undefined makes Keyv pass TTLs instead of deadlines, and delegate namespaces to the
    * store.
    */
   get capabilities(): undefined {

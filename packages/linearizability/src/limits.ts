@@ -14,7 +14,7 @@ export const SEARCH_STEPS = 200_000_000
 export const SEARCH_SECONDS = 60
 /** The number of steps between clock reads, since a read costs more than a step. */
 export const STEPS_PER_CLOCK_CHECK = 4_096
-/** The step limit for confirming a minimised history by brute force, worth about a second. */
+/** The step limit for confirming a minimised history by brute force. This many steps take about a second. */
 export const CONFIRM_STEPS = 10_000_000
 /** The budget, in checks and seconds, for minimising an illegal history. Finding the operation to blame gets the same budget. */
 export const SHRINK_CHECKS = 400

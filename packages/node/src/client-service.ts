@@ -75,8 +75,10 @@ const addressOf = ({ map }: NodeDeps, node: DirId | null): string | null =>
   node === null ? null : (map.node(node)?.clientAddress ?? null)
 
 /**
- * Returns a node that hosts the group, or will host it after its pending membership change. Returns null if this node is such a host. The
- * choice rotates, because a node with an older map may redirect back to this node, and a client would then bounce between the two.
+ * Returns a node that hosts the group, or will host it after its pending membership change. Returns null if this node is such a host.
+ *
+ * Successive calls return different hosts. A host with an outdated map may redirect back to this node, so a fixed choice could trap a
+ * client in a redirect loop.
  */
 function remoteReplicaNode(deps: NodeDeps, id: GroupId, turn: number): DirId | null {
   const { replicas = [], change = null } = deps.map.group(id) ?? {}

@@ -367,7 +367,7 @@ class Node implements QuorateNode {
     this.#assertRunning()
     await deps.replicas.recover()
     this.#assertRunning()
-    // Enable peer handshakes only now. A failed start must not send anything, or record a run id that peers might be assumed to have seen.
+    // Enable peer handshakes last, so that a failed start neither sends anything nor records a run id that no peer has seen.
     await deps.handshake.begin()
     this.#assertRunning()
     const forming = deps.joining.begin()

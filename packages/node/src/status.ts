@@ -19,13 +19,13 @@ export interface NodeStatus {
   readonly clusterId: string | null
   /** Process id. */
   readonly pid: number
-  /** Linux's id for this boot of the machine. Nodes with the same id share a kernel, also in containers. */
+  /** The Linux boot id. Nodes with the same id run on the same kernel, even if they are in containers. */
   readonly machineBoot?: string
   /** The address that clients dial. */
   readonly clientAddress: string
   /** The address that other nodes dial. */
   readonly peerAddress: string
-  /** Where the operator port listens, perhaps at `0.0.0.0`; null without one. Absent from nodes of older versions. */
+  /** The operator port's bind address, possibly `0.0.0.0`; null if the port is off. Absent from older nodes. */
   readonly httpAddress?: string | null
   /** `blank` until the node belongs to a cluster, then `recovering`, `serving` or `halted`. */
   readonly state: 'blank' | 'recovering' | 'serving' | 'halted'
@@ -43,7 +43,7 @@ export interface NodeStatus {
   }
   /** In bytes. */
   readonly memory?: MemoryStatus
-  /** Time that the event loop has worked. If it grows by nearly 1,000 per second, the node is at its limit. */
+  /** Total busy time of the event loop. If it grows by nearly 1,000 ms per second, the node is saturated. */
   readonly busyMs?: number
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
@@ -65,7 +65,7 @@ export interface NodeStatus {
   }
   /** Only for callers with the right `admin`. */
   readonly tokens?: {
-    /** How long this node has been recording uses. */
+    /** How long this node has been recording token use. */
     readonly knownMs: number
     readonly used: readonly { readonly name: string; readonly usedMsAgo: number }[]
   }
@@ -155,13 +155,13 @@ export interface HotReport {
   readonly shards: readonly number[]
   /** Key reads and writes by clients, excluding stale reads at other nodes. */
   readonly operations: number
-  /** Up to 20. A count may be too low by a thousandth of `operations`, and is never too high. */
+  /** Up to 20 keys. A count is never too high, but may be too low by up to 0.1 % of the total `operations`. */
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
   /** Up to 20, as for `busiestKeys`. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
   /** Total entries in `shards`. */
   readonly entries: number
-  /** How many of the `entries` were sampled for the largest ones: up to a few thousand per second. */
+  /** How many entries were sampled to find the largest. Up to a few thousand are sampled per second. */
   readonly entriesSeen: number
   /** The largest sampled entries. `bytes` is key plus value plus 64. */
   readonly largestKeys: readonly { readonly key: Uint8Array; readonly bytes: number }[]
@@ -327,7 +327,7 @@ export interface NodeMeasures {
   readonly certificates: readonly CertificateReport[]
   /** As in `NodeStatus`. */
   readonly clockAheadMs: number | null
-  /** Expected replicas that this node has no contact with, for every group in the map. Group 0 is the meta group. */
+  /** For each group in the map, how many expected replicas this node cannot reach. Group 0 is the meta group. */
   readonly copiesMissing: readonly { readonly group: number; readonly count: number }[]
   /** An operator has paused moves. */
   readonly movesPaused: boolean
@@ -434,10 +434,10 @@ export interface RequestCount {
   readonly count: number
 }
 
-/** A line of `/readyz`, named `running`, `storage`, `cluster`, `map`, `copies`, `meta group` or, for example, `shard 3`. */
+/** One check of `/readyz`. Its name is `running`, `storage`, `cluster`, `map`, `copies`, `meta group`, or a shard (`shard 3`). */
 export type ReadinessCheck = HealthCheck
 
-/** Lock operations that a node's current replicas handled as leaders since it started. */
+/** Lock operations that this node's current replicas handled as leaders since the node started. */
 export interface LockCounts {
   /** Locks granted. */
   grants: number

@@ -35,7 +35,7 @@ export const fetchKey = (key: string): Promise<KeyPreview | null> =>
 export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
   fetchJson(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
-/** Has the nodes sample key accesses for the given number of seconds. */
+/** Requests the hot key reports, for which the nodes sample key accesses for the given number of seconds. */
 export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
   fetchJson(`/page/hot?seconds=${seconds}`)
 

@@ -96,8 +96,8 @@ function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
   const { servedBy, demo } = picture
   const findings = html`<${Findings} picture=${picture} />`
   const nodes = html`<${Nodes} picture=${picture} onOrder=${runAction} />`
-  // In `quorate dev` the table has buttons, so it comes first. Findings that appeared above it would shift the buttons from under the
-  // pointer.
+  // In `quorate dev`, the node table has buttons, so it is placed above the health findings. Otherwise a new finding would move a button
+  // just as the user clicks it.
   return html`
     ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys cover ${servedBy} only.</p>`}
     <${Verdict} picture=${picture} />

@@ -24,7 +24,7 @@ export type ClientFrame =
   /** A membership change. A node executes it only if started with `--allow-test-admin`. */
   | { readonly type: 'admin'; readonly requestId: number; readonly request: AdminRequest }
   | OperateFrame
-  /** The client's session grants. Sent before the sessions' first writes to a node that announced `FEATURE_TOKENS`. */
+  /** Proves that the client owns these sessions. Sent before their first writes to a node that announced `FEATURE_TOKENS`. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
   | LockRequestsFrame
   | CopyFrame
@@ -97,8 +97,8 @@ export type ClientRequest =
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
 
 /**
- * `lease` is linearizable, but skips the heartbeat round while the leader has a lease. `stale` reads any replica's applied state. `maxAge`
- * is in ms, from 0 to 2^53 - 1, and may be fractional; null allows any age.
+ * - `lease` is linearizable, but skips the heartbeat round while the leader has a lease.
+ * - `stale` reads any replica's applied state. `maxAge` is in ms (0 to 2^53 - 1, may be fractional), or null for any age.
  */
 export type RelaxedRead =
   | { readonly consistency: 'lease' }
@@ -155,9 +155,9 @@ export interface SlotHint {
 
 export type ClientReply =
   /**
-   * Answers in the order of the section's commands or keys. `leaderTime` is the leader's log clock, used to compute `notAfter`. Only stale
-   * reads have an `age`: the data's maximum age in ms when the request arrived, or null if unknown. Their `leaderTime` may be a follower's
-   * log clock.
+   * Answers in the order of the section's commands or keys.
+   * - `leaderTime`: the leader's log clock, used to compute `notAfter`. For a stale read, it may be a follower's.
+   * - `age` (stale reads only): the data's maximum age in ms when the request arrived, or null if unknown.
    */
   | {
       readonly type: 'answers'
@@ -165,7 +165,7 @@ export type ClientReply =
       readonly leaderTime: number
       readonly answers: readonly Answer[]
       readonly age?: number | null
-      /** Present only if the read requested tracking, so never with `age`. */
+      /** Permission to cache the answers, if the read requested it. Never set for stale reads. */
       readonly grant?: NearGrant
     }
   /** The section never entered a log: no part of it has or will have an effect. `leader` is a hint: a client address or null. */

@@ -3,7 +3,7 @@
 
 /** The fixed overhead of a request, which is several times the cost of one extra operation within it. */
 const REQUEST_COST = 4
-/** A cluster logs, replicates and stores this many bytes in about the time of one small operation. */
+/** This many bytes cost one unit, because logging, replicating and storing them takes about as long as one small operation. */
 const BYTES_PER_UNIT = 256
 /** The fixed overhead of a Redis command. The Redis port parses and answers each command individually, on the node's thread. */
 const REDIS_COMMAND_COST = 3

@@ -114,8 +114,9 @@ export type Command = CommandBody & {
   readonly notAfter: number
   readonly key: Uint8Array
   /**
-   * If this flag is set (the command is *marked*) and the shard does not serve the slot, the session records the refusal under the
-   * command's sequence number. No other attempt with that number can then be executed, so the client may safely retry at another shard.
+   * Settles the outcome of earlier attempts after a slot move. A command with this flag is called *marked*. If the shard does not serve the
+   * slot, it records the refusal in the session under the command's sequence number. No attempt with that number can be executed
+   * afterwards, so the client may safely retry at another shard.
    */
   readonly settles?: true | undefined
 }
@@ -174,8 +175,8 @@ export interface CloseSessionSection {
 }
 
 /**
- * Proposed by the shard's leader to claim its initial slots. Each listed slot in state `none` with lastMove < epoch becomes `owned` in
- * `epoch`, the index of the meta group's log entry that created the group.
+ * Proposed by the shard's leader to claim its initial slots. A listed slot becomes `owned` if its state is `none` and its `lastMove` is
+ * below `epoch`. `epoch` is the index of the meta group's log entry that created the shard, and becomes the slot's epoch.
  */
 export interface BootstrapSlotsSection {
   readonly kind: 'found'
@@ -202,9 +203,9 @@ export interface RaiseVersionSection {
 }
 
 /**
- * The shard's leader sets this mark before it lets a client cache a key, and clears it when no key is tracked any more. A new leader that
- * finds the mark set waits until the near cache grants of earlier leaders have expired (docs/internals/near-cache.md). The section gets its
- * own log entry.
+ * Sets or clears the shard's tracking flag, in a log entry of its own. The leader sets the flag before it lets a client cache a key, and
+ * clears it when no key is tracked any more. A new leader that finds the flag set waits until the near cache grants of earlier leaders have
+ * expired (docs/internals/near-cache.md).
  */
 export interface TrackingMarkSection {
   readonly kind: 'mark'
@@ -290,8 +291,10 @@ export interface MoveSection {
   /** For `accept`, one digest per slot, as returned by the source's `freeze`. Empty for every other step. */
   readonly digests: readonly SlotDigest[]
   /**
-   * For `accept`, `lastVersion` and `clock` are the source's values, as returned by its `freeze`. `own` may set `lastVersion`. Both are 0
-   * for every other step.
+   * The use of `lastVersion` and `clock` depends on the step:
+   * - `accept`: both are the values that the source shard's `freeze` returned.
+   * - `own`: `lastVersion` may be set.
+   * - any other step: both are 0.
    */
   readonly lastVersion: number
   readonly clock: number

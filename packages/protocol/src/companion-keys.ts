@@ -1,10 +1,10 @@
 // Companion keys are extra keys that Quorate's features store on behalf of another key, the main key. Token rights and backup filters treat
-// a companion key like its main key (docs/operations/security.md, "Keys that a prefix covers"). Released clients and adapters rely on these
-// names.
+// a companion key like its main key (docs/operations/security.md, "Keys that a prefix covers"). The key formats below must not change,
+// because released clients and adapters use them.
 import { decodeUtf8, utf8 } from './bytes/text.ts'
 import { startsWith } from './scan-codec.ts'
 
-/** `getOrSet` stores the lease for a background load under the key with this prefix added. */
+/** `getOrSet` stores the fill lease for a background load at `FILL_LEASE_PREFIX + key`. */
 export const FILL_LEASE_PREFIX: Uint8Array = utf8('\0fill:')
 /** The express-session store marks a session as ended by writing the session's key with this prefix added. */
 export const ENDED_SESSION_PREFIX: Uint8Array = utf8('ended/')

@@ -13,7 +13,8 @@ export type ShardCopyRequest =
   | { readonly type: 'end'; readonly copy: number }
   /**
    * Prepares a restore by raising the shard's version counter above every version that any shard of any cluster has issued so far. The
-   * baseline is 1,000 versions per ms of log clock. `ahead` is how far the backed-up cluster was above that baseline, usually 0.
+   * counter is raised to a baseline of 1,000 times the log clock in ms, plus `ahead`. `ahead` is how far the backed-up cluster's versions
+   * exceeded that baseline, usually 0.
    */
   | { readonly type: 'raise'; readonly group: GroupId; readonly ahead: number }
 

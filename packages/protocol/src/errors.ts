@@ -130,9 +130,9 @@ export const errorCodes = [
    */
   'WRONG_CLUSTER',
   /**
-   * No node answers. Only `admin` changes can be `unknown`.
+   * No node responds. The outcome can be `unknown` only for `admin` changes.
    * @outcome either
-   * @do Check the addresses, and that the nodes run.
+   * @do Check the addresses, and that the nodes are running.
    */
   'CANNOT_CONNECT',
   /**
@@ -166,8 +166,8 @@ export const errorCodes = [
    */
   'REPLICA_STOPPED',
   /**
-   * No reachable replica is provably within `maxAge`, and the leader does not answer. Without `maxAge`: no replica has caught up since it
-   * started.
+   * The leader does not respond, and no reachable replica can prove that its data is within `maxAge`. If `maxAge` is not set, no replica
+   * has caught up since it started.
    * @outcome not-done
    * @do Retry, or raise `maxAge`.
    */
@@ -193,7 +193,7 @@ export const errorCodes = [
   /**
    * An `admin` change would put data at risk, for example by removing a node that hosts shards.
    * @outcome not-done
-   * @do Resolve what the message names.
+   * @do Fix the problem described in the message.
    */
   'UNSAFE',
   /**

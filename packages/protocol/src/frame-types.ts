@@ -1,5 +1,8 @@
-// The first byte of every frame. Clients and peers have different ranges, so that a client on a peer port is refused at once.
-// The comments give the rest of each frame, in the notation of packages/protocol/README.md. `npm run fix` copies them to that page.
+// The frame type, which is the first byte of every frame. Clients and peers use different ranges, so that a client on a peer port is
+// refused immediately.
+//
+// The comment on each type gives the layout of the remaining bytes, in the notation of packages/protocol/README.md. `npm run fix` copies
+// these comments to that page.
 
 export const clientFrameTypes = {
   /** MessagePack `[protocolMin >= 1, protocolMax, clusterId or nil, features]` */

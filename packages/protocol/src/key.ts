@@ -35,7 +35,7 @@ export function assertKey(key: Uint8Array): void {
     throw invalidKey(`a key must be at most ${limits.keyBytes} bytes, got ${key.length}`)
 }
 
-/** A key of this length still fits in a frame's error message after escaping. */
+/** Error messages quote at most this many bytes of a key, so that the escaped key still fits in a frame's message field. */
 const QUOTED_BYTES_MAX = 128
 
 /** Quotes a key for an error message, truncating it if it is long. */

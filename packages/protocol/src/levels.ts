@@ -1,8 +1,9 @@
-// Feature levels, which control the features that the nodes of a cluster may use in logs and on the wire.
+// Feature levels, which control the features that the nodes of a cluster may use in logs and on the wire. Every addition to logs, the
+// cluster plan or peer frames declares its required level in this file.
 //
-// The cluster plan has a level, which only increases. Every addition to logs, the plan or peer frames declares its required level in this
-// file. The first use of a feature raises the plan's level, and is refused while any reachable node supports only a lower level. From then
-// on the cluster rejects such nodes, because they would skip log entries that the others apply.
+// The cluster's level is stored in the plan, and only increases. The first use of a feature raises it, but is refused while any reachable
+// node is too old for the new level. After the level is raised, the cluster rejects nodes that are too old, because they would skip log
+// entries that newer nodes apply.
 
 export const levels = {
   /** The minimum level of any cluster plan. */
@@ -56,9 +57,16 @@ export const LEVEL: number = Math.max(...Object.values(levels))
 export const LEVEL_MIN = 3
 
 /**
- * The `features` bits that 0.2.0 nodes advertise and check for in their peers. Each bit denotes a feature that 0.1.0 lacked. 4: full disks,
- * 8: delayed heartbeat acks, 16: the cluster plan, 32: slot moves, 64: lost nodes, 128: times, 512: tokens, 1,024: transactions, 2,048:
- * idle heartbeats.
+ * The `features` bits that 0.2.0 nodes advertise and check for in their peers. Each bit denotes a feature that 0.1.0 lacked:
+ * - 4: full disks
+ * - 8: delayed heartbeat acks
+ * - 16: the cluster plan
+ * - 32: slot moves
+ * - 64: lost nodes
+ * - 128: node utilization in load reports
+ * - 512: tokens
+ * - 1,024: transactions
+ * - 2,048: idle heartbeats
  */
 const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048
 /** Releases after 0.2.0 advertise their level in the high bits of `features`, as a multiple of this unit. */

@@ -3,7 +3,7 @@ export const limits = {
   keyBytes: 1024,
   /** 1 MiB. */
   valueBytes: 1_048_576,
-  /** 3 MiB per pub/sub message, so that it fits in a frame with smaller ones. Nodes below level 9 accept only `valueBytes`. */
+  /** 3 MiB per pub/sub message, which leaves space in its frame for smaller messages. Below feature level 9, the limit is `valueBytes`. */
   publishedBytes: 3_145_728,
   /** Commands per section. The client splits larger batches. */
   sectionCommands: 1000,
@@ -15,7 +15,7 @@ export const limits = {
   entryBytes: 1_048_576,
   /** 4 MiB. */
   frameBytes: 4_194_304,
-  /** 64 MiB of appends that were sent to a node but not yet synced to its log. */
+  /** At most 64 MiB of appends may be in flight to a node: sent, but not yet synced to its log. */
   appendCreditBytes: 67_108_864,
   /** Out-of-order snapshot chunks that the receiver buffers while it waits for the next one. */
   snapshotChunksAhead: 16,
@@ -67,7 +67,10 @@ export const limits = {
   /** 2^52: terms and log indexes are capped well below the largest safe integer, so that no counter can overflow. */
   termMax: 4_503_599_627_370_496,
   logIndexMax: 4_503_599_627_370_496,
-  /** 2^32: a replica accepts only terms in its own era or the next. An era lasts 80 years at one election every 600 ms. */
+  /**
+   * Terms are grouped into eras of 2^32 terms, and a replica accepts only terms in its current era or the next. An era lasts 80 years at
+   * one election every 600 ms.
+   */
   termsPerEra: 4_294_967_296,
   /** 2^52 ms: the maximum log clock. */
   logTimeMsMax: 4_503_599_627_370_496,

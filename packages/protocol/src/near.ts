@@ -24,8 +24,9 @@ export interface NearGrant {
 /** From client to node. */
 export type NearFrame =
   /**
-   * Requests a renewal of every holder on the connection. `renewal` is the client's id for this request. `reads` is the number of reads
-   * that the client has served from memory since its last report; the node uses it only for metrics.
+   * Requests a renewal of every holder on the connection.
+   * - `renewal`: the client's id for this request.
+   * - `reads`: how many reads the client has served from its near cache since its last report. Used only for metrics.
    */
   | { readonly type: 'renew'; readonly renewal: number; readonly reads: number }
   /** Acknowledges that the client has applied all invalidations on this connection up to number `upTo`. */

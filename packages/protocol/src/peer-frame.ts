@@ -68,8 +68,9 @@ export type PeerFrame =
       readonly hash: string
     }
   /**
-   * Sent in response to a message from replica `to` when the sender's committed configuration, at `configurationIndex`, does not include
-   * that replica. If the replica was added at a lower index, it has been removed (docs/internals/node.md, "Heartbeats").
+   * Sent in response to a message from replica `to` if that replica is missing from the sender's committed configuration. If the replica
+   * was added before `configurationIndex`, the index of that configuration, it can conclude that it was removed (docs/internals/node.md,
+   * "Heartbeats").
    */
   | {
       readonly type: 'excluded'
@@ -81,7 +82,7 @@ export type PeerFrame =
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeUtilization | null }
-  /** Only 0.3.0 nodes send this, to report their least demanding client. Newer nodes ignore it. */
+  /** A fair queuing report: the lowest demand among the sender's clients. Only 0.3.0 nodes send it, and newer nodes ignore it. */
   | { readonly type: 'demand'; readonly least: number }
   /** An address hint: the sender can reach this member at an address that differs from the sender's map. */
   | { readonly type: 'addressHint'; readonly dirId: DirId; readonly peerAddress: string }
@@ -157,9 +158,9 @@ export interface PeerHello {
 }
 
 /**
- * RESTORED: the data directory is an old copy. The receiver has seen this dirId with a higher boot number, with a run id that the sender
- * does not know, or with a longer synced log.
- * REMOVED: this directory was removed from the cluster.
+ * - `RESTORED`: the connecting node's data directory is an old copy. The refusing node has seen this dirId with a higher boot number, a run
+ *   id that the connecting node does not know, or a longer synced log.
+ * - `REMOVED`: the data directory was removed from the cluster.
  */
 export type PeerRefusal =
   | 'WRONG_CLUSTER'
@@ -189,7 +190,7 @@ export interface EntryPayload {
   readonly payload: Uint8Array
 }
 
-/** See docs/internals/node.md, "Heartbeats". */
+/** One heartbeat from a node to a peer, which covers all their groups (docs/internals/node.md, "Heartbeats"). */
 export interface PairHeartbeat {
   readonly type: 'heartbeat'
   readonly setNumber: number
@@ -203,14 +204,14 @@ export interface PairHeartbeat {
    * the directory.
    */
   readonly syncedLog: number
-  /** The longest time since any group that the sender leads was last confirmed by a quorum, in ms. */
+  /** The age of the oldest quorum confirmation among the groups that the sender leads, in ms. */
   readonly confirmedAge: number
   readonly wallMs: number
   /** The answer is not urgent, so the receiver may piggyback it on its own next heartbeat by setting `confirms`. */
   readonly allowsDelayedAck: boolean
   /**
-   * This heartbeat is also the delayed ack for heartbeat number `answers`. It implies that the sender is eligible to lead and confirms
-   * every group.
+   * True if this heartbeat also serves as the delayed ack for the peer's heartbeat number `answers`. Such an ack implies that the sender is
+   * eligible to lead, and confirms the peer's leadership of every group.
    */
   readonly confirms: boolean
   /** The sender is idle, so its next heartbeat may take up to `idleHeartbeatMs`. */

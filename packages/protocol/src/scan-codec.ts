@@ -25,7 +25,7 @@ export function pageBytesMax(entries: readonly ScannedEntry[]): number {
   return entries.reduce((sum, entry) => sum + scannedEntryBytes(entry), PAGE_BYTES_MAX)
 }
 
-/** Returns the length that one entry adds to a page. */
+/** Returns the number of bytes that one entry adds to a page. */
 export function scannedEntryBytes({ key, value }: Pick<ScannedEntry, 'key' | 'value'>): number {
   return ENTRY_BYTES + key.length + valueLength(value)
 }

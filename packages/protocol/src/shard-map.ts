@@ -55,7 +55,7 @@ export interface ShardMap {
   readonly removed: readonly DirId[]
   /** Sorted by group id, so the meta group is first. */
   readonly groups: readonly MapGroup[]
-  /** The total size limit for entries, by the shards' accounting, split evenly among shards; 0 = no limit. */
+  /** The total size limit for entries (key, value and overhead), divided among the shards; 0 = no limit. */
   readonly bytesMax: number
   /** 16,384 group ids, one per slot; 0 = unassigned. */
   readonly slots: Uint32Array

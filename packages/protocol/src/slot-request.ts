@@ -44,8 +44,8 @@ export type SlotRequest =
       readonly slots: readonly number[]
     }
   /**
-   * Requests one page of at most `limit` rows, starting past the key `after` in the first slot and continuing with the other slots. A
-   * replica answers only if it has frozen the slots (with `isFrozen`) or serves them (without).
+   * Requests one page of at most `limit` rows. The page starts past the key `after` in the first slot, and continues with the remaining
+   * slots. If `isFrozen` is true, a replica answers only if it has frozen the slots. Otherwise it answers only if it serves them.
    */
   | {
       readonly type: 'versions' | 'entries'
@@ -65,8 +65,9 @@ export type SlotRequest =
 
 export type SlotAnswer =
   /**
-   * NOT_LEADER: another replica is the leader, possibly on node `leader`. NOT_HERE: the slots are not in the required state at this
-   * replica. OVERLOADED: retry later.
+   * - `NOT_LEADER`: another replica is the leader, possibly on node `leader`.
+   * - `NOT_HERE`: the slots are not in the required state at this replica.
+   * - `OVERLOADED`: retry later.
    */
   | {
       readonly type: 'refused'

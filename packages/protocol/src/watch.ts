@@ -40,7 +40,7 @@ export type WatchOrigin =
   | ({ readonly type: 'after' } & WatchPosition)
   /** Starts before the shard received its first slot. Used for shards that were created after the watch began. */
   | { readonly type: 'birth' }
-  /** Starts just before this move brings the filter's only slot to the shard. */
+  /** For a filter that covers a single slot: starts just before the slot arrived at this shard in the given move. */
   | { readonly type: 'arrival'; readonly move: number }
 
 export type RemovalReason = 'deleted' | 'expired' | 'evicted'
@@ -78,8 +78,10 @@ export type WatchRequest =
   | { readonly type: 'unwatch'; readonly stream: number }
 
 /**
- * Why a stream ended. `more`: the credit is used up, so the client should resume from its current position. `gap`: the requested position
- * is older than the retained history. `full`: the node has reached `limits.watchStreams`.
+ * Why a stream ended:
+ * - `more`: the flow control credit is used up, so the client should resume from its current position.
+ * - `gap`: the requested position is older than the retained history.
+ * - `full`: the node has reached `limits.watchStreams`.
  */
 export type StreamEnd = 'more' | 'gap' | 'full' | ErrorCode
 

@@ -1,4 +1,4 @@
-// Implements 3.5, log replication: how the leader handles responses to its appends.
+// Implements log replication (dissertation 3.5): how the leader handles responses to its appends.
 import type { ReplicaId } from './configuration.ts'
 import { advanceCommitIndex } from './commit.ts'
 import { violated } from './invariant.ts'

@@ -1,4 +1,4 @@
-// Implements 3.5, log replication: the follower's side.
+// Implements the follower's side of log replication (dissertation 3.5).
 import type { ReplicaId } from './configuration.ts'
 import { violated } from './invariant.ts'
 import type { AppendRequest } from './message.ts'

@@ -1,4 +1,4 @@
-// Implements 6.2, CheckQuorum: a leader that has lost contact with a quorum steps down, so that its clients try another node.
+// Implements CheckQuorum (dissertation 6.2): a leader that has lost contact with a quorum steps down, so that its clients try another node.
 import { isQuorum } from './quorum.ts'
 import { becomeFollower } from './replica.ts'
 import type { Replica } from './replica.ts'

@@ -1,4 +1,4 @@
-// Implements 3.6.2 (paper 5.4.2), commitment: a leader commits by counting replicas only for entries of its own term.
+// Implements commitment (dissertation 3.6.2, paper 5.4.2): a leader commits by counting replicas only for entries of its own term.
 import { leaderIsRemoved, leaveJointWhenCommitted } from './configuration-change.ts'
 import { quorumValue } from './quorum.ts'
 import { releaseReads } from './read-index.ts'

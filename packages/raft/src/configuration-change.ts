@@ -1,4 +1,5 @@
-// Implements 4.3, membership changes by joint consensus: validating a change, and entering and leaving the joint configuration.
+// Implements membership changes by joint consensus (dissertation 4.3): validating a change, and entering and leaving the joint
+// configuration.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { DropReason } from './effects.ts'
 import { isJoint, isVoter, sorted } from './membership.ts'
@@ -48,7 +49,10 @@ export interface Target {
   readonly learners: readonly ReplicaId[]
 }
 
-/** Returns a joint configuration if the voters differ at all, so that there is only one kind of change to get right. */
+/**
+ * Returns the configuration that starts a change. Any change of voters uses joint consensus, even for a single voter, so that only one
+ * mechanism has to be correct.
+ */
 export function enterConfiguration(current: Configuration, target: Target): Configuration {
   const { voters, learners } = target
   if (sameMembers(voters, current.voters)) return { voters, outgoing: [], learners, learnersNext: [] }
@@ -91,7 +95,10 @@ function isSafe(replica: Replica, leader: LeaderState, target: Target): boolean 
   return voters.filter((voter) => isReachable(replica, leader, voter)).length >= majority(voters.length)
 }
 
-/** Returns true if the learner is within one window of appends of the commit index, which is close enough for promotion (4.2.1). */
+/**
+ * Returns true if the learner is close enough to be promoted: it lags the commit index by no more than the appends that may be in flight to
+ * one peer (dissertation 4.2.1).
+ */
 function isCaughtUp(replica: Replica, leader: LeaderState, learner: ReplicaId): boolean {
   const { log, limits, commitIndex } = replica
   if (!log.configuration.learners.includes(learner)) return false

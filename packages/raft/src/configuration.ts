@@ -5,9 +5,11 @@
 export type ReplicaId = number
 
 /**
- * Membership (Raft dissertation 4.3, joint consensus). While `outgoing` is not empty, elections, commitment and read confirmation need a
- * majority of `voters` and a majority of `outgoing`. The lists are sorted and have no duplicates. `learners` is disjoint from both voter
- * lists. `learnersNext` holds the outgoing voters that become learners when the joint configuration ends.
+ * A group's membership (Raft dissertation 4.3, joint consensus). All lists are sorted and have no duplicates.
+ *
+ * - While `outgoing` is not empty, elections, commitment and read confirmation need a majority of both `voters` and `outgoing`.
+ * - `learners` is disjoint from both voter lists.
+ * - `learnersNext` holds the outgoing voters that become learners when the joint configuration ends.
  */
 export interface Configuration {
   readonly voters: readonly ReplicaId[]

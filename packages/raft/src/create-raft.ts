@@ -34,8 +34,8 @@ function recoverReplica(options: RaftOptions): Replica {
   if (commitIndex > lastIndex) {
     violated('LOST_ACKNOWLEDGED', `committed up to ${commitIndex}, the log ends at ${lastIndex}`)
   }
-  // The node may have crashed after installing a snapshot but before persisting its term. It sent nothing in that term, so it can adopt the
-  // term without a vote.
+  // The node may have crashed after installing a snapshot but before persisting the snapshot's term. It sent nothing in that term, so it
+  // can safely adopt the term with `votedFor` unset.
   const { currentTerm, votedFor } =
     compacted.term > hardState.currentTerm ? { currentTerm: compacted.term, votedFor: null } : hardState
   if (lastIndex > compacted.index && log.lastTerm > currentTerm) {

@@ -21,9 +21,11 @@ export interface DurabilityImage {
 }
 
 /**
- * An entry is durable once the last persist that wrote its index has completed. A write at index i truncates everything above i, so an
- * index is durable exactly if it is below the first index of every pending persist. Comparing the index and term of a completed persist
- * would not be enough, because that index may have been overwritten twice since (B12).
+ * Tracks the durable index. A persist (disk write) at index i truncates everything above i, so an index is durable only while it is below
+ * the first index of every pending persist.
+ *
+ * It would not be enough to compare a completed persist's index and term with the log. The entry may since have been replaced and then
+ * written again, with those writes still pending (B12).
  */
 export class Durability {
   #number = 0

@@ -1,4 +1,4 @@
-// Implements 3.4, leader election, and 9.6, PreVote: the candidate's side.
+// Implements the candidate's side of leader election (dissertation 3.4) and PreVote (9.6).
 import type { ReplicaId } from './configuration.ts'
 import { isSoleVoter, isVoter, votersOf } from './membership.ts'
 import type { VoteReply, VoteRequest } from './message.ts'
@@ -52,9 +52,11 @@ export function countOwnVoteWhenDurable(replica: Replica, candidate: CandidateSt
 }
 
 /**
- * Returns true for a voter that has applied every committed membership change, since an outdated configuration could elect a second leader
- * (rule 8, A17). A voter keeps campaigning until it knows that its removal is committed: if only its own log has that entry, no other
- * replica may be able to win (4.2.2).
+ * Returns true for a voter that has applied every committed membership change. Campaigning with an outdated configuration could elect a
+ * second leader (rule 8, A17).
+ *
+ * A voter that is being removed may campaign until it knows that the removal is committed. If the removal entry is only in its own log, it
+ * may be the only replica that can win (dissertation 4.2.2).
  */
 function mayCampaign(replica: Replica): boolean {
   const { log, appliedIndex, commitIndex, self } = replica

@@ -1,5 +1,5 @@
-// A replica's complete consensus state as plain data. A recording starts from such an image, and its replay is checked against later
-// images.
+// An image is a replica's complete consensus state as plain data. The flight recorder starts each recording with an image, and a replay of
+// the recording is checked against later images.
 import type { ReplicaId } from './configuration.ts'
 import { Durability, type DurabilityImage } from './durability.ts'
 import { LogIndex, type LogImage } from './log-index.ts'

@@ -1,4 +1,4 @@
-// Implements 3.10, leadership transfer.
+// Implements leadership transfer (dissertation 3.10).
 import type { ReplicaId } from './configuration.ts'
 import { isVoter } from './membership.ts'
 import { send } from './replica.ts'

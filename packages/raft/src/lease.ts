@@ -1,4 +1,4 @@
-// Implements the core's side of 6.4.1, lease reads: it computes the time until which no other leader can be elected.
+// Implements the core's side of lease reads (dissertation 6.4.1): it computes the time until which no other leader can be elected.
 import { LEASE_DIVISOR } from './limits.ts'
 import { isVoter } from './membership.ts'
 import { quorumValue } from './quorum.ts'

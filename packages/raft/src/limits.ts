@@ -15,8 +15,10 @@ export interface RaftLimits {
   /** The maximum payload bytes per append. The first entry is allowed regardless of its size. Default 1 MiB. */
   readonly appendBytes: number
   /**
-   * The maximum payload bytes that are appended but not yet committed. The first entry is allowed regardless of its size. Default 4 MiB:
-   * four times `inflightBytes` keeps a peer's disk busy, and more would only lengthen a queue of entries that can no longer be cancelled.
+   * The maximum payload bytes that are appended but not yet committed. The first entry is allowed regardless of its size.
+   *
+   * Default 4 MiB, four times `inflightBytes`, which is enough to keep a peer's disk busy. A higher limit would only queue more entries in
+   * the log, where they can no longer be cancelled.
    */
   readonly uncommittedBytes: number
 }

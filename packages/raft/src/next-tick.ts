@@ -7,8 +7,10 @@ import { quorumValue } from './quorum.ts'
 import type { Replica } from './replica.ts'
 
 /**
- * Returns the earliest time at which a tick can have an effect even if heartbeats and confirmations keep arriving, or Infinity if there is
- * none. `confirmedAt` returns when the host last received a peer's confirmation, which it may not have passed to the core yet.
+ * Returns the earliest time at which a tick can have an effect, assuming that heartbeats and confirmations keep arriving. Returns Infinity
+ * if no tick is needed.
+ *
+ * `confirmedAt` gives the time of a peer's last confirmation, even if the host has not passed that confirmation to the core yet.
  */
 export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => number): number {
   const { role } = replica

@@ -45,30 +45,38 @@ export interface Raft {
   /** On a leader: true once an entry of its term is committed. */
   readonly servesReads: boolean
   /**
-   * Returns the send time (monotonic, in ms) of the newest heartbeat that a quorum has confirmed; a joint configuration needs both
-   * majorities. The leader's own confirmation is taken to be at `now`. `now` minus the result is the `confirmedAge` for stale reads.
-   * Returns null on a non-leader, before an entry of the term is committed, and before any confirmation.
+   * Returns the send time (monotonic, in ms) of the newest heartbeat that a quorum has confirmed. Stale reads derive `confirmedAge` from
+   * it. The leader confirms itself at `now`, and a joint configuration needs both majorities.
+   *
+   * Returns null if this replica is not the leader, has not committed an entry of its term, or has no confirmation yet.
    */
   confirmedSentAt(now: number): number | null
   /**
    * Returns the time (monotonic, in ms) until which no other leader can be elected: `confirmedSentAt` plus a quarter of the minimum
-   * election timeout (dissertation 6.4.1). Returns 0 on a non-leader, before an entry of the term is committed, after a transfer has
-   * started in this term, and on a leader that is not a voter. Call it for each read and do not cache the result. The host must account for
-   * stalls and clock drift, and wait for `applied`.
+   * election timeout (dissertation 6.4.1). Returns 0 if this replica:
+   * - is not the leader, or is not a voter,
+   * - has not yet committed an entry of its term, or
+   * - has started a leadership transfer in this term.
+   *
+   * Call this for each read, and do not cache the result. The host must account for stalls and clock drift, and wait until the commit index
+   * is applied.
    */
   leaseUntil(now: number): number
   /** The number of reads that are waiting for a heartbeat round to be confirmed. While it is 0, the host may delay `confirmed` inputs. */
   readonly readsWaiting: number
   /**
-   * Returns the time (monotonic, in ms) of the next election, retry or transfer timeout that is due even if heartbeats keep arriving, or
-   * Infinity if there is none. Earlier ticks change nothing. The result is valid until the next step. A host that delays `confirmed` inputs
-   * passes each peer's latest arrival time through `confirmedAt`, because the leader retries sooner for a responsive peer.
+   * Returns the time (monotonic, in ms) of the next election, retry or transfer timeout, assuming that heartbeats keep arriving. Returns
+   * Infinity if there is none. Earlier ticks change nothing. The result is valid until the next step.
+   *
+   * A host that delays `confirmed` inputs must pass `confirmedAt`, which returns when a peer's latest confirmation arrived. The leader
+   * needs this because it retries appends sooner for a responsive peer.
    */
   nextTickAt(confirmedAt?: (peer: ReplicaId) => number): number
   /**
    * The time (monotonic, in ms) at which a follower gives up on its leader, or a leader steps down, unless a `heartbeat` or `confirmed`
-   * input arrives first. Infinity if there is no leader. The host may delay these two inputs without changing the result, provided that it
-   * delivers them before any other input, with their arrival times as `now`.
+   * input arrives first. Infinity if there is no leader.
+   *
+   * The host may safely buffer these two inputs. It must deliver them before any other input, with `now` set to their arrival times.
    */
   readonly silentAt: number
   /** Returns a copy of all state that later steps depend on. `raftFromImage` resumes from it. */

@@ -1,4 +1,5 @@
-// Implements 6.4, linearizable reads without a log entry (ReadIndex). Rounds of heartbeats confirm them (docs/internals/node.md).
+// Implements ReadIndex (dissertation 6.4): linearizable reads without a log entry. Heartbeat rounds confirm leadership for these reads
+// (docs/internals/node.md).
 import type { ReplicaId } from './configuration.ts'
 import { recordContact } from './progress.ts'
 import { quorumValue } from './quorum.ts'

@@ -10,7 +10,10 @@ import { added, type Outbox } from './outbox.ts'
 import type { RaftLimits } from './limits.ts'
 import type { LeaderState, RoleState } from './role.ts'
 
-/** The number of staggered campaign turns that fit between the minimum and maximum election timeout. */
+/**
+ * After losing a leader, voters campaign one after another. The range between the minimum and maximum election timeout is divided into this
+ * many turns.
+ */
 const STAGGER_STEPS = 3
 
 export interface Replica {
@@ -33,8 +36,8 @@ export interface Replica {
   /** The time at which the replica campaigns, unless a leader contacts it first. */
   electionDeadline: number
   /**
-   * The time of the last contact from a leader of any term. It is kept after that leader is lost, because its lease may rely on this
-   * replica not voting for another candidate yet.
+   * The time of the last contact from a leader of any term. It is kept even after that leader is lost, because the leader may still hold a
+   * lease, during which this replica must not vote.
    */
   leaderHeardAt: number
   /** The time of the input that is being processed. */
@@ -65,8 +68,8 @@ export function resetElectionTimer(replica: Replica): void {
 }
 
 /**
- * Schedules a campaign after the leader `gone` was lost. The campaign starts as soon as the other voters, which still honour that leader's
- * lease, may vote again. Voters campaign in turn to avoid a split vote.
+ * Schedules a campaign after the leader `gone` was lost. The other voters refuse to vote while they honour that leader's lease, so the
+ * campaign waits until they may vote again. Voters campaign in turn to avoid a split vote.
  */
 export function staggerElection(replica: Replica, gone: ReplicaId): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits

@@ -1,4 +1,4 @@
-// Implements 3.5 and 10.2.1, log replication: the leader's sending side.
+// Implements the leader's sending side of log replication (dissertation 3.5, 10.2.1).
 import type { ReplicaId } from './configuration.ts'
 import type { EntryMeta } from './entry.ts'
 import { PROBE_RETRY_MS, SNAPSHOT_RETRY_MS } from './limits.ts'

@@ -1,4 +1,4 @@
-// Implements the core's side of chapter 5, log compaction: it tracks compactions and installed snapshots.
+// Implements the core's side of log compaction (dissertation, chapter 5): it tracks compactions and installed snapshots.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import { commitTo } from './commit.ts'
 import { violated } from './invariant.ts'

@@ -1,4 +1,4 @@
-// Implements 3.4 and 3.6.1, the voter's side of elections, and 4.2.3, refusing votes while a leader is alive.
+// Implements the voter's side of elections (dissertation 3.4, 3.6.1), including the refusal of votes while a leader is alive (4.2.3).
 import type { ReplicaId } from './configuration.ts'
 import type { VoteRequest } from './message.ts'
 import { becomeFollower, leaderOf, resetElectionTimer, send, sendAfterPersist, vote } from './replica.ts'

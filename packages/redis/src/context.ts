@@ -75,8 +75,8 @@ export interface Context {
   /** Buffers the messages that a transaction or script publishes, until it has committed. */
   readonly publishes?: PendingPublishes
   /**
-   * For a database-wide command inside MULTI: the keys for which later commands have already committed, as they were at this command's
-   * position. Null means that the key did not exist then.
+   * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
+   * commands as they were at this command's position in the MULTI. Null means that the key did not exist then.
    */
   readonly overlay?: ReadonlyMap<string, Buffer | null>
   /** Present only on the cluster-mode port. */
@@ -122,8 +122,8 @@ export interface Command {
    */
   readonly split?: { readonly writes: boolean; readonly reply: 'count' | 'values' | 'ok' }
   /**
-   * Set for database-wide commands such as KEYS. When such a command is queued in a MULTI between two commands on the same slot, this
-   * function runs inside that slot's transaction and handles the keys that the transaction uses. It resolves with the keys that exist
+   * Set for database-wide commands such as KEYS. If a MULTI has such a command between two commands on the same slot, this function runs at
+   * that point in the slot's transaction. It applies the command to the transaction's keys, and resolves with the keys that exist
    * afterwards.
    */
   readonly databaseWide?: (
@@ -133,7 +133,10 @@ export interface Command {
   ) => Promise<Buffer[]>
   /** Called before any command of a MULTI runs, because the commands of different slots run in any order. Must not throw. */
   readonly prepare?: (args: readonly Buffer[]) => void
-  /** The command's role in pub/sub. Such commands take effect in call order, and afterwards only wait for other nodes to acknowledge. */
+  /**
+   * The command's role in pub/sub. Pub/sub commands take effect in the order of their calls. Only their replies wait for other nodes to
+   * acknowledge.
+   */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
   /**
    * The fast path: returns a single cluster operation that is equivalent to `run`, or null if these arguments need more than one. Outside

@@ -44,8 +44,8 @@ export interface DiskFile {
    */
   writeZeros?(position: number, length: number): Promise<void>
   /**
-   * Reads exactly `length` bytes, or fewer at the end of the file. The result is a view of `memory` if that buffer is given and large
-   * enough. When a lot of data is only scanned, allocating new buffers costs more than reading.
+   * Reads exactly `length` bytes, or fewer at the end of the file. If `memory` is given and large enough, the result is a view of it.
+   * Reusing a buffer speeds up large scans, in which allocation would take longer than the reads.
    */
   read(position: number, length: number, memory?: Uint8Array): Uint8Array
   /** `fdatasync`: when it resolves, everything written to this file before the call is durable. */

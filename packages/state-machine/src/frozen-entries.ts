@@ -31,7 +31,7 @@ export class FrozenEntries {
   isDone = false
   readonly #wanted: Uint8Array
 
-  /** `machine` is `Frozen.machine` of the checkpoint being read. `wanted` is a bitmap of the slots to copy. */
+  /** `machine` is the encoded header (`Frozen.machine`) of the checkpoint being read. `wanted` is a bitmap of the slots to copy. */
   constructor(machine: Uint8Array, wanted: Uint8Array) {
     const { clock, lastVersion } = decodeMachineHeader(machine)
     this.clock = clock

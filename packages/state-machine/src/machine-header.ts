@@ -21,8 +21,13 @@ export interface MachineHeader {
 }
 
 /**
- * All formats have the same fields. The format number encodes which of the shard's two flags are set: neither (readable by every release),
- * `isTracked`, `isWatched`, or both. The numbers are chosen so that a single bit flip never yields another valid format.
+ * All header formats have the same fields, and differ only in which of the shard's flags are set:
+ * - 1: neither flag (readable by every release)
+ * - 2: `isTracked`
+ * - 4: `isWatched`
+ * - 7: both
+ *
+ * The numbers are chosen so that a single bit flip never yields another valid format.
  */
 const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7]
 const TRACKED = 1

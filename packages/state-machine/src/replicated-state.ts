@@ -114,10 +114,14 @@ export interface ReplicatedState {
   /** A scan that must run before the latest `prefetch` can determine which rows it needs. Almost always null. */
   readonly scan: RowScan | null
   /**
-   * Applies the log entry that follows `appliedIndex`. `rows` holds the value for each key that `prefetch` returned, in order (undefined =
-   * no row). Returns one array of answers per payload section, in command order. An invalid command is refused and does not throw. An
-   * exception means that an invariant is broken, and stops this replica but never the node. If `needsAnswers` is false (default true), the
-   * caller ignores the answers, so they need not be built. If `reportsChanges` is true (default false), a shard fills in its `changes`.
+   * Applies the log entry that follows `appliedIndex`. Returns one array of answers per payload section, in command order.
+   *
+   * - `rows`: the value for each key that `prefetch` returned, in order (undefined = no row).
+   * - `needsAnswers` (default true): if false, the caller ignores the answers, so they need not be built.
+   * - `reportsChanges` (default false): if true, a shard fills in its `changes`.
+   *
+   * An invalid command is refused and does not throw. An exception means that an invariant is broken, and stops this replica but never the
+   * node.
    */
   apply(
     entry: AppliedEntry,

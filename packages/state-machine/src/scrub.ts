@@ -28,8 +28,10 @@ export interface Scrub {
 }
 
 /**
- * Creates a scrub. `machine` must be `Frozen.machine` of the exact checkpoint that the snapshot contains. This header reveals missing rows
- * that no other row accounts for, such as a session or a slot without entries. If `machine` is null, the rows are only compared with each
+ * Creates a scrub, a consistency check of a store snapshot's rows.
+ *
+ * `machine` must be the header (`Frozen.machine`) of the exact checkpoint that the snapshot contains. Its totals reveal the loss of rows
+ * that no other row refers to, such as a session or a slot without entries. If `machine` is null, the rows are only compared with each
  * other.
  */
 export function createScrub(group: number, machine: Uint8Array | null = null): Scrub {

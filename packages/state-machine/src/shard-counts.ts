@@ -3,8 +3,8 @@
 /** Each counter appears in the node's status and needs a metric. */
 export interface ShardCounts {
   /**
-   * Keys that reads found on this replica. Like `misses`, `evictions` and `expiries`, it restarts when state is loaded or a snapshot
-   * installed.
+   * Keys that reads found on this replica. This counter, `misses`, `evictions` and `expiries` reset to 0 when state is loaded or a snapshot
+   * is installed.
    */
   hits: number
   /** Keys that reads did not find. */

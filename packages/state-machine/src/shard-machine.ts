@@ -115,7 +115,7 @@ export class ShardMachine implements ShardState {
     return this.#isWatched
   }
 
-  /** The number of checkpoints that were released. */
+  /** The number of checkpoints that have finished and released their changes from memory. */
   get releases(): number {
     return this.#releases
   }
@@ -307,7 +307,7 @@ export class ShardMachine implements ShardState {
     const wanted = prepared.missing.length
     if (prepared.scan !== null) failInvariant(`entry ${entry.index}: applied without its scan`)
     if (rowCount !== wanted) failInvariant(`entry ${entry.index}: expected ${wanted} rows, got ${rowCount}`)
-    // Rows from a different prefetch could match in number but belong to other keys.
+    // Checking the row count is not enough, because rows from a different `prefetch` could belong to other keys.
     if (!matches && wanted > 0) failInvariant(`entry ${entry.index}: applied without its prefetch`)
     return prepared
   }

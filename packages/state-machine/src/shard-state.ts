@@ -56,9 +56,13 @@ export interface ShardState extends ReplicatedState {
    */
   scanCold(): ColdScan | null
   /**
-   * Starts reading up to 1,000 keys at log time `t` (in ms). Returns the answers in the order of `keys`, a request for rows from the store,
-   * or a request to advance the log clock to `t` first. Each answer is a hit (`entry`), a miss (`absent`) or a `MOVED` refusal, and has a
-   * position (slot epoch, lastVersion, t). The position's `t` is never below the log clock, and is the time at which expiry was evaluated.
+   * Starts reading up to 1,000 keys at log time `t` (in ms). Returns one of:
+   * - the answers, in the order of `keys`;
+   * - a request for rows from the store;
+   * - a request to advance the log clock to `t` first.
+   *
+   * Each answer is a hit (`entry`), a miss (`absent`) or a `MOVED` refusal, and has a position (slot epoch, lastVersion, t). The position's
+   * `t` is the time at which expiry was evaluated, and is never below the log clock.
    */
   beginRead(keys: readonly Uint8Array[], t: number): ReadStep
   /**
@@ -112,8 +116,9 @@ export interface ShardStats {
 
 export interface ShardStateOptions {
   /**
-   * The size limit of the in-memory cache of clean entries. Default: 64 MiB. A function is called on every use, and the host calls
-   * `shrinkCache` when its result decreases. Does not affect the replicated state.
+   * The size limit of the in-memory cache of clean entries. Default: 64 MiB. Does not affect the replicated state.
+   *
+   * For a limit that can change, pass a function, which is called on every use. The host must call `shrinkCache` when the limit decreases.
    */
   readonly hotBytesMax?: number | (() => number)
   /**
@@ -129,7 +134,7 @@ export interface ShardStateOptions {
 export interface ShardCheckpoint {
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** `Frozen.machine` as it was written. */
+  /** The checkpoint's encoded header, exactly as `freeze` returned it in `Frozen.machine`. */
   readonly machine: Uint8Array
   /** All rows of kinds `ownership`, `slot` and `session`; entries and deadlines stay in the store. */
   readonly rows: Iterable<CheckpointRow>

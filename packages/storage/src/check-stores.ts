@@ -22,8 +22,8 @@ export function checkAgainstStore(
     const replica = table.get(group)
     if (replica !== undefined) table.quarantine(replica, 'rows of the state store fail their checksum')
   }
-  // The log must know every replica that has a checkpoint head: a head is written only after the record that creates its replica is synced,
-  // and a removed replica's tombstone outlives its head.
+  // Every replica with a checkpoint head in the store must also appear in the log. This holds because a head is written only after the log
+  // record that creates the replica is synced, and a removed replica's tombstone stays in the log until the head is deleted.
   for (const head of heads) {
     const known = table.get(head.group)
     if (known === undefined || known.incarnation < head.incarnation) {

@@ -29,13 +29,16 @@ const LARGE_BYTES = 4 * LOW_SPACE_BYTES
 const SEGMENTS = LARGE_BYTES / SEGMENT_BYTES
 const RETAINED_SEGMENTS = 2
 /**
- * The limit on changed entries, in log segments. A small disk has less space to spare, because LevelDB compacts at least 10 MiB at once,
- * however small its tables are.
+ * The limit on changed entries awaiting a checkpoint, as a multiple of the log segment size. It is lower on a small disk, which has less
+ * space to spare: a LevelDB compaction handles at least 10 MiB, however small the tables are.
  */
 const DIRTY_SEGMENTS = { large: 4, small: 3 }
-/** An allowance for obsolete LevelDB tables that open views keep alive, such as an outgoing snapshot or a scrubber pass. */
+/**
+ * Disk space allowed for obsolete LevelDB tables that cannot be deleted while a reader, such as an outgoing snapshot or the scrubber, still
+ * uses them.
+ */
 const PINNED_TABLE_BYTES = 32 * 1024 * 1024
-/** A smaller segment could not hold a value of the maximum size. */
+/** The minimum size of a log segment. It must be able to hold a value of the maximum size. */
 const SMALL_DISK_SEGMENT_BYTES_MIN = 2 * 1024 * 1024
 /** The minimum file system size for a new node: 128 MiB. */
 export const DISK_BYTES_MIN: number = SEGMENTS * SMALL_DISK_SEGMENT_BYTES_MIN

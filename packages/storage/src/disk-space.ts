@@ -74,8 +74,9 @@ export class DiskSpaceMonitor {
   }
 
   /**
-   * Creates the ballast file if there is enough space. It is filled with zeros encrypted with the directory's id, because plain zeros or
-   * identical files would take no space on file systems that compress (btrfs, ZFS) or deduplicate blocks.
+   * Creates the ballast file, which reserves disk space, if enough space is free. Its content is pseudorandom and unique to this directory:
+   * zeros encrypted with the directory's id. Otherwise it would take no space on file systems that compress (btrfs, ZFS) or deduplicate
+   * blocks.
    */
   async ensureBallast(dirId: Uint8Array): Promise<void> {
     const { disk, directory, lowBytes } = this.#options

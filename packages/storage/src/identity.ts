@@ -17,8 +17,8 @@ export interface NodeFile extends DirectoryIdentity {
   /** How far the log was synced when this file was written, or 0 if there was no log yet. A log that cannot be read this far is damaged. */
   readonly logPosition: LogPosition
   /**
-   * How far the log was readable at the first startup after the node last communicated with peers. Null if the most recent process
-   * communicated with peers.
+   * If the node has had no contact with peers in its latest runs: how far the log was readable at the start of the first such run. Null if
+   * the latest run had contact with peers.
    */
   readonly silentSince: LogPosition | null
 }

@@ -103,8 +103,8 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   const heads = await store.heads()
   checkAgainstStore(recovered, store, heads)
 
-  // Record the position before startup adds a segment. Otherwise an old copy of the directory would appear newer to peers after each
-  // restart without peer contact.
+  // Record the log position before startup advances it by adding a segment. Peers use the position to detect an old copy of the directory,
+  // which would otherwise appear newer after each restart without peer contact.
   if (before.silentSince === null) await nodeFile.change({ silentSince: recovered.readUpTo })
 
   const log = await startLog(recovered, {
@@ -151,8 +151,8 @@ async function openIdentity(
 ): Promise<{ lock: DiskLock; nodeFile: NodeFileWriter; store: StateStore }> {
   const { disk, directory } = options
   const before = identityOf(options, path.join(directory, 'log'))
-  // A node of an earlier release does not take the guard lock. If such a node runs in another container, only the state store's lock
-  // reveals it, so open the store before touching that node's lock file and boot number.
+  // Open the state store before touching the lock file and boot number. A node of an earlier release may be using this directory from
+  // another container. It does not take the directory lock (`guard`), so only the store's own lock reveals it.
   if (before.logPosition > 0) opened.store = await openStore(options, before)
   const lock = disk.lock(path.join(directory, 'lock'))
   opened.lock = lock

@@ -50,14 +50,16 @@ export interface Storage {
   /** All replicas in the log, including tombstones of removed replicas. `head` is null before a replica's first checkpoint. */
   readonly replicas: readonly { readonly log: RecoveredReplica; readonly head: ReplicaHead | null }[]
   /**
-   * Describes damage that affects the whole directory, such as a lost segment or an unreadable header. Null if there is no such damage. If
-   * set, all replicas are quarantined and others may have been lost entirely, so no replica may be created under a previously issued
-   * incarnation.
+   * Describes damage that affects the whole directory, such as a lost segment or an unreadable header. Null if there is no such damage.
+   *
+   * If set, all known replicas are quarantined. The directory may also have held replicas of which no trace remains, so no replica may be
+   * created under a previously issued incarnation.
    */
   readonly damage: string | null
   /**
-   * How far the log was readable at the first startup after the node last communicated with peers. Peers compare it with the position that
-   * the node reported earlier, to detect an old copy of the directory (RESTORED).
+   * How far the log was readable at startup. If the node has restarted several times since its last peer contact, this is the value from
+   * the first of those startups. Peers compare it with the position that the node reported earlier, to detect an old copy of the directory
+   * (RESTORED).
    */
   readonly recoveredPosition: LogPosition
   /** Records that this process is about to communicate with peers. The record is durable when the promise resolves. */

@@ -2,7 +2,7 @@
 // origin in the `Origin` header. A page cannot change or omit that header, and Quorate's own programs never send it.
 import type { IncomingHttpHeaders } from 'node:http'
 
-/** Limits how many distinct names are reported, because a refused page could use a new name for every request. */
+/** Limits how many distinct names, such as refused origins, `onceForEach` reports. A web page could use a new origin for every request. */
 const REPORTED_MAX = 100
 /** Reported names are truncated to this length. Real names are never longer, but a header may contain anything. */
 const SANITIZED_LENGTH_MAX = 255

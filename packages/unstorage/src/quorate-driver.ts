@@ -80,7 +80,7 @@ export function quorateDriver(
       await items.del(key)
     },
     getMeta: async (key) => metaOf(await items.getEntry(key)),
-    // The types declare the prefix as required, but unstorage omits it when listing a whole mount.
+    // `prefix` is optional because unstorage omits it when listing a whole mount, although unstorage's own types declare it as required.
     getKeys: async (prefix?: string) => {
       const keys: string[] = []
       for await (const key of keysBelow(items, prefix)) keys.push(key)

@@ -11,7 +11,7 @@ const NAMES_MAX = 100_000
  */
 const ZIPF_EXPONENT = 0.99
 
-/** All keys have the same length, so the size of the user data is a simple multiplication. */
+/** All keys have this length, so their total size follows from their count. */
 export const KEY_BYTES = 12
 
 export function keyName(number: number): string {

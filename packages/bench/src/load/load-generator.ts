@@ -19,7 +19,7 @@ import {
 } from './target.ts'
 
 const FILL_OUTSTANDING = 512
-/** 4 MiB. With more bytes in flight, writes would only queue at the servers, time out and be retried. */
+/** The maximum bytes in flight during the fill, 4 MiB. More writes would only queue at the servers, time out and be retried. */
 const FILL_BYTES_MAX = 4_194_304
 /** Failed writes are retried, because an overloaded machine causes leader changes and timeouts. */
 const FILL_ATTEMPTS_MAX = 10

@@ -58,7 +58,7 @@ export function baselineTable(results: Results, loadSpecs: readonly LoadSpec[]):
   return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)
 }
 
-/** Compares throughput with and without the light client, run by run. */
+/** Compares throughput with and without the background reader (`lightClient`), run by run. */
 export function aloneTable(
   results: Results,
   loadSpecs: readonly LoadSpec[],

@@ -38,7 +38,7 @@ export class Results {
     this.#write(measurement)
   }
 
-  /** Returns a workload's runs with the light client. If there are none, returns its runs without the light client. */
+  /** Returns the runs of a workload that had the background reader (`lightClient`). Falls back to the runs without that reader. */
   of(system: SystemName, work: LoadSpec, size: Size = {}): Measurement[] {
     const beside = this.runs(system, work, true, size)
     return beside.length > 0 ? beside : this.runs(system, work, false, size)

@@ -172,7 +172,7 @@ function httpGet(url: string, signal?: AbortSignal): Promise<string> {
 }
 
 /**
- * Opens a node's page in 20 browser windows and starts a hot key count in each, which keeps connections busy. Returns whether all health
+ * Opens a node's page in 20 browser windows and starts hot key sampling in each, which keeps connections busy. Returns whether all health
  * probes were answered meanwhile.
  */
 async function probeBesideViewers(browser: DevTools): Promise<boolean> {

@@ -11,8 +11,8 @@ import type { Results } from '../report/results.ts'
 const COLOCATION_TIMEOUT_FACTOR = 10
 const POLL_MS = 1_000
 /**
- * How long the cluster settles, as a multiple of `warmMs`. By then the first checkpoints are written and JIT compilation has finished. On
- * an idle node this takes a minute, during which the compiler accounts for a quarter of the CPU time.
+ * How long to let the cluster settle, as a multiple of `warmMs`. The wait covers the first checkpoints and JIT compilation. An idle node
+ * keeps compiling for a minute, which accounts for a quarter of its CPU time.
  */
 const SETTLE_FACTOR = 75
 /** How long to observe the cluster, as a multiple of `measuredMs`. The interval must be long because CPU time has a resolution of 10 ms. */

@@ -8,7 +8,7 @@ export interface Point {
   readonly shards: number
 }
 
-/** The overhead of an entry beyond its key and value. The next constant is the default cache size per shard, which `--memory` overrides. */
+/** `ENTRY_BYTES` is the overhead of an entry beyond its key and value. `CACHED_BYTES_PER_SHARD` is a default that `--memory` overrides. */
 const ENTRY_BYTES = 64
 const CACHED_BYTES_PER_SHARD = 64 * 2 ** 20
 

@@ -16,8 +16,9 @@ export const redisPackages: Readonly<Record<string, string>> = {
 const syncedRedis = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
 
 /**
- * The systems `redis` and `valkey` get their load from ioredis, with one promise per operation, unless the workload requires the
- * `redis-benchmark` tool. The system named `redis-benchmark` is a Redis server that gets all of its load from that tool.
+ * Starts the server and picks its load generator by the system's name:
+ * - `redis` and `valkey` use ioredis, with one promise per operation, unless the workload requires the `redis-benchmark` tool.
+ * - `redis-benchmark` is a Redis server that gets all of its load from that tool.
  */
 export async function startRedis(
   directory: string,

@@ -180,8 +180,8 @@ function checkTotals(recorded: Record<string, unknown>, { entries, bytes }: Back
 const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
 /**
- * `JSON.parse` needs far more memory per element than the element's text. The limit is on elements rather than length, because a valid
- * header can be long: it lists the user's prefixes.
+ * Bounds the memory that `JSON.parse` uses, which per element is far more than the element's text. A length limit would not work, because a
+ * valid header lists the user's prefixes and can be long.
  */
 const JSON_ELEMENTS_MAX = 1_000_000
 const [COMMA, OPEN_ARRAY, OPEN_OBJECT] = [0x2c, 0x5b, 0x7b]

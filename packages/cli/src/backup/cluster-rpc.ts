@@ -35,8 +35,9 @@ export async function withClusterRpc<Result>(
 }
 
 /**
- * If a node refuses a `raise` request with NOT_ALLOWED, retries it at the endpoints that the user gave. A node that listens on all
- * interfaces recognizes a local program only if it connects through 127.0.0.1, but the shard map contains the node's public address.
+ * If a node refuses to raise a version counter (`raise`) with NOT_ALLOWED, retries at the endpoints that the user gave. The first attempt
+ * uses the node's public address from the shard map, but a node that listens on all interfaces recognizes a local program only if it
+ * connects through 127.0.0.1.
  */
 export const withEndpointFallback =
   (request: ClusterRpc['request'], endpoints: readonly string[]): ClusterRpc['request'] =>

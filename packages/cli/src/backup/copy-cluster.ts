@@ -48,8 +48,8 @@ function shardsWith({ slots }: ShardMap, missing: Uint8Array): GroupId[] {
 class ShardCopier {
   readonly leaders: ShardLeaders
   /**
-   * When the last copy finished or was interrupted. The timeout restarts from this time, because a copy can take hours and a leader lost at
-   * that point still needs time to be replaced.
+   * When the last copy finished or was interrupted. The timeout is measured from this time, so that a shard still has time to elect a new
+   * leader after hours of copying.
    */
   endedAt: number
   readonly #cluster: ClusterRpc

@@ -21,7 +21,10 @@ export const apartPrefixOf = ({ prefix, namespace }: KeyvNamespace): string =>
  */
 export interface KeyvValue {
   readonly generation: number
-  /** The length of the namespace within the key. Undefined for entries under an `/apart/` key and for entries written by version 0.1.0. */
+  /**
+   * The length of the namespace within the key. Undefined if the key uses the adapter's alternative `/apart/` layout, or if version 0.1.0
+   * wrote the entry.
+   */
   readonly length: number | undefined
   /** Whether the data is a string produced by Keyv's default serializer. */
   readonly isSerialized: boolean

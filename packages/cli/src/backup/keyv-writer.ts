@@ -1,5 +1,6 @@
-// Restores Keyv entries from a file. Each entry embeds its namespace's generation, which is the version of another entry. Versions cannot
-// be restored, so the entries are rewritten with the namespace's current generation in the cluster (docs/guide/adapters.md, "Backups").
+// Restores Keyv entries from a file (docs/guide/adapters.md, "Backups"). Each Keyv namespace has a generation key, and the namespace's
+// entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the generation key has
+// in the target cluster.
 import type { Cache } from '../context.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
 import { GENERATION_VALUE, type KeyvRole, type SavedEntry } from './saved-generations.ts'
@@ -105,9 +106,12 @@ export class KeyvWriter {
 }
 
 /**
- * Returns true if Keyv would treat the existing entry as missing, because it was cleared or an older release restored it with the saved
- * generation. An entry with any other higher generation is kept, because that generation may have started during the restore. An entry with
- * a different `length` belongs to another namespace.
+ * Returns true if Keyv would treat the existing entry as missing. That happens if the entry was cleared, or if an older release restored it
+ * without updating its generation.
+ *
+ * These entries are kept:
+ * - any other entry with a higher generation, which may have started during the restore
+ * - an entry with a different `length`, which belongs to another namespace
  */
 const isCleared = (present: KeyvValue | null, saved: KeyvValue, generation: number): boolean =>
   present !== null &&

@@ -2,7 +2,7 @@
 import type { CopiedEntry } from '@quorate/protocol'
 import { sizeOf } from './format.ts'
 
-/** The minimum size charged per entry, because smaller entries cost a node about as much work. */
+/** Smaller entries are charged as if they had this size, because they cost a node about as much work. */
 export const ENTRY_BYTES_MIN = 1_000
 /** The burst allowance of two pages, which keeps a late timer from reducing throughput. */
 const BURST_BYTES = 524_288

@@ -26,7 +26,10 @@ export interface CheckedBackup {
   readonly wanted: BackupTotals
   /** For each shard copy in file order, whether it is complete. Incomplete copies are ignored. */
   readonly parts: readonly boolean[]
-  /** The largest amount by which any shard's last version exceeded 1,000 times its log clock in ms. */
+  /**
+   * How far the version counters ran ahead of the clock: the maximum of `lastVersion - 1000 * clock` over all shards, with the log clock in
+   * ms.
+   */
   readonly ahead: number
   /** The highest log clock of any shard, in ms. */
   readonly clock: number
@@ -42,7 +45,7 @@ export interface RestoreCounts {
   expired: number
   /** Keyv entries cleared before the backup, or whose generation is not in the file. */
   cleared: number
-  /** Skipped entries; `keys` are those that `--prefix` and `--except` exclude. */
+  /** Skipped entries by reason. The reason `keys` means excluded by `--prefix` or `--except`. */
   readonly leftOut: Record<SkipReason | 'loads', number>
   /** Refused entries by error code. */
   readonly refused: Partial<Record<ErrorCode, number>>

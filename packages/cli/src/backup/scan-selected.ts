@@ -1,4 +1,5 @@
-// Scans the keys that `--prefix` selects, including the companion keys that lie outside the prefixes (docs/operations/backup.md, "Selecting keys").
+// Scans the keys that `--prefix` selects. Includes their companion keys, which are auxiliary keys stored outside the prefixes, such as
+// Keyv's generation keys (docs/operations/backup.md, "Selecting keys").
 import {
   DATABASE_PREFIXES,
   ENDED_SESSION_PREFIX,
@@ -16,7 +17,8 @@ export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
 
 const ANY_DATABASE = Buffer.from('\0db')
 /**
- * Each scan visits every slot. So above this many namespaces, a single scan covers all of an adapter's namespaces, if the token permits it.
+ * With more namespaces than this, one scan covers all of an adapter's namespaces, if the token permits it. Separate scans would be slow,
+ * because each visits every slot.
  */
 const NAMESPACE_SCANS_MAX = 8
 
@@ -125,8 +127,9 @@ async function* scanCompanions(
 }
 
 /**
- * NOT_ALLOWED is expected: a token that covers only some of a namespace cannot read its generation key, and older nodes do not extend a
- * token's rights to companion keys at all.
+ * Ignores NOT_ALLOWED, which is expected in two cases:
+ * - The token covers only part of a Keyv namespace, so it cannot read the generation key.
+ * - The node is older and does not extend a token's rights to auxiliary keys outside its prefixes.
  */
 function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error

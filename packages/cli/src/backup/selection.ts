@@ -57,7 +57,8 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
     if (skipReason !== null) return skipReason
     if (withoutSessions(entry) !== null || (entry.expiresAt > 0 && isSessionData(entry.value)))
       return 'sessions'
-    // A `SET NX PX` lock is indistinguishable from a receipt or other marker that must not be lost, so it is restored and left to expire.
+    // Locks taken with `SET NX PX` are restored and left to expire, because they are indistinguishable from application markers that must
+    // not be lost.
     return isSavedLock(entry) ? 'locks' : null
   }
 }
@@ -76,8 +77,8 @@ function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
 }
 
 /**
- * Session markers and generation keys are excluded along with their main keys only if they have the default names. An application key may
- * resemble them, and losing it would be worse than keeping a stray marker.
+ * Excluding a key also excludes its ended-session marker or Keyv generation key, but only under the default names. Any other match could be
+ * an application's own key, and losing that would be worse than keeping a stray marker.
  */
 function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (hasAnyPrefix(key, prefixes)) return true
@@ -88,7 +89,10 @@ function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   return hasAnyPrefix(nameOf(key, keyv), prefixes)
 }
 
-/** Returns the user-visible key that a companion key belongs to, or null for any other key. */
+/**
+ * Maps a companion key (an auxiliary key stored under another prefix) to the user-visible key that it belongs to. Returns null for any
+ * other key.
+ */
 const nameOf = (key: Uint8Array, keyv: KeyvCompanion | null): Uint8Array | null =>
   keyv?.type === 'apart' ? Buffer.from(entriesPrefixOf(keyv) + keyv.name) : mainKeyOf(key)
 

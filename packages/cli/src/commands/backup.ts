@@ -23,7 +23,7 @@ interface BackupFlags extends ClientOptions, SelectionFlags {
   readonly force?: true
 }
 
-/** The default rate per second, low enough that clients barely notice a backup (docs/operations/backup.md, "How fast"). */
+/** The default number of bytes per second, low enough that clients barely notice a backup (docs/operations/backup.md, "How fast"). */
 const RATE = '10MB'
 /** At a lower rate, the pause between pages would be so long that the node would consider the backup dead. */
 const RATE_MIN = 200_000

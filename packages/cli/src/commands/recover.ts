@@ -138,8 +138,8 @@ function metaRecoveryBlocker(chosen: readonly LostGroup[], silent: readonly Sile
 }
 
 /**
- * Returns the groups to recover. If another node also has a replica, only the operator can compare the two. A dry run shows the values to
- * compare, and a real run then requires `--shards`.
+ * Returns the groups to recover. If another node also has a surviving replica, the operator must choose between the two: a dry run shows
+ * the values to compare, and the real run requires `--shards`.
  */
 export function selectGroups(
   groups: readonly LostGroup[],

@@ -31,7 +31,7 @@ interface RestoreFlags extends ClientOptions, SelectionFlags {
   readonly check?: true
 }
 
-/** The default rate per second. It is low because a majority of nodes must write and sync every byte. */
+/** The default number of bytes per second. It is low because a majority of nodes must write and sync every byte. */
 const RATE = '5MB'
 /** The timeout is long because a write may have to wait for a leader election or for evictions. */
 const WRITE_TIMEOUT_MS = 20_000

@@ -4,9 +4,11 @@
 const serviceAddress = /^(?:tcp|udp|sctp):\/\//
 
 /**
- * Normalizes the `QUORATE_` variables before anything reads them. Empty variables, such as `QUORATE_JOIN=` in a compose file, are unset.
- * Line endings and quotes around a value, which Docker env files leave in, are stripped. Variables that Kubernetes injects for a service
- * named quorate (`QUORATE_PORT=tcp://10.0.0.1:7400`) are removed, and their names are returned.
+ * Normalizes the `QUORATE_` variables before anything reads them:
+ * - Unsets empty variables, such as `QUORATE_JOIN=` in a compose file.
+ * - Strips line endings and surrounding quotes, which Docker env files leave in.
+ * - Removes the variables that Kubernetes injects for a service named quorate, such as `QUORATE_PORT=tcp://10.0.0.1:7400`, and returns
+ *   their names.
  */
 export function normalizeEnvironment(environment: NodeJS.ProcessEnv): readonly string[] {
   const serviceVariables: string[] = []

@@ -13,7 +13,7 @@ export interface Setting {
   /** Parses the string from a flag or environment variable. Config file values are converted to such a string first. */
   readonly parse?: (text: string) => unknown
   readonly choices?: readonly string[]
-  /** The extra YAML form that a config file may use besides a string or number: a list, or a mapping of names to strings. */
+  /** Lets a config file give the value as a YAML list or as a mapping of names to strings. A plain string or number is always allowed. */
   readonly inFile?: 'list' | 'mapping'
   readonly defaultValue?: string | number
   /** The default as a user would type it, if that differs from `defaultValue`. */

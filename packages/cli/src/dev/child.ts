@@ -15,8 +15,9 @@ export interface NodeProcess {
 }
 
 /**
- * Starts a node in its own process group, so that Ctrl-C only reaches `dev`, which then stops the nodes gracefully. The node's stdin pipe
- * closes when this process dies for any reason. The node then exits, so that no orphan keeps holding a port.
+ * Starts a node in its own process group, so that Ctrl-C only reaches `dev`, which then stops the nodes gracefully.
+ *
+ * If `dev` dies, the node's stdin pipe closes and the node exits, so no orphan keeps holding a port.
  */
 export function startNode(node: PlannedNode): NodeProcess {
   const log = openSync(node.logFile, 'a')
@@ -26,8 +27,8 @@ export function startNode(node: PlannedNode): NodeProcess {
     {
       stdio: ['pipe', log, log],
       detached: true,
-      // Inherited variables such as NODE_OPTIONS are kept. The libuv thread pool and glibc read their settings at process start, so the
-      // parent must set them.
+      // Set the libuv and glibc tuning variables from the parent, because they are read at process start. Inherited variables such as
+      // NODE_OPTIONS are kept.
       env: {
         // Several nodes run on this machine, so save memory: with fewer malloc arenas, a node's threads reuse the memory that LevelDB has
         // freed.

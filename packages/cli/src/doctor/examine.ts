@@ -74,7 +74,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'one version': mixedVersions,
   /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,
-  /** A shard with most copies in one zone or two on one machine, or nodes whose shared machine is not labelled. */
+  /** A shard with most of its copies in one zone, or with two copies on one machine. Also nodes on one machine without a label for it. */
   'copies are spread': sharedFailureDomains,
   /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,

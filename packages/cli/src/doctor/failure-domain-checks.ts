@@ -7,8 +7,8 @@ interface FailureDomain {
   readonly kind: 'zone' | 'host'
   readonly where: 'in' | 'on'
   /**
-   * Returns the node's failure domain, or undefined if it is unknown. Nodes on loopback, such as those of `dev`, have none because they are
-   * all local.
+   * Returns the node's failure domain, or undefined if it is unknown. Nodes on a loopback address, as in `quorate dev`, have no domain
+   * because they all run locally.
    */
   readonly of: (node: NodeView) => string | undefined
 }
@@ -47,7 +47,8 @@ function majorityInOneDomain(
       means: isAll
         ? `if that ${kind} fails, all copies fail with it`
         : `if that ${kind} fails, the remaining copies cannot form a majority`,
-      // Avoiding a majority takes three failure domains, because with two domains one always holds two of the three copies.
+      // Three failure domains are needed to keep a majority of copies out of any single domain. With only two, one domain always holds two
+      // of the three copies.
       do: remedy(domain, nodes, isAll ? 2 : 3),
     },
   ]

@@ -40,7 +40,7 @@ export const expiringCertificates: Check = ({ nodes }) =>
 export const invalidCertificates: Check = ({ nodes }) =>
   nodes.flatMap((node) =>
     certificatesOf(node)
-      // Skip expired certificates. Expiry appears in `objections` too, but `expiringCertificates` already reports it.
+      // Skip expired certificates, because `expiringCertificates` already reports them.
       .filter(({ daysLeft, authorityDaysLeft = Infinity }) => Math.min(daysLeft, authorityDaysLeft) >= 0)
       .flatMap(({ between, objections }) => objections.map((objection) => ({ between, objection })))
       .map(({ between, objection }) => ({

@@ -1,7 +1,10 @@
 // Decodes the backslash escapes of PostgreSQL's COPY and of MySQL's INTO OUTFILE and --batch (docs/operations/files.md, "Files of
-// databases"). MySQL puts a backslash before a literal delimiter, quote or newline, which the CSV parser would still treat as syntax. So
-// `withHexEscapes` rewrites these before parsing, and `unescaped` decodes each cell afterwards. The code uses loops because a cell can
-// contain millions of escapes, and regular expression replacement is several times slower.
+// databases").
+//
+// MySQL puts a backslash before a literal delimiter, quote or newline, which the CSV parser would still treat as syntax. So
+// `withHexEscapes` rewrites these escapes before parsing, and `unescaped` decodes each cell afterwards.
+//
+// Both use loops, because a cell can contain millions of escapes and regular expression replacement is several times slower.
 
 const hexEscapeOf = (character: string): string =>
   `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`

@@ -16,7 +16,7 @@ async function nodesOf(cache: StatusSource, { signal }: CallOptions): Promise<Re
 export interface PinnedEntries {
   /** False only if every node responded and none has a pinned entry. */
   readonly mayExist: boolean
-  /** The pinned bytes in shards with a replica on an older node, whose scan results do not flag pinned entries. */
+  /** The total size of pinned entries that a scan may not flag as pinned, because their shard has a replica on an older node. */
   readonly unmarkedBytes: number
 }
 

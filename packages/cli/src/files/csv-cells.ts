@@ -20,7 +20,10 @@ const FORMULA = /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/
  */
 const CONVERTED = /^\s*(?:[($€£.,]*\d[\d\s.,:/%+\-e)$€£'’]*|true\s*|false\s*)$/i
 
-/** Existing leading apostrophes are ignored, so such text gets one more and `unescapeTextCell` can always remove exactly one. */
+/**
+ * Returns whether the text needs a leading apostrophe to protect it in a spreadsheet. Existing apostrophes are ignored, so `'=1` becomes
+ * `''=1` and `unescapeTextCell` can always remove exactly one.
+ */
 function needsApostrophe(text: string): boolean {
   const bare = text.replace(/^'+/, '')
   return FORMULA.test(bare) || CONVERTED.test(bare)
@@ -67,7 +70,8 @@ export function parseValueCell(cell: string, type: CellType | undefined, style: 
   }
   const number = CODE.test(cell) ? null : parseNumberCell(cell, style)
   if (number === null) return unescapeTextCell(cell)
-  // These could be lists or versions: 100,200,300 or 10.100.200, and "1,5" where a comma is not the decimal mark.
+  // Some cells could be a list or a version instead of a number, such as `100,200,300` or `10.100.200`. So could `1,5` if the comma is not
+  // the decimal mark.
   const mayBeText = /^\d+(?:[.,]\d{3}){2,}$/.test(cell) || (style.delimiter === ',' && /^\d+,\d+$/.test(cell))
   if (mayBeText && style.decimal === undefined) throw ambiguousNumberError(cell)
   return number
@@ -83,8 +87,8 @@ export function parseKeyCell(cell: string): string {
 }
 
 /**
- * Spreadsheets round numbers with twelve or more digits, saving 4111111111111111 as 4.11111E+15. Quorate's own exports use a lowercase e,
- * so they do not match.
+ * Rejects a number that a spreadsheet has rounded. That happens from twelve digits up: 4111111111111111 is saved as 4.11111E+15. Quorate's
+ * own exports use a lowercase e, so they are not rejected.
  */
 function refuseRounded(cell: string): void {
   if (Number(/^[-\u2212]?\d(?:[.,]\d+)?E\+(\d+)$/.exec(cell)?.[1]) >= 11)

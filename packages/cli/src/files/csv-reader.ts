@@ -64,9 +64,10 @@ export async function* readCsv(
 }
 
 /**
- * Resolves with false if quotes are ordinary characters in this file. Databases and scripts write tab- or `|`-delimited files without
- * quoting, whereas a spreadsheet that writes any quote also starts a cell with one. Files delimited by `,` or `;` are always treated as
- * quoted, so a stray quote in them is an error.
+ * Detects whether the file uses CSV quoting, or has quotes as ordinary characters:
+ * - Files delimited by `,` or `;` always use quoting, so a stray quote is an error.
+ * - Files delimited by a tab or `|` may not, because databases and scripts write them unquoted. Quoting is recognized by a cell that starts
+ *   with a quote, as a spreadsheet would write it.
  */
 export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvReadOptions): Promise<boolean> {
   let layout: Layout | null = null
@@ -165,7 +166,10 @@ class CsvRowParser {
     return null
   }
 
-  /** Many programs omit the final newline, so a last row that has all its cells may or may not be truncated and only causes a warning. */
+  /**
+   * Checks whether the last row is truncated. If it has all its cells but no final newline, only warn, because many programs omit that
+   * newline.
+   */
   #checkLastRow(): void {
     if (this.#latest === null) return
     const { line, isShort } = this.#latest
@@ -194,8 +198,8 @@ class CsvRowParser {
       if (column !== 'unnamed' || cell !== '') given[column] = cell
     }
     const readKey = (): string => {
-      // Concatenated files repeat their header. An exported entry that happens to be `key,value` is not mistaken for one, because its type
-      // cell holds a real type.
+      // Detect a repeated header, as in concatenated files. An exported entry whose key is `key` and whose value is `value` does not match,
+      // because its type cell holds a real type.
       if (isHeader(cells) && fieldOf(given.type ?? 'type') !== undefined) this.#refuseHeader(cells)
       const key = parseKeyCell(this.#contentOf('key', given.key ?? '', cells))
       if (this.#options.quotes === false && key.startsWith('"') && key.endsWith('"'))

@@ -69,8 +69,8 @@ export class CellWarnings {
 }
 
 /**
- * Returns whether the parsed number prints differently from its cell. A user who specifies the decimal mark expects 1.234,5 to be
- * reformatted, but may not expect 1,10 to lose its zero.
+ * Returns whether the parsed number prints differently from its cell. A user who specifies the decimal mark expects `1.234,5` to be
+ * reformatted, but may not expect `1,10` to lose its zero.
  */
 function isRewritten(cell: string, value: number, decimal: DecimalMark | undefined): boolean {
   const [written, printed] = [cell.replace(',', '.'), String(value)]

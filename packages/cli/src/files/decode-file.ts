@@ -107,9 +107,11 @@ async function findInvalidLine(chunks: Chunks, encoding: string, good: number): 
 }
 
 /**
- * Matches valid UTF-8 that text in a legacy code page is unlikely to form by chance. It contains either three non-ASCII characters, or one
- * of the lead bytes that windows-1252 shows as Ã, Â or â (as in ü, ° and €). `Spaß…` in windows-1252 and `Ні` in windows-1251 are valid
- * UTF-8, but do not match.
+ * Matches valid UTF-8 that text in a legacy code page is unlikely to form by chance. A match needs either of these:
+ * - three non-ASCII characters
+ * - a common lead byte: 0xC2, 0xC3 or 0xE2, as in °, ü and €
+ *
+ * For example, `Spaß…` in windows-1252 and `Ні` in windows-1251 happen to be valid UTF-8, but do not match.
  */
 const SURELY_UTF8 = /[\xc2\xc3\xe2]|[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4]/
 
@@ -125,7 +127,7 @@ export async function refuseUtf8AsCodePage(
   if (encoding.startsWith('utf-')) return
   const { notUtf8, surelyUtf8, maybeUtf8 } = await firstLinesOf(chunks)
   if (/^(?:gb|big5|euc-|shift_jis)/.test(encoding)) {
-    // Only warn for double-byte encodings, because short text in them is often valid UTF-8 by chance.
+    // For double-byte encodings, warn instead of failing, because short text in them is often valid UTF-8 by chance.
     if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
       note(
         `the file is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters, or omit --encoding`,

@@ -33,7 +33,8 @@ export type Line = { readonly line: number } & (
 export interface Format {
   readonly head: string
   /**
-   * Returns the entry's line. Its first character alone must not be a valid line, so that truncation can be detected.
+   * Returns the entry's line. An interrupted export ends after the first character of a line, so that character alone must not be a valid
+   * line.
    * @throws InvalidEntryError
    */
   lineOf(entry: ExportedEntry): string

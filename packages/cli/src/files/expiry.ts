@@ -67,7 +67,10 @@ function parseMilliseconds(text: string, unit: string): number | null {
   return (((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000
 }
 
-/** Timestamps below this are interpreted as seconds. The threshold is the year 1973 in ms, or 5138 in seconds. */
+/**
+ * Timestamps below this threshold are read as seconds, and others as ms. The threshold falls in the year 1973 if read as ms, and in the
+ * year 5138 if read as seconds.
+ */
 const DEADLINE_MS_MIN = 1e11
 /**
  * The year 2001 in Unix seconds. A smaller number is rejected, because it is probably a TTL in the wrong column and its entry would be

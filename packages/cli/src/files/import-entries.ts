@@ -15,7 +15,7 @@ import type { RefusalReporter } from './refusal-reporter.ts'
 import { ShardClocks } from './shard-clocks.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
-/** Each processed line is included in exactly one counter besides `lines`. */
+/** `lines` is the total. Each processed line is also included in exactly one of the other counters. */
 export interface ImportCounts {
   /** Lines in the file, excluding the header and empty lines. A CSV row is one line. */
   lines: number
@@ -192,8 +192,8 @@ export class EntryWriter {
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#deps.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
     const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
-    // A Keyv generation key must not expire. But a line without a version may be an ordinary application key, so it gets the requested
-    // `--ttl`.
+    // A Keyv generation key must not expire, so `--ttl` does not apply to it. The exception is a line without a version, which may be an
+    // ordinary application key.
     const role = this.#deps.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
     if (role !== null) return this.#keyv.write(entry, role, options)
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })

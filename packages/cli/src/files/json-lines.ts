@@ -198,8 +198,9 @@ function parseBase64(value: unknown): Uint8Array | null {
 const DEPTH_MAX = 100
 
 /**
- * Returns the parsed value with its base64 objects converted to bytes, except for the `json` codec, which has no binary type. The `json`
- * parameter is the source text, and `rounded` is called for each decimal in it that lost precision.
+ * Converts the base64 objects in a parsed value to bytes, unless the codec is `json`, which has no binary type.
+ *
+ * The `json` parameter is the source text. `rounded` is called for each decimal that lost precision in parsing.
  * @throws InvalidEntryError
  */
 function reviveValue(

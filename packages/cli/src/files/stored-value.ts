@@ -31,7 +31,8 @@ export function formatLossless<Written>(
   serializer: ValueSerializer<Written>,
 ): { readonly written: Written; readonly codec: CodecName } | null {
   if (typeof stored === 'number') return { written: serializer.write(stored), codec: 'msgpack' }
-  // JSON starts with an ASCII byte. In MessagePack that byte would be a small integer, but integers are stored without a codec.
+  // An ASCII first byte identifies JSON. In MessagePack it would encode a small integer, which cannot occur because integers are stored
+  // without a codec.
   const codec = (stored[0] ?? 0) < 0x80 ? 'json' : 'msgpack'
   try {
     const written = serializer.write(codecs[codec].decode(stored))

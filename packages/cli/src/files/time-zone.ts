@@ -26,7 +26,10 @@ export function timeZoneNamed(name: string): TimeZone {
   return (utcMs) => parseUtcOffset(/[+-]\d\d:\d\d/.exec(format.format(utcMs))?.[0] ?? 'Z') ?? 0
 }
 
-/** Returns the UTC instants that correspond to a local time. There are none if daylight saving time skips it, and two if it repeats it. */
+/**
+ * Returns the UTC instants that correspond to a local time. Around a daylight saving change, a skipped time has none and a repeated time
+ * has two.
+ */
 export function utcTimesOf(localMs: number, zone: TimeZone): number[] {
   const offsets = new Set([zone(localMs - DAY_MS), zone(localMs + DAY_MS)])
   return [...offsets].filter((offset) => zone(localMs - offset) === offset).map((offset) => localMs - offset)

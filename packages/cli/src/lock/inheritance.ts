@@ -6,8 +6,8 @@ import process from 'node:process'
 import type { Screen } from '../context.ts'
 
 /**
- * Node resets an ignored SIGHUP before any code runs, so detect `nohup` through `_`, which bash and zsh set to the program that they
- * started.
+ * Detects `nohup` through the `_` variable, which bash and zsh set to the program that they started. The ignored SIGHUP itself cannot be
+ * detected, because Node resets it before any code runs.
  */
 export const isUnderNohup = (environment: NodeJS.ProcessEnv, screen: Screen): boolean =>
   path.basename(environment['_'] ?? '') === 'nohup' && !screen.outIsTerminal
@@ -21,8 +21,8 @@ const OWNER_WRITE = 0o200
 export function inheritedDescriptors(): number[] {
   const own = descriptorsOf('self')
   const ofParent = new Set(descriptorsOf(String(process.ppid)).map(({ target }) => target))
-  // The event loop's own pipes have both ends open in this process. That is also true of the `make` job server pipe, but the parent process
-  // has that pipe too.
+  // Recognize the event loop's own pipes: both ends are open in this process, and the parent does not have them. The second condition rules
+  // out the job server pipe of `make`.
   const isOfEventLoop = ({ target, isWritable }: Descriptor): boolean =>
     target.startsWith('anon_inode:') ||
     (target.startsWith('pipe:') &&

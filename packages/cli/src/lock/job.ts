@@ -16,8 +16,10 @@ export interface JobIdentity extends JobMarkers {
 }
 
 /**
- * Tracks a job's processes. Node cannot adopt orphans or create a cgroup, so several tests are combined. A process belongs to the job if it
- * has one of the `JobMarkers`, if its parent belongs to the job, or if a process of the job created its process group.
+ * Tracks a job's processes. Node cannot adopt orphans or create a cgroup, so a process is considered part of the job if any of these holds:
+ * - It has one of the `JobMarkers`.
+ * - Its parent belongs to the job.
+ * - A process of the job created its process group.
  */
 export class LockedJob {
   readonly #identity: JobIdentity
@@ -68,8 +70,8 @@ export class LockedJob {
   }
 
   /**
-   * Forwards a signal to the command's process group. If the command is in the wrapper's group, only the job's processes are signalled, and
-   * only if the signal was not already sent to the whole group.
+   * Forwards a signal to the command's process group. If the command shares that group with `quorate lock` itself, signals the job's
+   * processes individually instead, unless the whole group has already received the signal.
    */
   forward(signal: NodeJS.Signals, wasSentToGroup: boolean): void {
     const { wrapper, command } = this.#identity

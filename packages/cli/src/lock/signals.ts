@@ -34,7 +34,7 @@ export class GroupSignals {
 
   constructor() {
     this.#shell.once('close', (_, signal) => {
-      // If a signal killed the shell, it arrived before the traps were set, and was still sent to the group.
+      // A signal that arrives before the traps are set kills the shell. Record it anyway, because it was sent to the group.
       if (signal !== null) this.#seen.add(signal)
       this.#hasEnded = true
       for (const resolve of this.#waiting.splice(0)) resolve()

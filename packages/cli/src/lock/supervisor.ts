@@ -21,7 +21,10 @@ import { startWatchdog } from './watchdog.ts'
 const PONG_TIMEOUT_MS = 2_000
 /** Periodic scans find child processes that have dropped the job's markers, while they can still be traced through their parents. */
 const SCAN_INTERVAL_MS = 1_000
-/** A shorter scan interval for after the job's socket has closed, because only these scans are then delaying the next lock holder. */
+/**
+ * The scan interval after the job's socket has closed. It is shorter, because the lock is released as soon as a scan finds no remaining
+ * process.
+ */
 const LAST_SCANS_INTERVAL_MS = 200
 /** Matches the limit in the client's default holder name. */
 const HOSTNAME_LENGTH_MAX = 64

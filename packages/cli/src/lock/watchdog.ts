@@ -7,9 +7,10 @@ import { WATCHDOG_ARGUMENT, WRAPPER_SOCKET_FD } from './messages.ts'
 import { startShell } from './shell.ts'
 
 /**
- * The watchdog waits in a shell, which needs far less memory than Node. Its standard input reaches EOF without a line if the supervisor
- * dies. It then waits for descriptor 3 to close, because a live wrapper stops the job itself. Finally it runs Node to send the signals,
- * because shells differ in the `kill` syntax for process groups.
+ * The watchdog is a shell script, because a waiting shell needs far less memory than Node. It has three steps:
+ * 1. Read standard input. EOF without a line means that the supervisor has died.
+ * 2. Wait for descriptor 3 to close, which means that the wrapper has died too. A live wrapper stops the job itself.
+ * 3. Run Node to send the signals, because shells differ in the `kill` syntax for process groups.
  */
 const script = `trap '' HUP INT QUIT TERM USR1 USR2; read -r line && exit; read -r line <&3; exec "$@"`
 

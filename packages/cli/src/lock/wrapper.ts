@@ -80,8 +80,8 @@ function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
 }
 
 /**
- * Replaces inherited descriptors with /dev/null. Otherwise Node would pass the high ones to the supervisor, which would keep them open
- * after the job has closed them.
+ * Starts the supervisor with the inherited descriptors replaced by /dev/null. Otherwise Node would pass on the high-numbered descriptors,
+ * and the supervisor would keep them open after the job has closed them.
  */
 function startSupervisor(token: string | undefined, inherited: readonly number[]): ChildProcess {
   const own = ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])] as const
@@ -112,9 +112,10 @@ class Wrapper {
   readonly #descriptors = inheritedDescriptors()
   readonly #table = openProcessTable()
   /**
-   * Whether the command runs in its own session. On a terminal it stays in our process group, so that prompts and Ctrl-Z work. Otherwise we
-   * may be running under an undetected `nohup`. The command cannot inherit an ignored SIGHUP from Node, so a separate session protects it
-   * from a hang-up.
+   * Whether the command runs in its own session.
+   * - On a terminal it stays in our process group, so that prompts and Ctrl-Z work.
+   * - Without a terminal, we may be under an undetected `nohup`. Node cannot pass on an ignored SIGHUP, so a separate session protects the
+   *   command from a hang-up.
    */
   readonly #isDetached: boolean
   readonly #supervisor: ChildProcess

@@ -37,8 +37,8 @@ function portOf(node: ListedNode): { readonly address: string } | { readonly why
   }
   const host = clientAddress.slice(0, clientAddress.lastIndexOf(':'))
   if (isWildcard(httpAddress)) return { address: host + httpAddress.slice(httpAddress.lastIndexOf(':')) }
-  // A remote node's loopback port is unusable. On this machine it would belong to another node, or to an unknown process that must not
-  // receive our token.
+  // Never connect to the loopback address that a remote node reports. On this machine, that port would belong to another node, or to an
+  // unknown process that must not receive our token.
   if (isLoopback(httpAddress) && !isLoopback(clientAddress) && !isOwnHost(host))
     return { why: `its operator port ${httpAddress} is open only on its own machine` }
   return { address: httpAddress }

@@ -16,9 +16,11 @@ export const badRequest = 400
 export const upgradeRequired = 426
 
 /**
- * `credentials` are used if the port requires TLS; null selects Node's defaults. On loopback any certificate is accepted, because it may
- * not list a loopback name and the request contains no secret. If the address turns out to be a client or peer port, resolves with its
- * transport, `plain` or `tls`. Rejects on a network error.
+ * Resolves with the node's health, or with the transport (`plain` or `tls`) if the address turns out to be a client or peer port. Rejects
+ * on a network error.
+ *
+ * `credentials` are used if the port requires TLS; null selects Node's defaults. On loopback any certificate is accepted, because it might
+ * not list a loopback name and the request contains no secret.
  */
 export async function probeHttp(
   address: string,

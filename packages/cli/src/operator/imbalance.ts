@@ -41,7 +41,8 @@ function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSugges
   if (source === undefined || !(ratio(source) >= RATIO_MIN)) return null
   const surplus = source[metric] - expectedLoad(source)
   if (surplus < SURPLUS_MIN[metric]) return null
-  // The target must not be overloaded on the other metric either. Otherwise it would be the next to give up slots, possibly the same ones.
+  // The target must not be overloaded in either bytes or traffic. Otherwise it would be the next shard to give up slots, possibly those it
+  // has just received.
   const isFree = (one: ShardLoad): boolean =>
     one[metric] < expectedLoad(one) && one[metric === 'bytes' ? 'work' : 'bytes'] <= expectedOtherLoad(one)
   const [target] = shards.filter(isFree).toSorted((one, other) => ratio(one) - ratio(other))

@@ -29,8 +29,8 @@ const policy = [
 ].join('; ')
 
 /**
- * Every response closes its connection. The port accepts only a few connections, and a browser's keep-alive would take them from scrapers
- * and probes.
+ * Every response closes its connection. The port accepts only a few connections, so a browser's keep-alive connections would lock out
+ * scrapers and probes.
  */
 export const pageHeaders: OutgoingHttpHeaders = {
   connection: 'close',
@@ -41,7 +41,7 @@ export const pageHeaders: OutgoingHttpHeaders = {
   'x-frame-options': 'DENY',
 }
 
-/** Detects browser navigation: browsers request HTML when a user opens a URL, but other programs do not. */
+/** Returns true if the request accepts HTML, which distinguishes a user opening the URL in a browser from other programs. */
 export const wantsPage = ({ accept = '' }: IncomingHttpHeaders): boolean => accept.includes('text/html')
 
 /** Returns the static file for a path, or null if there is none. `secret` is embedded in the page to authorize its actions. */

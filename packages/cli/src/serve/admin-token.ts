@@ -13,8 +13,8 @@ export const ADMIN_TOKEN_FILE = 'admin-token'
 const SECRET_LENGTH_MIN = 32
 
 /**
- * The token is stored in the data directory, because anyone who can read it there can also read all entries. If the file is deleted while
- * the node is stopped, a new token is generated.
+ * The token is stored in the data directory. This exposes no extra data, because anyone who can read that directory can already read all
+ * entries. If the file is deleted while the node is stopped, a new token is generated.
  */
 export class AdminToken {
   readonly secret: string
@@ -31,7 +31,8 @@ export class AdminToken {
   }
 
   /**
-   * Call this only once this node owns the data directory. Until then another process may be running there, and its token may be in use.
+   * Call this only after the node has taken ownership of the data directory. Before that, another process may be running there and using
+   * its own token.
    */
   write(): void {
     if (!this.#isNew) return

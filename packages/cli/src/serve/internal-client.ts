@@ -5,8 +5,10 @@ import { canBeBearer, createWebSocketNetwork, Credentials } from '@quorate/trans
 import type { ServeFlags } from './options.ts'
 
 /**
- * Connects to the cluster as a client with the given token. Without TLS, the token is forwarded unencrypted, just as the operator allowed
- * it to arrive. `tlsOptional` covers a migration to TLS, during which some nodes do not support TLS yet and others require it.
+ * Connects to the cluster as a client with the given token. Without TLS the token is forwarded unencrypted, which is also how this node
+ * received it.
+ *
+ * `tlsOptional` covers a migration to TLS, during which some nodes do not support TLS yet and others require it.
  */
 export async function connectInternalClient(
   address: string,

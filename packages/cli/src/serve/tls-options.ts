@@ -61,7 +61,8 @@ export function checkTlsSettings(effective: EffectiveConfig): void {
   checkAllOrNone(effective, ['tls.cert', 'tls.key'])
   if (given.has('tls.optional')) checkAllOrNone(effective, ['tls.optional', 'tls.cert'])
   if (hasPeers) checkAllOrNone(effective, ['tls.cert', 'tls.peerCert'])
-  // Clients use QUORATE_TLS_CA too, so a user who has exported it must still be able to start a node without TLS.
+  // Accept a CA without a certificate if it comes from QUORATE_TLS_CA. Users set that variable for their clients too, and must still be
+  // able to start a node without TLS.
   else if (given.has('tls.cert') || given.get('tls.ca') !== 'environment QUORATE_TLS_CA')
     checkAllOrNone(effective, ['tls.cert', 'tls.ca'])
 }

@@ -51,7 +51,8 @@ type AttemptResult = { readonly view: ClusterView | null; readonly address: stri
 export class AdminRpcClient {
   readonly #context: AdminContext
   /**
-   * True once all nodes have been tried and none accepts changes from this client. After that, the first read-only view is as good as any.
+   * True after all nodes have been tried and none accepts changes from this client. The client then accepts the first read-only view
+   * instead of trying further nodes.
    */
   #isReadOnly = false
 
@@ -60,9 +61,9 @@ export class AdminRpcClient {
   }
 
   /**
-   * Executes an operation. A change is only sent to a node that has just returned a view, because sending it to an unresponsive node would
-   * make its outcome `unknown`. It is never resent after an unknown outcome, because a repeat could undo another operator's change in
-   * between.
+   * Executes an admin operation. Two rules apply to changes:
+   * - A change is only sent to a node that has just returned a cluster view, because an unresponsive node would make its outcome `unknown`.
+   * - A change is never resent after an unknown outcome, because the repeat could undo another operator's later change.
    * @throws QuorateError
    */
   async operate(

@@ -14,7 +14,7 @@ import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
 
-/** A token secret is as long as its hash, so that it cannot be brute-forced. */
+/** The length of a token's random secret. It matches the length of the hash, which is too long to brute-force. */
 const TOKEN_BYTES = 32
 
 export class ClusterAdmin implements Admin {

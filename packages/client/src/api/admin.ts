@@ -51,7 +51,7 @@ export interface Admin {
   undrain(node: string, options?: AdminOptions<Duration>): Promise<ClusterView>
   /**
    * Removes a node permanently. Drain the node first, as it must host no shard. For a node that will never return, pass `lost`: the node
-   * must then be silent, and the cluster gives up its copies.
+   * must then be unreachable, and the cluster abandons its replicas.
    */
   removeNode(
     node: string,

@@ -1,4 +1,4 @@
-// Several commands on one key that form one operation.
+// Types for an operation that consists of several commands on one key.
 import type { Answer, CommandBody } from '@quorate/protocol'
 
 /**

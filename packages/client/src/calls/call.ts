@@ -47,7 +47,7 @@ export abstract class Call implements DraftOwner {
   readonly op: OperationBody['op'] | 'scan' | 'open'
   /** Null unless the call is a write. */
   readonly form: CommandForm | null
-  /** Monotonic time in ms. A long event loop turn extends the deadline if no attempt has been sent yet. */
+  /** The deadline in monotonic ms. It is extended if a blocked event loop delays the first attempt. */
   deadlineAt: number
   /** The event loop turn in which the call started, as numbered by `Deadlines`. */
   turn = 0
@@ -140,8 +140,8 @@ export abstract class Call implements DraftOwner {
   }
 
   /**
-   * Whether the call still needs this request's result. False once the call has finished or has switched to a new sequence number, in which
-   * case the shard never executes the old one.
+   * Whether the call still needs this request's result. False after the call has finished. Also false after it has switched to a new
+   * sequence number, because the shard will never execute the old number.
    */
   awaits(request: Request): boolean {
     return this.request === request || (this.older !== null && this.older.includes(request))
@@ -189,7 +189,7 @@ export interface Destination {
    * refuses.
    */
   readonly supportsMoves: boolean
-  /** Returns the grant that the node sent along with a newly opened session, or null. */
+  /** Returns the proof of ownership (grant) that the node sent along with a newly opened session, or null. */
   takeGrant(session: SessionId): SessionGrant | null
   /** Ends a request that is no longer needed, and returns its calls. */
   end(request: Request): readonly Call[]
@@ -213,13 +213,13 @@ export class Request implements Alarm<CallAlarm> {
   /** The session of all commands in the request; null for reads and for the command that opens a session. */
   readonly session: Session | null
   /**
-   * True if each call has an earlier attempt that may still take effect, and its slot may have moved away. The shard must then decide for
-   * good whether the write is executed or not.
+   * True if the request must resolve earlier attempts: each call has an attempt that may still take effect, and its slot may have moved
+   * away. The shard then makes a final decision on whether the write is executed.
    */
   readonly settles: boolean
   /**
-   * Whether the commands are sent with the slot move mark, which only newer nodes support. A `MOVED` answer to a marked command guarantees
-   * that its sequence number is never executed.
+   * Whether the commands carry the flag that signals support for slot moves, which only newer nodes understand. A `MOVED` answer to a
+   * flagged command guarantees that its sequence number is never executed.
    */
   isMarked = false
   /** The options of lease or stale reads; null for linearizable reads, or if the node supports no other kind. */
@@ -238,8 +238,10 @@ export class Request implements Alarm<CallAlarm> {
   /** Whether any call has a command that older nodes cannot read. */
   needsLevel = false
   /**
-   * `queued`: nothing has been sent. `sent`: the calls may take effect unless the node refuses them. `over`: the request was answered,
-   * refused, dropped before sending, or abandoned by all its calls.
+   * The request's lifecycle:
+   * - `queued`: nothing has been sent.
+   * - `sent`: the calls may take effect unless the node refuses them.
+   * - `over`: the request was answered, refused, dropped before sending, or abandoned by all its calls.
    */
   state: 'queued' | 'sent' | 'over' = 'queued'
   /** Set when the request is sent, as are `sentAt` and `sentAtWall`. */
@@ -298,8 +300,10 @@ export class Request implements Alarm<CallAlarm> {
   }
 
   /**
-   * Ends the request and returns its calls. The request drops its references to them, because a V8 `Map` that held the request keeps a
-   * chain of obsolete hash tables. If such a table was promoted to old space, it would keep the calls alive until the next full GC.
+   * Ends the request and returns its calls.
+   *
+   * The request drops its references so that the calls can be collected early. V8 may keep the request itself alive until the next full GC,
+   * through obsolete hash tables of a `Map` that held it.
    */
   end(): readonly Call[] {
     const { calls } = this

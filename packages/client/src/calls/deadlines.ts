@@ -28,7 +28,7 @@ export class Deadlines {
   #turnStartedAt: number | null = null
   /** Counts the turns of the event loop in which calls began. */
   #turn = 0
-  /** The latest event loop turn whose calls were deferred to the next turn, and the monotonic time in ms at which that happened. */
+  /** The latest event loop turn whose calls were not sent until the following turn. `since` is when they were deferred, in monotonic ms. */
   #held: { readonly turn: number; readonly since: number } | null = null
 
   constructor({ clock, timers }: ClientRuntime, owner: DeadlinesOwner) {
@@ -41,7 +41,7 @@ export class Deadlines {
     })
   }
 
-  // Alarms.
+  // Setting and cancelling the timers that wake calls.
 
   /** Records `request` as the call's latest attempt, which times out at the monotonic time `untilMs`. */
   awaitAttempt(call: Call, request: Request, untilMs: number): void {

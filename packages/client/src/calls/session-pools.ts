@@ -11,7 +11,7 @@ export class SessionPools {
     return this.#pools.values()
   }
 
-  /** The grants of all sessions that have one. */
+  /** The proofs of ownership (grants) of all sessions that have one. */
   get grants(): SessionGrant[] {
     return [...this.pools].flatMap(({ sessions }) => sessions.flatMap(({ grant }) => grant ?? []))
   }

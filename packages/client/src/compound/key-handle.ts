@@ -23,8 +23,8 @@ export interface KeyState<V = unknown> {
 export interface LeaseTimes {
   readonly leaseMs: number
   /**
-   * When the lease expires, in ms on the log clock, as stored in its placeholder. The fractional part identifies the load: it is chosen at
-   * random and preserved across renewals.
+   * When the lease expires, in ms on the log clock, as stored in its placeholder. The fractional part is a random id for the loader run
+   * that holds the lease, and is preserved across renewals.
    */
   readonly leaseUntil: number
 }

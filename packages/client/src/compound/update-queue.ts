@@ -6,7 +6,7 @@ import type { DeadlineScope } from './deadline-scope.ts'
 interface KeyQueue {
   /** Resolves when every update queued so far has released its ticket. */
   last: Promise<unknown>
-  /** The number of upcoming updates that first pause for up to `gapMs`, to give other clients a chance. */
+  /** How many of the next updates must pause for up to `gapMs` before starting, so that other clients get a chance to write. */
   gaps: number
   gapMs: number
 }

@@ -142,9 +142,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   /**
-   * Returns the group for the next attempt; `wanted` is the key's current shard. While an earlier attempt may still take effect, the call
-   * stays with its session's shard even if the key has moved, because no other shard knows its sequence number. Otherwise the call releases
-   * that number and gets a new one for `wanted`.
+   * Returns the group for the next attempt. Normally this is `wanted`, the key's current shard, and a call whose key has moved releases its
+   * old sequence number. While an earlier attempt may still take effect, the call stays with its session's shard instead, because no other
+   * shard knows its sequence number.
    */
   #targetGroup(call: Call, wanted: GroupId): GroupId {
     const { session } = call
@@ -370,15 +370,15 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     // An overloaded leader gives its own address as the leader hint, so the retry should use the same node.
     const isLeader = code === 'OVERLOADED' && leader === destination.address
     // Choose the node for the retry. After `WRONG_SHARD`, try the other nodes first, because this node may be a former leader that no
-    // longer hosts the shard. A replica that answers `MOVED` is still healthy, and may also host the slot's new shard.
+    // longer hosts the shard. After `MOVED`, the node stays eligible, because it is healthy and may also host the slot's new shard.
     if (isStaleRead(call.how)) {
       if (code === 'MOVED') call.triedAddresses?.clear()
       else this.#avoid(call, request)
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
       this.#topology.recordNotLeader(group, destination.address, leader)
     if (reaction === 'rename' && !this.#resetSequence(call, request, failure)) return
-    // All answers to a request must fit in one frame. Many large values may not fit, but a single value does, so retry the read alone. Do
-    // this only if size may be the cause, because a separate request costs five times as much in the node's fair queuing.
+    // Retry the read in its own request if the batch's answers may have exceeded the frame size, since a single value always fits. Keep
+    // batching after other overloads, because the node's fair queuing charges five times as much for a separate request.
     if (call.kind === 'read' && code === 'OVERLOADED' && this.#mayBeTooLarge(request, failure, leader))
       call.isUnbatched = true
     const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
@@ -427,7 +427,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     return true
   }
 
-  /** Whether the call was routed to this group by a move hint, in which case its slot may not have arrived yet. */
+  /** Whether a redirect for a moving slot sent the call to this group, in which case the slot may not have arrived yet. */
   #isArriving(call: Call, group: GroupId): boolean {
     return this.#topology.isHintTarget(group) && call.groupIn(this.#topology) === group
   }
@@ -435,11 +435,11 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry may succeed. */
   #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
-    // A node that supports move hints will learn the slot's new shard shortly, so refresh only after a repeated refusal. This saves
-    // thousands of clients from each fetching a new map.
+    // A node that supports slot moves will soon be able to redirect to the slot's new shard, so refresh the map only after a repeated
+    // refusal. This saves thousands of clients from each fetching a new map.
     if (!isKnown && (isRepeated || !destination.supportsMoves)) this.links.refresh.request()
-    // While an earlier attempt may still take effect, the retry uses the same shard, with `settles` set. Retry immediately only if this
-    // request lacked that flag.
+    // While an earlier attempt may still take effect, the retry is sent to the same shard with `settles` set, to get a final decision on
+    // that attempt. Back off if the refused request already had that flag.
     return call.session !== null && call.openAttempts > 0 ? !settles : isKnown
   }
 

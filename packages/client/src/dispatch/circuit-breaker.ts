@@ -61,7 +61,10 @@ export class CircuitBreaker {
     if (this.#outages.size > 0) this.#outages.delete(group)
   }
 
-  /** Drops the outages of groups that are not in the latest map, and the outage of group 0, which calls use while the client has no map. */
+  /**
+   * Drops the outages of groups that are not in the latest map. Also drops the outage of group 0, the placeholder group of calls made
+   * before the client had a map.
+   */
   remapped(): void {
     for (const group of this.#outages.keys())
       if (this.#topology.map?.groups.every((one) => one.group !== group || group === 0) === true)

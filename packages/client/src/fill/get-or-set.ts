@@ -26,9 +26,13 @@ export interface Fill<V> {
 }
 
 /**
- * Returns the key's value, loading it on a miss. Every caller does its own linearizable read, even after waiting, so a call that starts
- * after a deletion never gets a value loaded before that deletion. Deleting or writing the key replaces the lease, so a load that is
- * already running does not store its value (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
+ * Returns the key's value, loading it on a miss.
+ *
+ * Every caller does its own linearizable read, even after waiting. A call that starts after a deletion therefore never gets a value loaded
+ * before that deletion.
+ *
+ * Deleting or writing the key replaces the lease, so a load that is already running does not store its value (the leases of Nishtala et
+ * al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
  */
 export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<V> {
   const { key, waiters, access, times } = fill

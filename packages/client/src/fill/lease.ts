@@ -6,7 +6,10 @@ import { FILL_RENEWALS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { leaseUntilIn, UNCACHEABLE } from '../values/placeholder.ts'
 
-/** The entry that a load replaces with its value. As long as this entry exists, the key has not been deleted or overwritten. */
+/**
+ * The temporary entry that occupies a key until its loaded value is written. If the entry still exists, the key has not been deleted or
+ * overwritten during the load.
+ */
 export interface Fence {
   /** Stops any renewals, and resolves with the entry's final version. */
   end(): Promise<Pick<KeyState, 'version'>>

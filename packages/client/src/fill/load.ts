@@ -29,8 +29,9 @@ export interface LoadDeps<V> {
 }
 
 /**
- * `lost`: another client acquired the lease first. `late`: the lease had expired by the time it was confirmed, so another client may
- * already be loading.
+ * The loaded value, or why the loader did not run:
+ * - `lost`: another client acquired the lease first.
+ * - `late`: the lease had expired by the time it was confirmed, so another client may already be loading.
  */
 export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
 
@@ -54,8 +55,8 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Acquires the key's lease, which was free in `seen`, and runs the loader. The lease is measured from `readAt`, the start of that read.
-   * If `seen` is null, the cluster is unavailable and the value is not stored.
+   * Acquires the key's lease and runs the loader. `seen` is the read that found the lease free, and the lease duration is measured from
+   * that read's start, `readAt`. If `seen` is null, the cluster is unavailable and the value is not stored.
    */
   run(seen: KeyState<V> | null, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
     const { waiters, waiter } = this.#deps
@@ -98,8 +99,8 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Runs the loader and replaces the fence entry with the value, or deletes that entry if there is no value. If `fence` is null, nothing is
-   * written.
+   * Runs the loader and replaces the key's temporary entry (`fence`) with the value, or deletes that entry if there is no value. If `fence`
+   * is null, nothing is written.
    */
   async #load(fence: Fence | null, needsMoment = false): Promise<V> {
     const { waiters, waiter } = this.#deps
@@ -194,8 +195,8 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Whether the other waiting callers should fail with this error too. An abort, by any signal, is not propagated, because they still want
-   * the value.
+   * Whether the other waiting callers should fail with this error too. Aborts are never passed on, because those callers still want the
+   * value.
    */
   #isShared(error: unknown): boolean {
     return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)

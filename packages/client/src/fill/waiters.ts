@@ -35,9 +35,10 @@ interface WaitedKey {
 }
 
 /**
- * Decides when waiting callers read again. Each caller does its own read, and reads in the same event loop turn are batched. A load that
- * fails, finds nothing or returns an uncacheable value stores nothing for them to read, so its outcome is shared through this class.
- * Otherwise a thousand callers would run their loaders one after another.
+ * Decides when waiting callers read again. Each caller does its own read, and reads in the same event loop turn are batched.
+ *
+ * A load stores nothing if it fails, finds no value or returns an uncacheable one. This class passes such outcomes to the waiting callers
+ * directly. Otherwise a thousand callers would run their loaders one after another.
  */
 export class Waiters {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
@@ -167,8 +168,8 @@ export class Waiter {
   }
 
   /**
-   * Whether a read that started at `readAt` and found no lease proves that this client holds no valid lease either. A read that started
-   * before a lease was confirmed may simply have missed it.
+   * Whether a read that started at `readAt` and found no lease can be trusted. It cannot if one of this client's leases was confirmed later
+   * or is still unconfirmed, because the read may have missed that lease.
    */
   isFreeSince(readAt: number): boolean {
     for (const { heldAt } of this.#waited.loads) if (heldAt > readAt) return false

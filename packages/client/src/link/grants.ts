@@ -3,8 +3,8 @@
 import { encodeClientFrame, GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 
 /**
- * Buffers one node's grants until the matching answers arrive. The grants of abandoned calls are never collected, so the oldest are
- * dropped.
+ * Buffers one node's session grants (proofs of ownership) until the answers that open those sessions arrive. The oldest grants are dropped,
+ * because abandoned calls never collect theirs.
  */
 export class Grants {
   #grants: SessionGrant[] = []

@@ -39,7 +39,10 @@ export class Links implements LinkEvents {
   readonly #links = new Map<string, NodeLink>()
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
-  /** The near cache holder ids of closed links, by address. They are kept until a new link to that node releases them. */
+  /**
+   * The ids of the near cache leases that closed links held, by node address. They are kept until a new link to that node releases the
+   * leases.
+   */
   readonly #formerHolders = new Map<string, readonly number[]>()
   /** The number of connection failures since the last successful handshake. */
   #failures = 0
@@ -98,7 +101,7 @@ export class Links implements LinkEvents {
       if (link.address !== address) link.locks.redirectWaiters(shard, address)
   }
 
-  /** Sends the session grants to all ready nodes. */
+  /** Sends proofs of session ownership (grants) to all ready nodes. */
   claim(grants: readonly SessionGrant[]): void {
     for (const link of this.#links.values()) if (link.isReady) link.claim(grants)
   }

@@ -113,7 +113,7 @@ export class NodeLink implements Destination {
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #near: NearLink | null
-  /** The link's near cache holder ids at the time it closed. The next link to the node releases them. */
+  /** The ids of the near cache leases that the link held when it closed. The next link to the node releases them. */
   formerHolders: readonly number[] = []
   /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
   isUnresponsive = false
@@ -306,12 +306,12 @@ export class NodeLink implements Destination {
       case 'map':
         return this.#links.map(frame.map)
       case 'hints':
-        // Hints give the new shards of moved slots, which the node is about to refuse.
+        // The node is about to refuse requests for slots that have moved. These hints give the slots' new shards.
         for (const hint of frame.hints) this.#topology.follow(hint)
         return
       case 'grants':
-        // Buffer only the grants of sessions that are not open yet. A node that learns of this client's token late also grants sessions
-        // that are already in use.
+        // Buffer only the grants (proofs of ownership) of sessions that are not open yet. A grant can also arrive for an open session, if
+        // the node learned of this client's token late.
         return this.#grants.add(frame.grants.filter((grant) => !this.#links.granted(grant)))
       case 'locks':
         return this.locks.receive(frame.answers)
@@ -355,9 +355,12 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Flushes the queued calls. If the connection has not been read for a long time, the flush is deferred by one event loop turn to read
-   * first: the node may have closed the connection, and calls written to it would have an unknown outcome. The flush is never deferred
-   * twice in a row, or a process whose turns are all long would never send anything.
+   * Flushes the queued calls.
+   *
+   * If the connection has not been read for a long time, the flush waits one event loop turn to read first. The node may have closed the
+   * connection, and calls written to it would have an unknown outcome.
+   *
+   * The flush never waits twice in a row, or a process whose turns are all long would never send anything.
    */
   readonly #endOfTurn = (): void => {
     const { clock, timers } = this.#runtime
@@ -376,8 +379,8 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Whether to read before flushing. A stall after the call was queued has a higher threshold, because a busy program often computes at
-   * that point, and an extra turn would only double the call's latency.
+   * Whether the event loop has stalled long enough that the connection must be read before flushing. The threshold is higher for a stall
+   * after the call was queued: busy programs often compute at that point, and an extra turn would double the call's latency.
    */
   #isUnread(now: number): boolean {
     return this.#armedAt - this.#readAt >= STALL_THRESHOLD_MS || now - this.#readAt >= UNREAD_MS_MAX
@@ -439,7 +442,7 @@ export class NodeLink implements Destination {
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#lastContactAt }
     if (stale) this.#calls.staleReadReplied(this.address, this.#lastContactAt - sentAt)
     else this.#calls.leaderReplied(request, time)
-    // Accept no near cache grant on a closing link, because its invalidations would never be read.
+    // Ignore a near cache lease granted on a closing link, because its invalidations would never be read.
     const near = this.isReady ? this.#near : null
     const nearLease = near?.granted(reply, request) ?? null
     let index = -1

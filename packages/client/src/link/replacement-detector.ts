@@ -9,7 +9,7 @@ export class ReplacementDetector {
   /** Null unless the cluster is considered replaced. */
   failure: Failure | null = null
   readonly #topology: Pick<Topology, 'seeds' | 'map'>
-  /** The monotonic time in ms since which every round through all addresses has found only another cluster. */
+  /** Since when only a different cluster has responded at the known addresses, in monotonic ms. */
   #since: number | null = null
 
   constructor(topology: Pick<Topology, 'seeds' | 'map'>) {
@@ -26,8 +26,8 @@ export class ReplacementDetector {
    */
   roundFailed(foreign: ReadonlySet<string>, now: number): void {
     const { seeds, map } = this.#topology
-    // Require a majority. Another cluster may reuse one node's old address that is still among the seeds, which must not turn an outage
-    // into a replacement.
+    // Require a different cluster at a majority of the addresses. A single outdated seed address may have been reused by another cluster,
+    // and that must not make an outage appear to be a replacement.
     const foreignSeeds = seeds.filter((seed) => foreign.has(seed))
     const isConclusive = 2 * foreignSeeds.length > seeds.length || 2 * foreign.size > (map?.nodes.length ?? 0)
     if (!isConclusive) return this.reset()

@@ -13,7 +13,8 @@ import { ageOf, validityMsOf } from './validity.ts'
 
 const ID_BYTES = 16
 /**
- * The acquisition fails after this many grants that arrived too late to use. Otherwise it would keep holding a lock that it can never use.
+ * The acquisition fails after the lock has been granted this many times with too little validity left. Otherwise the client would keep
+ * holding a lock that it can never use.
  */
 const LATE_GRANTS_MAX = 5
 

@@ -1,6 +1,7 @@
-// The client's in-process cache of read results (docs/internals/near-cache.md). A cached answer has three uses: it serves `lease` reads
-// while its lease is valid, it serves `stale` reads while it is recent enough, and all other reads send its version so that the node can
-// omit an unchanged value.
+// The client's in-process cache of read results (docs/internals/near-cache.md). A cached answer has three uses:
+// - It serves `lease` reads while its lease is valid.
+// - It serves `stale` reads while it is recent enough.
+// - Other reads send its version, so that the node can omit an unchanged value.
 import { isUtf8 } from 'node:buffer'
 import {
   decodeTaggedValue,
@@ -20,13 +21,14 @@ import type { NearLease } from './near-lease.ts'
 /** An entry's memory overhead beyond its key and value: the map slot, its objects, and allocator rounding. */
 const OVERHEAD_BYTES = 512
 /**
- * The minimum size of a value that is cached only so that the node can omit it when unchanged. For smaller values, caching costs more than
- * it saves.
+ * A value can be cached just to save bandwidth, because the node omits an unchanged value from its answer. That pays off only for values of
+ * at least this size.
  */
 const KNOWN_BYTES_MIN = 512
 /**
- * An invalidation costs about as much as four reads at a node. If a key had fewer hits than that before it was invalidated, the client
- * stops requesting tracking for it, for a period that doubles each time. A counter that every client writes is therefore rarely tracked.
+ * The minimum number of hits that makes a key worth tracking, because an invalidation costs a node about as much as four reads. If a key is
+ * invalidated sooner, the client stops requesting tracking for it, for a period that doubles each time. A counter that every client writes
+ * is therefore rarely tracked.
  */
 const WORTHWHILE_READS = 4
 const PAUSE_MS_MIN = 50
@@ -65,9 +67,9 @@ export class NearCacheEntry extends CachedValue {
   bytes: number
   currentAt: number
   currentAtWall: number
-  /** Invariant: non-null only between the leader's grant for this exact answer and the invalidation of the key. */
+  /** Invariant: non-null only while the leader tracks this exact answer, from its lease grant until the key is invalidated. */
   nearLease: NearLease | null
-  /** The number of hits since the leader's grant. */
+  /** The number of hits since the leader started tracking this entry. */
   reads = 0
   /** Whether the entry was read since the last eviction pass. */
   isUsed = false
@@ -130,7 +132,7 @@ export class NearCache {
   store(name: string, fetched: FetchedAnswer): void {
     const { answer, currentAt, isStale } = fetched
     const before = this.#cached.get(name)
-    // Never serve a fill lease placeholder under a near cache lease. It marks a running load, and its readers need the shard's current log
+    // Never serve `lease` reads from a cached `getOrSet` placeholder. It marks a running load, and its readers need the shard's current log
     // time.
     const nearLease = isLoading(answer) ? null : fetched.nearLease
     if (before !== undefined && nearLease === null) {
@@ -171,7 +173,7 @@ export class NearCache {
     return fits
   }
 
-  /** Revokes the key's grant under this lease. The answer stays cached, because its version may still be the latest. */
+  /** Stops serving the key under this lease. The answer stays cached, because its version may still be the latest. */
   invalidate(name: string, nearLease: NearLease): void {
     const cached = this.#cached.get(name)
     if (cached?.nearLease !== nearLease) return

@@ -14,9 +14,10 @@ export interface MapRefreshOwner {
 }
 
 /**
- * A node sends its map on connect and on every change, but never on request, so a refresh opens a connection just to get the map from the
- * handshake. It tries the nodes in turn until one responds, at most one every 100 ms regardless of how many replies report an outdated map.
- * It does not wait for an unresponsive node before trying the next, because most addresses may be obsolete.
+ * Fetches the shard map by opening a new connection, because a node sends its map on connect and on every change, but never on request.
+ *
+ * A refresh tries the nodes in turn until one responds. It does not wait for an unresponsive node, because most addresses may be obsolete.
+ * At most one node is tried every 100 ms, however many replies report an outdated map.
  */
 export class MapRefresh {
   readonly #runtime: ClientRuntime
@@ -31,7 +32,7 @@ export class MapRefresh {
   /** Fires when the next node should be tried, or when the last node times out. */
   #timer: Timer | null = null
   #lastStart = Number.NEGATIVE_INFINITY
-  /** The start of the first refresh that failed at every node since a node last responded, in monotonic ms; null if there is none. */
+  /** Since when all refreshes have failed at every node, in monotonic ms. Reset to null when any node responds. */
   #failingSince: number | null = null
   /** The minimum interval between the starts of two refreshes. It grows while no node responds. */
   #pauseMs = MAP_REFRESH_MS_MIN

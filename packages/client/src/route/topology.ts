@@ -85,8 +85,10 @@ export class Topology {
   }
 
   /**
-   * Applies a move hint to the slots that this client still routes to `from`; for the other slots, the client has newer information. Hints
-   * last until the next map. If that map does not include the move yet, the node sends the hint again.
+   * Applies a node's hint that slots have moved from shard `from` to shard `to`. Slots that this client no longer routes to `from` are
+   * skipped, because the client has newer information.
+   *
+   * Hints last until the next map. If that map does not include the move yet, the node sends the hint again.
    */
   follow({ from, to, leader, slots }: SlotHint): void {
     const isMapped = this.#map?.groups.some(({ group }) => group === to) === true
@@ -144,7 +146,8 @@ export class Topology {
     if (route.leader === address) route.leader = null
     if (addresses[route.candidate % addresses.length] !== address) return
     route.candidate += 1
-    // Once all hosts have failed, drop the hints to this group. The slots may have moved back, and these hosts would never report that.
+    // After all of the group's hosts have failed, drop the hints that route moved slots to this group. The slots may have moved back, and
+    // unreachable hosts cannot report that.
     if (route.candidate % addresses.length === group % addresses.length) this.#dropHintsTo(group)
   }
 

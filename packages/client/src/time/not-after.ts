@@ -13,9 +13,11 @@ export interface LogTime {
 
 /**
  * Converts a monotonic deadline to log time, without using a wall clock. The leader read `leaderTime` at some point between `sentAt` and
- * `receivedAt`. Measuring from `sentAt` ensures that `wanted` is never before the deadline. Measuring from `receivedAt` never overestimates
- * the leader's time, so `allowed` stays within the 60 s lead that a leader accepts. After a stall past the deadline the result is in the
- * past, because a command that is sent so late must not take effect.
+ * `receivedAt`, which gives two bounds:
+ * - `wanted` is measured from `sentAt`, so it is never before the deadline.
+ * - `allowed` is measured from `receivedAt`, so it is never more than 60 s ahead of the leader's clock, the most that a leader accepts.
+ *
+ * After a stall past the deadline the result is in the past, because a command sent so late must not take effect.
  */
 export function notAfterOf(time: LogTime, now: number, deadlineAt: number): number {
   const wanted = time.leaderTime + (deadlineAt - time.sentAt)
@@ -24,10 +26,13 @@ export function notAfterOf(time: LogTime, now: number, deadlineAt: number): numb
 }
 
 /**
- * Returns the reading that bounds the leader's log time more tightly. The offset between that time and the client's clock lies between
- * `leaderTime - receivedAt` and `leaderTime - sentAt`. A slow reply, for example from a stalled leader, makes this range wide, and a
- * command could take effect that much after its deadline. The smaller upper bound therefore wins, until a reply contradicts it because the
- * log time jumped forward or a new leader's time is ahead.
+ * Returns the more accurate of two readings of the leader's log time.
+ *
+ * The offset between the log time and the client's clock lies between `leaderTime - receivedAt` and `leaderTime - sentAt`. A slow reply
+ * widens this range, and a command could take effect that much after its deadline. The reading with the smaller upper bound is therefore
+ * kept.
+ *
+ * A new reading also wins if it contradicts the old one, because the log time jumped forward or a new leader's time is ahead.
  */
 export function tighterTime(known: LogTime | null, received: LogTime): LogTime {
   if (known === null) return received

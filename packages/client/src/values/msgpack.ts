@@ -18,9 +18,9 @@ export function createMsgpackCodec(): Codec {
 }
 
 /**
- * Wraps the input so that msgpackr preserves a string's leading byte order mark (BOM). Without its native addon, msgpackr passes strings
- * over 64 bytes, and nothing else, to a `TextDecoder` as subarrays of the input. That decoder strips one leading BOM, so the wrapper's
- * `subarray` prepends another.
+ * Wraps the input so that msgpackr preserves a string's leading byte order mark (BOM). Without its native addon, msgpackr decodes strings
+ * over 64 bytes with a `TextDecoder`, which strips one BOM. Only those strings are read through `subarray`, so the wrapper's `subarray`
+ * adds an extra BOM for the decoder to strip.
  */
 function preserveBom(bytes: Uint8Array): Uint8Array {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(BYTE_ORDER_MARK)

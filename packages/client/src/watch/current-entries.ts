@@ -19,7 +19,7 @@ export class CurrentEntries {
   readonly shards: Set<GroupId> = new Set()
   readonly #filter: WatchFilter
   readonly #progress: ScanProgress
-  /** For each slot, the version of the page that completed it; Infinity until then. */
+  /** For each slot, the shard's version counter when the scan read the slot's last page; Infinity until then. */
   readonly #finishedAt: Float64Array
   /** The page boundaries that fall inside a slot: the last key and the version of each such page, in order. */
   readonly #ends = new Map<number, { readonly last: Uint8Array; readonly version: number }[]>()

@@ -69,7 +69,8 @@ const invalidCursor = (): Error => argumentInvalid('not a valid watch cursor', H
 /** The successive cursors of a watch. They share one append-only list, so the cost per change does not depend on the number of shards. */
 export class CursorLog {
   /**
-   * A cursor for every shard, followed by updates for individual shards. Invariant: an array is only appended to or replaced as a whole.
+   * A cursor for every shard, followed by updates for individual shards. Invariant: existing elements never change; the array is only
+   * appended to or replaced.
    */
   #steps: ShardCursor[] = []
   #shards = 0

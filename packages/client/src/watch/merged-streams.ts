@@ -71,8 +71,9 @@ export class MergedStreams {
   }
 
   /**
-   * Adds streams for the map's new shards, and drops the streams of retired shards. Changes missed from a retired shard are detected when
-   * its slots arrive at another shard. Returns false if no stream remains.
+   * Adds streams for the map's new shards, and drops the streams of retired shards. Returns false if no stream remains.
+   *
+   * Dropping a stream is safe: any changes that it missed are detected when its slots arrive at another shard.
    */
   follow(map: ShardMap): boolean {
     if (map === this.#followed) return true
@@ -106,7 +107,9 @@ export class MergedStreams {
   }
 
   /**
-   * Returns null at the end of a batch, so that the next stream gets its turn, and at a slot arrival that must wait for its source stream.
+   * Takes the stream's next record. Returns null in two cases:
+   * - The batch has ended, so the next stream gets its turn.
+   * - The record announces slots from another shard, whose stream must catch up first.
    */
   #takeFrom(stream: ShardStream): MergedRecord | 'gap' | null {
     const { next: record, t } = stream
@@ -125,22 +128,23 @@ export class MergedStreams {
   }
 
   /**
-   * A slot arrival may be consumed once the source shard's stream has delivered everything about those slots, including their earlier
-   * arrival at the source.
+   * Whether the stream's next record may be consumed. A record that announces moved slots must wait until the source shard's stream has
+   * delivered everything about them, including any earlier move into that shard.
    */
   #canProceed({ group, next }: ShardStream): boolean {
     if (next?.type !== 'arrived' || next.other === group) return true
     const source = this.#streams.get(next.other)
     if (source === undefined) return false
     if (source.version > next.sourceVersion) return true
-    // Arrivals do not increment the version, so an equal version is not enough. The source stream must also have reached this move or a
-    // later one, which proves that it is past its own arrival of these slots.
+    // Comparing versions is not enough, because receiving slots does not increment a shard's version. The source stream must also have
+    // reached this move's number, which proves that it has passed any earlier move of these slots into the source shard.
     const ahead = source.next?.type === 'arrived' ? source.next : source
     return ahead.version >= next.sourceVersion && Math.max(ahead.move, source.move) >= next.move
   }
 
   /**
-   * Handles a blocked slot arrival. Returns `gap` if the source shard will never deliver the preceding changes, or null to keep waiting.
+   * Called when slots have moved in but their source shard's stream has not caught up. Returns `gap` if that stream will never deliver the
+   * preceding changes, or null to keep waiting.
    */
   #waitFor({ other, move }: WatchedMove): 'gap' | null {
     const { topology, links } = this.#deps

@@ -27,8 +27,8 @@ export class StreamAligner {
       if (all.every(({ served }) => served === null)) return 'ready'
       this.#coverage = new Int16Array(limits.slots)
       for (const { served } of all) if (served !== null) this.#cover(slotsIn(served), 1)
-      // Fetch every head again. The new heads are later than the start of every stream, so by then each source has reported the departure
-      // of any slot that another stream started with.
+      // Fetch each shard's latest position (`head`) again, now that all streams have started. By that position, a stream has reported every
+      // slot that moved to another shard before that shard's stream started.
       if (all.length > 1) for (const stream of all) stream.refreshHead()
     }
     while (!this.#isAligned(this.#coverage)) {

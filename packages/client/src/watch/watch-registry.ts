@@ -40,8 +40,8 @@ export class WatchRegistry {
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
     const { operations, events } = this.#deps
     const onUnreadableChange = checkedOnUnreadable(options)
-    // By default, a prefix watch reports an unreadable current entry and continues: no cursor can skip that entry, so failing would hide
-    // all the others. A single-key watch fails instead, so that its key does not appear to be missing.
+    // By default, a prefix watch reports an undecodable entry in its initial scan and continues. Failing would hide all other entries,
+    // because no cursor can skip the bad one. A single-key watch fails instead, so that its key does not appear to be missing.
     const emit = (error: QuorateError): void => events.emit('error', { error })
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(

@@ -87,7 +87,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #resumeCursor: Cursor | null
   /** Null while there is no shard map, while waiting to retry, and after the watch has ended. */
   #streams: MergedStreams | null = null
-  /** Non-null while streams that started without a cursor are being aligned. */
+  /** Non-null while a watch without a cursor is still finding a consistent starting position across its shards. */
   #aligner: StreamAligner | null = null
   #scan: Scan | null = null
   #held: HeldEntry | null = null

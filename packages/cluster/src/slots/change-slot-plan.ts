@@ -56,14 +56,16 @@ export function changeSlotPlan(
 
 /**
  * Returns the plan with its pending slot moves cancelled. Moves in flight are then rolled back, because the plan no longer assigns their
- * slots to the target. Leaving shards that have already given up all their slots are still retired, because an empty shard is useless.
+ * slots to the target.
+ *
+ * A shard that was being removed and is already empty is still retired, because an empty shard is useless.
  */
 export function withoutSlotMoves(fields: SlotFields, plan: SlotPlan): SlotPlan {
   if (plan === noSlotPlan) return plan
   const { map, slots } = fields
   const lastShard = lastGroupOf(fields)
-  // Do not retire a shard with an incoming move, because slots may still arrive and be stuck there. A shard that has not been opened yet
-  // never will be.
+  // Do not retire a shard with an incoming move, because slots may still arrive and be stuck there. A planned shard that has not been
+  // opened yet will never be opened after this cancellation.
   const isEmpty = (shard: GroupId): boolean =>
     shard <= lastShard && !map.slots.includes(shard) && slots.moves.every(({ to }) => to !== shard)
   return {
@@ -140,7 +142,7 @@ const changeHandlers: {
 /** Starts from the slot owners that the existing plan will produce, so that a new change does not undo earlier requests. */
 function draftOf(map: ShardMap, lastGroup: GroupId, plan: SlotPlan): SlotPlanDraft {
   const lastShard = Math.max(lastGroup, plan.lastShard)
-  // Keep a leaving shard in the set even if it has not been opened yet. Otherwise the next change would bring it back.
+  // Keep a shard marked for removal even if it has not been opened yet. Otherwise the next change would bring it back.
   const isToOpen = (shard: GroupId): boolean => shard > lastGroup && shard <= plan.lastShard
   const leaving = new Set(
     plan.leaving.filter((shard) => isToOpen(shard) || map.groups.some(({ group }) => group === shard)),
@@ -174,7 +176,8 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
   const lastBefore = Math.max(lastGroupOf(fields), plan.lastShard)
   const weights = [...slots.weights].filter(([, weight]) => weight !== 1)
   const orders = new Map<GroupId, number[]>()
-  // A slot in transit needs an order even if it should stay, because the move may still complete and the order then brings the slot back.
+  // Record the planned owner of a slot in transit even if that is its current shard. The move may still complete, and the plan must then
+  // bring the slot back.
   const moving = new Set(moves.flatMap((move) => move.slots))
   for (const [slot, to] of slots.owners.entries()) {
     if (to === map.slots[slot] && !moving.has(slot)) continue

@@ -94,8 +94,8 @@ function validateNodes(map: ShardMap, nodes: readonly DirId[]): Refusal | null {
 }
 
 /**
- * Removes a shard that has no slots. This permanently removes its replicas, because the new map postdates their incarnations and omits
- * them.
+ * Removes a shard that has no slots. Its replicas are then permanently removed too, because the new map is newer than they are and does not
+ * list them.
  */
 function retireShard(fields: SlotFields, group: GroupId): SlotResult {
   const { map, slots } = fields
@@ -109,7 +109,7 @@ function retireShard(fields: SlotFields, group: GroupId): SlotResult {
 }
 
 /**
- * Returns the highest group id ever used. Also checks the map, because `slots.lastGroup` is set only once a shard has been opened or
+ * Returns the highest group id ever used. Also checks the map, because `slots.lastGroup` is not set until a shard has been opened or
  * retired.
  */
 export const lastGroupOf = ({ map, slots }: SlotFields): GroupId =>

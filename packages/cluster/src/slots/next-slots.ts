@@ -12,9 +12,12 @@ type MoveSlots = Extract<SlotCommand, { type: 'moveSlots' }>
 const SLOTS_PER_MOVE_MAX = 1_024
 
 /**
- * Returns the slot moves that may start now. At most `plan.movesAtOnce` are open in total. Each shard has at most one incoming and one
- * outgoing move, and starts no outgoing move during an incoming move. `isBackingOff` returns true if a move between two shards was rolled
- * back recently, and should not be retried yet.
+ * Returns the slot moves that may start now, within these limits:
+ * - At most `plan.movesAtOnce` moves are open in total.
+ * - Each shard has at most one incoming and one outgoing move.
+ * - A shard starts no outgoing move during an incoming move.
+ *
+ * `isBackingOff` returns true if a move between two shards was rolled back recently, and should not be retried yet.
  */
 export function slotMovesToStart(
   map: ShardMap,
@@ -83,13 +86,13 @@ export function emptiedShards(
   return leaving.filter((shard) => !busy.has(shard) && map.groups.some(({ group }) => group === shard))
 }
 
-/** Returns the plan without completed orders and retired shards, or `plan` itself if there are none. */
+/** Returns the plan without completed slot assignments (`orders`) and retired shards, or `plan` itself if there are none. */
 export function withoutDoneSlots(fields: SlotFields, plan: ClusterPlan): ClusterPlan {
   const { map } = fields
   const { orders, leaving } = plan.slots
   const exists = (shard: GroupId): boolean =>
     shard > lastGroupOf(fields) || map.groups.some(({ group }) => group === shard)
-  // Keep the orders until all are done, because they are used to report progress.
+  // Keep the planned slot assignments (`orders`) until all are done, because they are used to report progress.
   const isDone = areOrdersDone(fields, plan.slots)
   const staying = leaving.filter(exists)
   if (!(isDone && orders.length > 0) && staying.length === leaving.length) return plan

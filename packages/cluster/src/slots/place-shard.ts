@@ -5,9 +5,10 @@ import type { PlacementViews } from '../placement-plan.ts'
 import { oddAtMost } from '../plan-copies.ts'
 
 /**
- * Returns one node for each replica of the new shard, or null while too few nodes can accept a replica, because a shard that started with
- * fewer could not tolerate a failure. Drained nodes are included when choosing the replica count, because they keep other shards' replicas
- * until those can move.
+ * Returns one node for each replica of the new shard. Returns null while too few nodes can accept a replica, because an under-replicated
+ * shard could not tolerate a failure.
+ *
+ * The replica count takes drained nodes into account, because they keep other shards' replicas until those can move.
  */
 export function placeShard(map: ShardMap, plan: ClusterPlan, views: PlacementViews): DirId[] | null {
   const groups = map.groups.filter(({ group }) => group !== META_GROUP)

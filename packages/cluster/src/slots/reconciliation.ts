@@ -41,9 +41,10 @@ export type ReconciliationReport =
   | ({ readonly type: 'shardCounted'; readonly move: number } & ReconcilingShard)
 
 /**
- * Returns the slots whose owner can be decided now, grouped by owner. A shard that still serves a slot owns it. Other slots stay undecided
- * until all shards have responded, because a missing shard may be the owner. Each is then assigned to the shard that received it last, or
- * to the shard in the map if no shard has any record of it.
+ * Returns the slots whose owner can be decided now, grouped by owner.
+ * - A shard that still serves a slot owns it.
+ * - An unserved slot stays undecided until all shards have responded, because a missing shard may own it. The slot is then assigned to the
+ *   shard that received it last, or to its shard in the map if no shard has a record of it.
  */
 export function resolveSlotOwners(
   { shards, slots }: Pick<Reconciliation, 'shards' | 'slots'>,

@@ -20,7 +20,10 @@ export class SlotDraft {
     return count
   }
 
-  /** Gives the new shards their quota of slots, choosing the slots that favour them most over the best existing shard. */
+  /**
+   * Gives the new shards their quota of slots. Picks the slots for which a new shard's hash score is highest relative to that of the best
+   * existing shard.
+   */
   add(shards: readonly GroupId[], weight: number): void {
     const before = bestShards(this.weights)
     const coming = new Map(shards.map((shard) => [shard, weight]))
@@ -70,7 +73,7 @@ export class SlotDraft {
     }
   }
 
-  /** Moves `count` slots, choosing the slots that favour `to` most over `from`. */
+  /** Moves `count` slots. Picks the slots for which the hash score of `to` is highest relative to that of `from`. */
   move(from: GroupId, to: GroupId, count: number): void {
     const value = (slot: number): number => rankOf(slot, to, 1) / rankOf(slot, from, 1)
     for (const slot of ranked(this.#slotsOf(from), value).slice(0, count)) this.owners[slot] = to

@@ -1,5 +1,5 @@
-// Totals the answers that waited at an invalidation barrier. A node's counter resets on every restart, so its final status alone would miss
-// most of them.
+// Totals the answers that had to wait for a near cache invalidation. A node's counter resets on every restart, so its final status alone
+// would miss most of them.
 import type { NodeStatus } from '@quorate/node'
 
 export class BarrierWaitCounter {

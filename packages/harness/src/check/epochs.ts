@@ -26,8 +26,8 @@ export function checkEpochs(operations: readonly Operation[]): Violation[] {
 }
 
 /**
- * Makes the positions of one key's operations comparable. A scan page has a single position, with the epoch of its first slot, so all
- * epochs are dropped if a scan read the key. Versions never decrease, so they order the operations without the epochs.
+ * Drops the slot epochs from one key's operations if a scan read the key. A scan page reports only the epoch of its first slot, which may
+ * be wrong for this key. Versions never decrease, so they are enough to order the operations.
  */
 export function withoutPageEpochs(operations: readonly Operation[]): readonly Operation[] {
   if (!operations.some(({ inPage }) => inPage === true)) return operations

@@ -32,9 +32,10 @@ export function checkExpiry(operations: readonly Operation[]): Violation[] {
 }
 
 /**
- * Returns the operations that created a new version. A touch or persist that changes nothing returns the entry's existing version, which
- * may be the shard's newest, and so can be mistaken for a write. It is treated as the writer only if no other operation wrote that version,
- * and no answer had returned the version before the call.
+ * Returns the operations that created a new version.
+ *
+ * A `touch` or `persist` that changes nothing returns the entry's existing version, and can be mistaken for a write. Such an operation is
+ * treated as the writer only if no other operation wrote that version, and no answer had returned the version before the call.
  */
 function writersOf(operations: readonly Positioned[]): Set<Positioned> {
   const byVersion = groupBy(operations, ({ position }) => `${position.epoch}.${position.version}`)

@@ -164,9 +164,10 @@ const mayBeLive = (state: State | null, t: number, indeterminate: readonly FillO
   (state !== null && isLive(state, t)) || indeterminate.some(({ f }) => f !== 'del')
 
 /**
- * Returns whether an operation with an unknown outcome may have removed the value, or replaced it with a value that has since expired. A
- * conditional operation can only have changed its expected version. An unconditional operation takes effect at most once, so there must be
- * at least as many unconditional operations as losses attributed to them.
+ * Returns whether an operation with an unknown outcome can explain a missing value, by removing it or by replacing it with a value that has
+ * since expired.
+ * - A conditional operation can only explain the loss of the version that it expected.
+ * - An unconditional operation takes effect at most once, so each can explain only one loss.
  */
 function explainsLoss({ version }: State, indeterminate: readonly FillOperation[], losses: Losses): boolean {
   if (indeterminate.some(({ expectedVersion }) => expectedVersion === version)) return true

@@ -6,8 +6,8 @@ import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
 /**
- * How far the log clock may be ahead of the true time. If the log is ahead of the clocks that the nodes report, the leader advances it at
- * the rate of its own clock (docs/internals/time.md), which may run at double speed for several seconds.
+ * How far the log clock may be ahead of the true time. Some drift is legitimate: while the log clock is ahead of the nodes' clocks, the
+ * leader advances it by its own clock (docs/internals/time.md), which may run at double speed for several seconds.
  */
 const AHEAD_MS_MAX = 60_000
 

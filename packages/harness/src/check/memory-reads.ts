@@ -1,6 +1,7 @@
 /**
- * Positions near cache reads in the order of their key's operations. Such a read carries the position of the cached answer. Positions
- * advance with every write to the shard, so later answers for the same key have higher positions even if the key has not changed.
+ * Places near cache reads in the execution order of their key's operations. Such a read carries the position (epoch, version and log time)
+ * of the cached answer. That position may appear outdated even if the key has not changed, because positions advance with every write to
+ * the shard.
  *
  * No read is exempted from checking. A `lease` read is ordered after every answer for its key that returned before the read was called, and
  * the checkers then require its value to be correct at that position.
@@ -75,9 +76,10 @@ const isBelow = (left: OperationPosition, right: OperationPosition): boolean =>
   (left.epoch - right.epoch || left.version - right.version) < 0
 
 /**
- * Extends an eviction's return time to the last near cache read that precedes it. An eviction is reported when a replica applies it, but a
- * near cache keeps the entry until the invalidation completes. No client waits for an eviction, so it may take effect that late. If an
- * answer reveals the eviction sooner, all later reads are already ordered after it.
+ * Extends an eviction's return time to the last near cache read that still saw the entry.
+ *
+ * An eviction is reported when a replica applies it, but a near cache keeps the entry until the invalidation completes. This delay is
+ * legal, because no client waits for an eviction. If an answer reveals the eviction sooner, all later reads are already ordered after it.
  */
 function extendUntilInvalidated<One extends Operation>(eviction: One, reads: readonly Positioned[]): One {
   const last = reads.findLast(({ position }) => position.version < (eviction.position?.version ?? 0))

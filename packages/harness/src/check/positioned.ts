@@ -10,7 +10,9 @@ export function isPositioned<One extends Operation>(operation: One): operation i
   return operation.position !== null
 }
 
-/** Checks that every answer has a position, because the position-based checks would silently skip an answer without a position. */
+/**
+ * Checks that every answer reports its position in the execution order, because the other checks would silently skip an answer without one.
+ */
 export function checkPositioned(checker: string, operations: readonly Operation[]): Violation[] {
   const without = operations.find(({ type, position }) => type === 'ok' && position === null)
   return without === undefined

@@ -1,7 +1,8 @@
 /**
- * Converts client operations into records for packages/linearizability. A record identifies an entry by both value and version, so a
- * mismatched version appears as a wrong value. A conditional set records the entry that it expects, and becomes a read if it failed and
- * returned the current entry. A stale read may return any state, so it has no time bounds and only its position constrains it.
+ * Converts client operations into records for packages/linearizability.
+ * - An entry is identified by both value and version, so a mismatched version appears as a wrong value.
+ * - A conditional set records the entry that it expects. If it failed and returned the current entry, it is recorded as a read.
+ * - A stale read may return any state, so it has no time bounds. Only its reported position constrains it.
  */
 import type { HistoryRecord } from '@quorate/linearizability'
 import type { Operation, Seen } from '../workload/history.ts'
@@ -90,9 +91,11 @@ export function expiringRecords(operations: readonly Operation[]): RecordedOpera
 }
 
 /**
- * Returns the log time at which each answer was evaluated, adjusted so that it never decreases. A leader may serve a local read at a log
- * time that is ahead of the next leader's clock. The read would have had the same result at any time since the preceding write, because
- * entries only expire through the log. So a read's time is capped at the time of the operations that follow it.
+ * Returns the log time at which each answer was evaluated, adjusted so that it never decreases.
+ *
+ * A leader may serve a read at a log time that is ahead of the next leader's clock, so a read's time is capped at the time of the
+ * operations that follow it. This is safe because entries only expire through the log: the read would have had the same result at any time
+ * since the preceding write.
  */
 function clocksOf(operations: readonly Operation[]): Map<Operation, number> {
   const clocks = new Map<Operation, number>()

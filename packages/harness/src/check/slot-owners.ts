@@ -26,7 +26,7 @@ export class SlotOwners {
     const other = this.#shards.get(name) ?? group
     this.#shards.set(name, group)
     if (other !== group) this.#violate(`shards ${other} and ${group} both own slot ${slot} in epoch ${epoch}`)
-    // The shard owns the slot although a move began after its epoch, so that move was aborted and returned the slot.
+    // The shard still owns the slot, although a move began after the shard acquired it. So that move was aborted and returned the slot.
     if (state === 'owned' && lastMove > epoch) this.#returned.set(`${slot}.${lastMove}`, group)
     for (const move of new Set([epoch, lastMove])) {
       const [from, to] = [this.#returned.get(`${slot}.${move}`), this.#shards.get(`${slot}.${move}`)]

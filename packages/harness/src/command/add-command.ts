@@ -6,7 +6,7 @@ import type { NamedRun } from './named-run.ts'
 export function addNamedRuns(parent: Command, runs: readonly NamedRun[]): void {
   for (const named of runs) {
     const command = addCommand(parent, named)
-    // The npm scripts know `--install` by this name, too.
+    // Accept `--system` as an alias of `--install`, as the npm scripts do.
     if ('install' in named.flags)
       command.addOption(new Option('--system').implies({ install: true }).hideHelp())
   }

@@ -1,4 +1,4 @@
-// Pairs workloads with nemeses for the test matrix.
+// Pairs workloads with nemeses (fault injectors) for the test matrix.
 export interface Cell {
   readonly workload: string
   readonly nemesis: string

@@ -1,4 +1,4 @@
-// Named runs that are not trials. Instead of recording a client history, they run their own check in a work directory.
+// Named runs that execute their own check in a work directory. Unlike fault-injection trials, they record no client history.
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
@@ -16,8 +16,9 @@ export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'r
   /** The Debian packages that the check needs, each with a program that is used to detect whether it is installed. */
   readonly packages?: Readonly<Record<string, string>>
   /**
-   * With `machines`, each lab machine gets its own network namespace, which requires root on Linux. With `loopback`, only loopback is
-   * available, so a browser and its page cannot reach anything else. Default: the host's network.
+   * The network isolation of the check. Default: the host's network.
+   * - `machines`: each test machine gets its own network namespace, which requires root on Linux.
+   * - `loopback`: only loopback is available, so a browser and its page cannot reach anything else.
    */
   readonly network?: 'machines' | 'loopback'
   /** Resolves with one message per violation. The directory is kept if there are violations or if the check throws. */

@@ -1,4 +1,5 @@
-// Runs one trial: creates its lab, prints the result, and writes the result and the HTML report to a directory.
+// Runs one fault-injection trial: creates its test machines (the lab), prints the result, and writes the result and the HTML report to a
+// directory.
 import { createSeededRandom } from '@quorate/runtime'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

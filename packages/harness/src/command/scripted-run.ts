@@ -1,5 +1,5 @@
-// Named runs that are scripted trials (trial/script.ts). These runs also measure the impact on clients, so their nodes use the default
-// settings and plain loopback ports.
+// Named runs that follow a fixed script of steps (trial/script.ts). These runs also measure the impact on clients, so their nodes use the
+// default settings and plain loopback ports.
 import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine } from '../process/report.ts'

@@ -51,7 +51,9 @@ interface Trial {
   /** The duration in seconds. */
   readonly time: number
   readonly store: Store
-  /** The verdict that a control run must reach in order to pass: `illegal` if the harness is expected to find a bug. */
+  /**
+   * For a run that tests the harness itself, the verdict that it must reach to pass: `illegal` if the harness is expected to find a bug.
+   */
   readonly expected?: Verdict
 }
 

@@ -81,8 +81,10 @@ function isWellFormed(frame: Uint8Array): boolean {
 }
 
 /**
- * Sends the frames, followed by a write that opens a session and is applied after all their writes. Resolves with the session, or with null
- * if the node closes the connection or refuses the write. An undecodable frame from the node crashes the process.
+ * Sends the frames, then a sentinel write that opens a session. The node applies the sentinel after all writes in the frames.
+ *
+ * Resolves with the session, or with null if the node closes the connection or refuses the sentinel. An undecodable frame from the node
+ * crashes the process.
  */
 function exchange(address: string, frames: readonly Uint8Array[]): Promise<SessionId | null> {
   const section = encodeSection({ kind: 'openSession', group: SHARD, notAfter: Date.now() + 50_000 })

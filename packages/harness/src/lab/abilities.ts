@@ -1,4 +1,4 @@
-// The capabilities that a fault may require from a lab, and the reasons why a lab may lack them.
+// The capabilities that a fault may require from a lab (the simulated or real test machines), and the reasons why a lab may lack them.
 import { fakeTime, findLibrary } from '../process/preload-library.ts'
 import { type Disk, imageUnsupportedReason } from './disk.ts'
 import { isInNamespaces, networkPackages } from './enter-namespaces.ts'

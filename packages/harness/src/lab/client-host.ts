@@ -28,8 +28,8 @@ export class ClientHost {
   #isKilled = false
   #pausesEnded = 0
   /**
-   * Invariant: a host either sleeps or has skewed clocks, never both. If the wall clock is set back during a sleep, neither clock reveals
-   * the sleep, and Quorate makes no guarantee for that case.
+   * The only kind of clock fault that this host may get. A suspend (`sleep`) and clock skew are never combined: if the wall clock is set
+   * back during a suspend, neither clock reveals the suspend, and Quorate makes no guarantee for that case.
    */
   #clockFault: 'sleep' | 'skew' | null = null
   /** The monotonic times of the base runtime and of this host when the clocks were last changed, in ms. */

@@ -10,8 +10,8 @@ const DIE_WITH_PARENT = ['setpriv', '--pdeathsig', 'KILL']
 const UNSHARE_COMMAND = ['unshare', '--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
 
 /**
- * Also checks for PID 1, the first process in a namespace, so that a stray environment variable cannot expose the host's network to
- * changes.
+ * The process must also have PID 1, as the first process of a new namespace does. Otherwise a stray environment variable could make the
+ * harness change the host's network.
  */
 export const isInNamespaces: boolean = process.env[INSIDE] !== undefined && process.pid === 1
 

@@ -17,8 +17,10 @@ export interface Lab extends Time {
   /** Starts the node, unless it is already running or has permanently rejected its data directory. */
   start(node: string): void
   /**
-   * Kills the node immediately. With `power`, its machine also loses unsynced data. The handle's `end` restarts the node. If the node is
-   * already down, the virtual lab returns null, whereas the real lab rejects, because the process must have exited unexpectedly.
+   * Kills the node immediately. With `power`, its machine also loses unsynced data. The handle's `end` restarts the node.
+   *
+   * If the node is already down, the virtual lab returns null. The real lab rejects instead, because the process must have exited
+   * unexpectedly.
    */
   kill(node: string, how?: { readonly power: boolean }): Promise<FaultHandle | null>
   /** Pauses the node. After `end`, it receives everything that arrived in the meantime. Returns null if the node is not running. */
@@ -28,7 +30,10 @@ export interface Lab extends Time {
 }
 
 export interface ClockSkew {
-  /** The clock speed, where 1 is normal. It affects a virtual node's monotonic clock and timers, but a real node's wall clock. */
+  /**
+   * The clock speed, where 1 is normal. On a virtual node it applies to the monotonic clock and timers. On a real node it applies to the
+   * wall clock.
+   */
   readonly rate: number
   readonly wallOffsetMs: number
 }
@@ -37,7 +42,8 @@ export interface Disks {
   /** Delays each sync by up to `msMax`. */
   slow(node: string, msMax: number): Promise<FaultHandle>
   /**
-   * Makes the disk fail with EIO, and fails the run if the node keeps running. `end` restarts the node. Returns null if it is not running.
+   * Makes the disk fail with EIO. The test run fails unless the node then stops. The handle's `end` restarts the node. Returns null if the
+   * node is not running.
    */
   fail(node: string, failure: DiskFailure): Promise<FaultHandle | null>
   /** Fills the disk until only `freeBytes` remain. If the node exits as a result, it is restarted after `end` at the latest. */
@@ -63,8 +69,8 @@ export interface DiskFailure {
 }
 
 /**
- * `store` and `flips` only apply to a virtual disk. On a real disk, bits are flipped in all older files, so that the node is sure to read
- * one.
+ * `store` and `flips` only apply to a virtual disk. On a real disk, all data files except the newest are damaged, so that the node is sure
+ * to read a flipped bit.
  */
 export interface BitRot {
   /** If true, bits are flipped in the state store instead of the log. */

@@ -17,7 +17,10 @@ const HALT_MS_MAX = 5_000
 /** How long to wait for a node to exit after a write has failed on a full disk. */
 const EXIT_MS_MAX = 2_000
 const NO_SPACE = 'No space left on device'
-/** Smaller than any single write of a store, so no write fits once a piece has failed. */
+/**
+ * The disk is filled in pieces of this size. A store never writes so little, so if no further piece fits, no write of the store fits
+ * either.
+ */
 const PIECE_BYTES = 4_096
 const FLIPS = 8
 /** One flip always hits the start of the file, because the rest of a log file may be stale data that is never read. */
@@ -153,7 +156,8 @@ function traceSyncs(machine: Machine, change: string): Promise<SyncTracer> {
 /** Grows the file until its disk is full, and returns the number of bytes allocated. */
 async function takeAllSpace(file: string): Promise<number> {
   const { bavail, bsize } = fs.statfsSync(path.dirname(file))
-  // fallocate fails if the node has used some space in the meantime. That is harmless, because it allocates the remaining space first.
+  // fallocate fails if the node has used some space in the meantime. The error is harmless, because fallocate takes all remaining space
+  // before failing.
   await run('fallocate', ['--length', String(bavail * bsize), file]).catch(() => {})
   for (let bytes = bavail * bsize; ; bytes += PIECE_BYTES)
     try {

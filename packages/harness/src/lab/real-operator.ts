@@ -23,7 +23,8 @@ export class RealOperator implements Operator {
 
   async slotOwners(): Promise<number[]> {
     const cache = await this.cache()
-    // Send a request first, because an idle client receives no shard map updates after all its nodes have been killed.
+    // Send a request to refresh the shard map. An idle client stops receiving map updates after all the nodes that it was connected to have
+    // been killed.
     await cache?.health()
     return [...(cache?.shardMap().slots ?? [])]
   }

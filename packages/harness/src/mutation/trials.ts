@@ -65,7 +65,8 @@ function layerOf(packages: string, test: string): Layer {
 }
 
 /**
- * Runs a trial until its first failure. Throws if a test file fails to load, because that does not show that its tests catch the mutant.
+ * Runs a trial until its first failure. Throws if a test file fails to load, because a load error does not prove that any test catches the
+ * mutant.
  */
 export function runTrial(copy: WorkspaceCopy, trial: Trial): Promise<Failure | 'passed' | 'timed out'> {
   return 'seed' in trial ? runSeed(copy, trial.seed) : runTests(copy, trial)

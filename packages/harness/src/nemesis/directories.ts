@@ -17,8 +17,8 @@ const FLIPS_MAX = 3
 /** Generous, because a node starts slowly on a busy machine. */
 const DETECTION_TIMEOUT_MS = 60_000
 /**
- * A node started from an old copy of its directory must be detected by a peer and halt within this time. It allows for several reconnects,
- * handshakes and heartbeats.
+ * When a node starts from an old copy of its directory, a peer must detect the copy and the node must halt within this time. The limit
+ * allows for several reconnects, handshakes and heartbeats.
  */
 const REFUSAL_BUDGET_MS = 4_000
 const SETTLE_POLL_MS = 50
@@ -98,8 +98,11 @@ const drawPower = ({ lab, random }: FaultContext): boolean =>
   random.chance(0.5) && lab.lacks('own-disks') === null
 
 /**
- * The node has forgotten everything that it acknowledged after the copy was taken, so it must halt before any peer trusts it. Peers detect
- * the copy by its outdated run id. As Quorate requires for this, all peers are running and have seen the node's latest run.
+ * Restarts a node from an old copy of its directory. The node has forgotten writes that it acknowledged, so it must halt before any peer
+ * trusts it.
+ *
+ * Peers detect the copy by its outdated run id. This requires that all peers are running and have seen the node's latest run id, which the
+ * fault ensures.
  */
 export const oldCopy: Fault = virtualFault({
   name: 'old-copy',
@@ -149,7 +152,8 @@ function restartThenRestoreCopy(
       !cluster.machines.every((other) => other === machine || other.hasRecentContactWith(name))
     )
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
-    // Wait until the cluster can lose this node, because the old copy halts permanently and a group may since have shrunk to two voters.
+    // A node that starts from an old copy halts permanently, so wait until every group can spare this node. A group may have shrunk to two
+    // voters in the meantime.
     if (left === 0 && !cluster.bearsLossOf(name))
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
     machine.crash(random.chance(0.5))

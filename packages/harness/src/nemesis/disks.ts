@@ -73,7 +73,8 @@ export const disksFull: Fault = fault({
   about: 'the disks of a minority or of all nodes are full, and those nodes may restart',
   abilities: ['own-disks'],
   isEverySecond: true,
-  // Opt-in, because restarting all peers makes them forget a node's latest run id, so a concurrent `old-copy` fault would fail spuriously.
+  // This fault is opt-in. It can restart all nodes, which makes them forget each other's latest run ids, so a concurrent `old-copy` fault
+  // would fail spuriously.
   isOnRequest: true,
   arguments: { ...nodeListArguments, restart: flag },
   draw: (context) => {

@@ -57,9 +57,10 @@ export interface Effect {
   readonly what?: string
   readonly machines?: readonly string[]
   /**
-   * Returns measured evidence of an effect that only this fault can have caused, or null if there is none yet. The simulator calls it once,
-   * and only counts faults with evidence. A real run has few faults and needs each to work, so it polls for up to `proofMsMax` and then
-   * fails.
+   * Returns measured evidence that this particular fault had an effect, or null if there is none yet.
+   *
+   * - The simulator calls this once, and only counts faults with evidence.
+   * - A real run has few faults and needs each to work, so it polls for up to `proofMsMax` and fails without evidence.
    */
   proof(): string | null | Promise<string | null>
   /** Ends the fault. Called once, after `proof`, even if the fault has already healed by itself. */
@@ -98,14 +99,18 @@ export interface Fault<Args = Arguments, Context extends FaultContext = FaultCon
   /** Set if the fault does not affect a majority of the nodes, so a client that retries should end up with no unknown outcomes. */
   readonly sparesMajority?: true
   /**
-   * Set if the fault permanently destroys data. A group has only three replicas, so no other such fault may run until all have recovered.
+   * Set if the fault permanently destroys data. A group has only three replicas, so the next such fault must wait until all replicas have
+   * recovered.
    */
   readonly destroysData?: true
   /** How long to wait for `proof` to return evidence, in ms. Default: 15,000. */
   readonly proofMsMax?: number
   /** The range from which the duration is drawn if the fault has no `for` argument, in ms. Default: 2,000 to 6,000. */
   readonly lastsMs?: readonly [number, number]
-  /** The Debian packages needed in addition to the packages for `abilities`, each with a program that shows whether it is installed. */
+  /**
+   * The Debian packages that the fault needs, beyond those implied by `abilities`. Each is paired with a program whose presence shows that
+   * the package is installed.
+   */
   readonly packages?: Readonly<Record<string, string>>
   /** Called before the first start of the nodes. */
   prepare?(context: RealContext): void

@@ -14,7 +14,10 @@ import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { type Effect, effectOf, type Fault, virtualFault } from './fault.ts'
 
 const HOUR_MS = 3_600_000
-/** Durations range from less than the time for which a client trusts a cached value, to several times the leader's invalidation timeout. */
+/**
+ * The shortest fault ends while the client still trusts its cached values. The longest lasts several times the leader's invalidation
+ * timeout.
+ */
 const DURATION_MS = [100, 3_000] as const
 /** Clock faults last longer, so that other faults overlap with them. */
 const CLOCK_DURATION_MS = [2_000, 10_000] as const
@@ -120,7 +123,8 @@ export const simulatedClientFaults: readonly Fault[] = nearClientFaults.map((fau
 )
 
 /**
- * Picks a client. Half of the time it prefers a client with skewed clocks, because skew only matters once another fault stops the renewals.
+ * Picks a client, and prefers one with skewed clocks half of the time. Skew only matters when a second fault keeps the client from renewing
+ * its near cache lease.
  */
 function drawVictim(
   { hosts, random }: ClientContext,

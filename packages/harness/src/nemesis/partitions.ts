@@ -20,7 +20,10 @@ const REJECT_PROBABILITY = 0.25
 const FLAPPING_PROBABILITY = 0.2
 const FLAP_MS = [100, 1_000] as const
 const FLAPS = 6
-/** Some links carry little traffic, so each cut of a flapping partition is extended by up to this time, until it has blocked something. */
+/**
+ * A flapping partition keeps its links cut until some traffic has been blocked, because some links are mostly idle. This is the longest
+ * extra wait.
+ */
 const EFFECT_TIMEOUT_MS = { virtual: 1_000, real: 15_000 }
 
 const node = processName

@@ -8,7 +8,10 @@ import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './pla
 import { retryOperation } from './plan.ts'
 import { claimOne } from './victims.ts'
 
-/** With the default pause limit of one second, a busy machine would abort every move, and each retry would back off for longer. */
+/**
+ * How long a move may freeze its slots. With the default of one second, a busy machine would abort every move, and each retry would back
+ * off for longer.
+ */
 const PAUSE_MS_MAX = 10_000
 
 export const slotsAndBack: Fault = fault({

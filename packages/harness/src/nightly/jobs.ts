@@ -10,7 +10,7 @@ export interface Job {
   readonly environment?: Readonly<Record<string, number>>
 }
 
-/** This named run needs the source of Redis, which the user has to supply. */
+/** This harness run needs the Redis source code, which the user has to supply. */
 export const REDIS_SUITE = 'redis-suite'
 
 const SEEDS_PER_JOB = 20

@@ -11,7 +11,8 @@ import { formatTimestamp } from './numbers.ts'
 /** To keep the report readable, only this many events before the violation are shown. */
 const EVENTS_MAX = 400
 /**
- * How far back the listed events reach, from the violation's first operation or, if it has none, from the time at which it was detected.
+ * Events are listed from this long before the violation's first operation. For a violation without operations, the time of detection is
+ * used instead.
  */
 const BEFORE_MS = 2_000
 const AFTER_MS = 200

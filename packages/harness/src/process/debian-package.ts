@@ -46,8 +46,8 @@ export function missingPackages(requirements: readonly PackageRequirement[]): st
 /** Installs Debian packages with their dependencies, and starts none of their services. Throws if that fails. */
 export function installPackages(...names: readonly string[]): void {
   const isOwnPolicy = !existsSync(SERVICE_POLICY)
-  // Exit code 101 forbids starting a service. The policy only applies while this process exists, in case it is killed before removing the
-  // file.
+  // Exit code 101 forbids starting a service. The script only returns it while this process exists, so a file left behind after a kill is
+  // harmless.
   const policy = `#!/bin/sh\ntest -e /proc/${process.pid} && exit 101\nexit 0\n`
   if (isOwnPolicy) writeFileSync(SERVICE_POLICY, policy, { mode: 0o755 })
   try {

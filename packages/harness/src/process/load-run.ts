@@ -1,5 +1,5 @@
-// Runs this build's clients for the upgrade test of any later build (released-load.ts). That test imports this module by path and uses
-// `LoadRun` in a child process, so neither the path nor the interface may change.
+// Runs this build's clients. Future builds import this module by path for their upgrade test (released-load.ts), so neither the path nor
+// the interface of `LoadRun` may change.
 import { createSeededRandom } from '@quorate/runtime'
 import type { Clients } from '../workload/clients.ts'
 import { openContext } from '../workload/context.ts'
@@ -11,7 +11,7 @@ import type { Step } from '../workload/worker.ts'
 export interface LoadOptions {
   readonly endpoints: readonly string[]
   readonly clients: number
-  /** The workload shape. The clients only use its keys, which the clients of other builds use too. */
+  /** Only the keys of this workload shape are used. The clients of all builds operate on the same keys. */
   readonly shape: WorkloadShape
   /** The prefix of the client names. */
   readonly name: string

@@ -48,8 +48,8 @@ const reportFrameUrlScript = `
   if (parent !== window) addEventListener('load', () => parent.postMessage(document.title + ' ' + location.href, '*'))`
 
 /**
- * Checks that a page from another port can neither frame the dev and node pages nor fetch their data. As a control, both actions must
- * succeed against its own server.
+ * Checks that a page served from another port cannot embed the dev and node pages in a frame, or fetch their data. As a control, both
+ * actions must succeed against the server of the embedding page.
  */
 export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster): Promise<void> {
   const server = createServer((_, response) =>

@@ -3,7 +3,7 @@ import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageErro
 
 const EXIT_INTERRUPTED = 130
 
-/** Escapes NUL, which starts the keys of fill leases, because grep would otherwise treat the output as binary. */
+/** Escapes NUL, because grep would otherwise treat the output as binary. The keys of fill leases start with NUL. */
 const printable = (text: string): string => text.replaceAll('\0', '\\0')
 
 export function progress(text: string): void {

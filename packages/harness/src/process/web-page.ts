@@ -9,8 +9,11 @@ export interface NodeAddresses {
 }
 
 /**
- * The ways in which the page tries to reach the node: connecting to the client or peer port, fetching metrics, probing for a response with
- * a script element, and fetching metrics under the page's own host name (DNS rebinding).
+ * The ways in which the page tries to reach the node:
+ * - `clients`, `peers`: connecting to the client port or the peer port
+ * - `metrics`: fetching the metrics
+ * - `script`: probing for a response with a script element
+ * - `rebound`: fetching the metrics under the page's own host name (DNS rebinding)
  */
 export type Attempt = 'clients' | 'peers' | 'metrics' | 'script' | 'rebound'
 

@@ -20,7 +20,8 @@ export async function applyShardChange(cache: Cache, change: ShardChange): Promi
 }
 
 /**
- * Applies a change exactly once, even if nodes fail. Retrying is safe, because once the change is applied its `basis` is rejected as stale.
+ * Applies a change exactly once, even if nodes fail. Retrying is safe: applying the change makes its `basis` stale, so a duplicate is
+ * rejected.
  */
 async function submit(cache: Cache, change: ShardChange, endMs: number): Promise<void> {
   const view = await cache.admin.view().catch(nullOnQuorateError)

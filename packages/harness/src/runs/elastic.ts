@@ -98,7 +98,7 @@ function killPermanently(machine: Machine, _: QuorateCluster, kills: RandomKills
 
 /** Returns whether every shard has three voters and three live replicas, spread evenly over `hosts` and on no other node. */
 function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonly string[]): boolean {
-  // Remove duplicates, because a wiped node also responds to the status request for its former directory.
+  // A wiped node responds twice, for its new and for its former data directory, so remove the duplicates.
   const statuses = [...new Map(answers.map((status) => [status.dirId, status])).values()]
   if (statuses.some(({ changes }) => changes.length > 0)) return false
   const groups = assessGroups(statuses).filter(({ group }) => group !== META_GROUP)

@@ -21,7 +21,10 @@ import { LocalCaches } from './local-caches.ts'
 const POLL_MS = 100
 const PROGRESS_MS = 10_000
 const MIB = 1_048_576
-/** The bytes charged per entry in addition to key and value: a constant (docs/internals/time.md, "Eviction") plus the value's tag. */
+/**
+ * The bytes charged per entry in addition to its key and value: a fixed overhead of 64 (docs/internals/time.md, "Eviction"), plus 1 for the
+ * value's tag.
+ */
 const ENTRY_OVERHEAD_BYTES = 64 + 1
 /** A replica may grow to this multiple of its limit while evictions are in flight. */
 const BYTES_ABOVE_LIMIT = 1.25

@@ -14,7 +14,10 @@ const TIMEOUT_MS = 60_000
 /** The number of keys that the run writes at once. */
 const BATCH_SIZE = 2_000
 const TTL_MS = 86_400_000
-/** An imported entry may expire late by the duration of its write, and early by at most the tolerated clock skew. */
+/**
+ * The tolerance for an imported entry's expiry time. The entry may expire later by as long as the import took to write it, or earlier by
+ * the tolerated clock skew.
+ */
 const [LATE_MS_MAX, EARLY_MS_MAX] = [20_000, 500]
 const SHOWN_MAX = 10
 

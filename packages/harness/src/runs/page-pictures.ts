@@ -1,5 +1,8 @@
-// Takes screenshots of the `quorate dev` page in Chromium, and checks its text for real nodes that are healthy, killed and restarted from
-// the page, or drained. A full disk and a 300-node cluster are mocked. Finally it runs `page-checks.ts`.
+// Takes screenshots of the `quorate dev` page in Chromium, and checks the page's text in these states:
+// - with real nodes: healthy, killed and restarted from the page, and drained
+// - with mocked data: a full disk, and a cluster of 300 nodes
+//
+// It then runs the checks in `page-checks.ts`.
 import type { NodeOverview, ClusterOverview } from '@quorate/page'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'

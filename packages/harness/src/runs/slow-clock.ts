@@ -1,5 +1,5 @@
-// A negative control. It shows that the checkers detect a stale near cache read and two holders of one lock, and at which clock slowdown
-// Quorate's guarantees end.
+// A negative control that slows down a client's clock. It shows how much slowdown Quorate's guarantees tolerate, and that the checkers
+// detect the failures beyond that point: a stale near cache read, and a lock with two holders.
 import { describeOperation, type Violation } from '../check/violation.ts'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'

@@ -20,7 +20,10 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 import type { DrawnWorkload } from './swarm.ts'
 import type { World } from './world.ts'
 
-/** Pinned (`isLoyal`) clients are assigned round-robin to the first three nodes, which every cluster has. */
+/**
+ * A pinned client (`isLoyal`) only talks to one node. Such clients are assigned round-robin to the first three nodes, because every cluster
+ * has at least three.
+ */
 const PINNED_NODES = 3
 /**
  * The mean gap between near cache reads of a key. A simulated key is written about once per second, so it is read many times between
@@ -36,7 +39,7 @@ export class ClientFleet {
   readonly #invariants: InvariantMonitor
   readonly #near: NearCacheHosts | undefined
   readonly #groups: ClientGroup[] = []
-  /** One entry for each killed client that has not been replaced yet: the group to which it belonged. */
+  /** The client group of each killed client that has not been replaced yet. */
   readonly #awaitingReplacement: ClientGroup[] = []
   /** Keyed by workload name. */
   #loads: ReadonlyMap<string, Load> = new Map()
@@ -80,8 +83,8 @@ export class ClientFleet {
   }
 
   /**
-   * Returns the violations of all workloads. A workload's `judge` fails or hangs if the cluster does not answer its final reads. Its
-   * per-key history is then checked without those reads, because it may show why the cluster broke.
+   * Returns the violations of all workloads. If the cluster does not answer a workload's final reads, `judge` produces no verdict. The
+   * workload's history is then checked without the final reads, because it may show why the cluster broke.
    */
   violations(): Violation[] {
     return [...this.histories].flatMap(

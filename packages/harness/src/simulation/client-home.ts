@@ -6,8 +6,9 @@ const HOMES = ['n1', 'n2', 'n3'] as const
 const clientName = /^c(\d+)$/
 
 /**
- * Returns the node with which a host is co-located. Odd-numbered clients are co-located with a node and are partitioned along with it, so
- * that a deposed leader still gets requests. Even-numbered clients can reach all nodes. They, and all other hosts, map to themselves.
+ * Returns the host whose side of a partition `host` is on.
+ * - An odd-numbered client maps to a node and is cut off together with it, so that a deposed leader still gets requests.
+ * - Any other host maps to itself, so even-numbered clients can reach all nodes.
  */
 export function homeOf(host: string): string {
   const number = Number(clientName.exec(host)?.[1] ?? 0)

@@ -43,8 +43,8 @@ function isConverged(
   const missing = leader.voters.filter((name) => !hosts.has(name))
   const unexplained = missing.filter((name) => !damaged.has(name))
   if (unexplained.some((name) => machines.has(name))) return false
-  // Tolerate one more missing voter if a machine is damaged, because it may lose two replicas of a group. After a wipe, its former replica
-  // has a name that matches no node, and the replacement may be damaged too.
+  // Tolerate one unexplained missing voter if a machine is damaged. That machine can lose two replicas of a group: first a wiped replica,
+  // whose name no longer matches any node, and then its replacement.
   if (unexplained.length > Math.sign(damaged.size)) return false
   if (missing.length * 2 >= leader.voters.length) return false
   return replicas.every(

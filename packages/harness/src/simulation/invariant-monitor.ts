@@ -137,8 +137,8 @@ export class InvariantMonitor {
       this.#hashes.observe(status)
       this.barrierWaits.observe(status)
       this.#progress.observe(status, !machine.damaged)
-      // Skip the size check while slots move, because a shard that loses slots or receives full slots exceeds its limit until it has
-      // evicted.
+      // Skip the size check while slots move. A shard that gives up slots or receives slots full of data can exceed its size limit until
+      // eviction catches up.
       if (areSlotsSettled) this.#evictions.observe(status)
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)

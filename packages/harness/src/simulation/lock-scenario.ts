@@ -22,8 +22,8 @@ export async function holdWithSlowClock(rate: number): Promise<Violation[]> {
   }
   host.skewClocks({ rate, wallOffsetMs: 0 })
   await take('reader', 'slow')
-  // The first lock grant is delayed while the cluster raises its feature level. Let some renewals pass, so that the holder's timer is as
-  // close to the leader's as possible.
+  // Wait for a few renewals, which bring the holder's expiry timer as close to the leader's as possible. The timers start further apart,
+  // because the first grant is delayed while the cluster raises its feature level.
   await world.pass(TTL_MS)
   host.cut('both')
   await take('writer', 'next')

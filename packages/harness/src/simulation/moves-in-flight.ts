@@ -24,7 +24,7 @@ export type MoveRole = (typeof moveRoles)[number]
 export interface MoveInFlight {
   /** The machine that currently has each role, or undefined if that group has no leader. */
   readonly leaders: Readonly<Record<MoveRole, string | undefined>>
-  /** The steps at which at least one of the move's slots currently is. */
+  /** The current steps of the move's slots. Different slots can be at different steps. */
   readonly steps: ReadonlySet<MoveStep>
 }
 

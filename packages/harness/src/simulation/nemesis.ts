@@ -21,7 +21,7 @@ const STEP_PAUSE_MS_MEAN = 5_000
 
 /**
  * The minimum gap between two clock faults. A leader keeps using a node's last clock reading for an election timeout, even if the node has
- * died. A second faulty clock within that time would form a majority of three nodes, which may move the log clock (docs/internals/time.md).
+ * died. Without the gap, two of three readings could be wrong, and that majority could move the log clock (docs/internals/time.md).
  */
 const CLOCK_PAUSE_MS = 2 * limits.electionTimeoutMsMax
 

@@ -59,7 +59,7 @@ export class LinkFault {
   }
 
   /**
-   * Returns whether the cut lost frames in this direction. The connection must then be closed, because an open stream never has such a gap.
+   * Returns whether the cut lost frames in this direction. If so, the connection must be closed, because a real stream never skips data.
    */
   hasBroken(from: string, to: string): boolean {
     return this.#broken.has(link(from, to))

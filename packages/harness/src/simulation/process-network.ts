@@ -1,5 +1,7 @@
-// The network of one simulated process. It wraps the in-memory hub, so that an arriving frame waits while the process is paused, is
-// recorded in the trace, and is overwritten once the receiver has returned.
+// The network of one simulated process. It wraps the in-memory hub, and does three things with each arriving frame:
+// - holds it while the process is paused
+// - records it in the trace
+// - overwrites its buffer after the receiver's handler has returned
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import { crc32 } from 'node:zlib'
 import type { SimulatedProcess } from './simulated-process.ts'

@@ -65,7 +65,7 @@ export interface SeedResult {
   readonly slotsMoved: number
   /** The number of leaders that died at each step of a slot move. */
   readonly crashPoints: CrashPointCounts
-  /** When the load started, in ms. Times in the schedule are relative to this. */
+  /** When the load started, in ms. Times in the schedule are relative to that moment. */
   readonly loadFromMs: number
   readonly schedule: readonly ScheduledFault[]
   /** The single-key client operations and the evictions of those keys. Empty if the run has no violations. */

@@ -19,13 +19,14 @@ import type { World } from './world.ts'
 export const SLOWDOWN = 40
 
 /**
- * The timeout of a pinned client. It outlasts an election, so a new leader's first requests are the operations that were waiting for it.
+ * The timeout of a client that is pinned to one node. It outlasts an election, so operations are already waiting when that node becomes the
+ * leader.
  */
 const PINNED_TIMEOUT_MS = 300
 const PINNED_PAUSE_MS_MEAN = 200
 /**
- * The fraction of its operations that a pinned client runs while there is no partition. They are unlikely to find a bug then, and each
- * redirect to the leader costs a dozen events.
+ * While there is no partition, a client that is pinned to one node runs only this fraction of its operations. They are unlikely to find a
+ * bug, and each redirect to the leader costs a dozen simulation events.
  */
 const PINNED_ACTIVITY_WHEN_CONNECTED = 0.08
 
@@ -34,9 +35,11 @@ export interface SimulatedClient extends Required<ClientProcess> {
 }
 
 /**
- * Creates a client. With `pinnedNode`, it can only reach that node and relies on that node's view. It therefore keeps querying a leader
- * that does not yet know that it was deposed, and writes to a new leader as soon as it is elected. Other clients only find the new leader
- * after the old leader has stepped down.
+ * Creates a client. With `pinnedNode`, the client can only reach that node, which exercises two cases:
+ * - querying a leader that does not yet know that it was deposed
+ * - writing to a new leader right after its election
+ *
+ * Unpinned clients only find the new leader after the old leader has stepped down.
  */
 export function createSimulatedClient(
   name: string,

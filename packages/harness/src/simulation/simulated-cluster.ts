@@ -87,16 +87,17 @@ export class SimulatedCluster {
   }
 
   /**
-   * Returns whether every group with a replica on this machine keeps a majority without it. That is not a given: with few nodes the plan
-   * may shrink a group to one replica, and a wiped machine may get a new replica before its lost replica is replaced.
+   * Returns whether every group would keep a majority without this machine. A group might not, for two reasons:
+   * - With few nodes, the plan may shrink it to one replica.
+   * - A wiped machine may get a new replica before its lost replica is replaced.
    */
   bearsLossOf(name: string): boolean {
     const led = new Map(this.leaders().map(({ group, voters }) => [group, voters]))
     const hosted = this.machine(name).status()?.shards ?? []
     return hosted.every(({ group, voters: known }) => {
       const voters = led.get(group) ?? known
-      // Ignore voters whose name matches no machine. They belong to a wiped directory, whose name has passed to the machine's new
-      // directory.
+      // Ignore voters whose name matches no machine. Such a voter was wiped, and the new node on its machine has taken over the machine's
+      // name.
       const left = voters.filter((voter) => voter !== name && this.machines.some((one) => one.name === voter))
       return left.length * 2 > voters.length || !voters.includes(name)
     })

@@ -25,8 +25,8 @@ const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
 /**
- * The minimum size limit of a shard, however few slots it owns. It fits one workload write, just as the production minimum of 12 MiB fits
- * the largest section of a request.
+ * The lowest size limit that a shard can have, however few slots it owns. One workload write must fit within it. In production the minimum
+ * is 12 MiB, for the same reason: the largest section of a request must fit.
  */
 const SHARD_BYTES_MIN = 350
 /** The simulated supervisor restarts a halted node within this time. */
@@ -36,7 +36,10 @@ const SUPERVISOR_MS_MAX = 2_000
  * Matches a node's error when it halts or refuses to start because its disk has failed or is full. Only injected faults cause these errors.
  */
 const diskHalt = /injected EIO|EIO: the write was made to fail|no space for/
-/** Matches a node's error for a damaged directory or an old copy of it, including the copy of a node that has since been removed. */
+/**
+ * Matches a node's error when its data directory is damaged or is an old copy. `REMOVED` occurs if the node was removed from the cluster
+ * after the copy was taken.
+ */
 const damageHalt = /REMOVED|DAMAGED|NEWER_FORMAT|WRONG_IDS|damaged|checksum|old copy|corrupt/i
 
 /** Matches the error of a node that an operator has removed from the cluster. */

@@ -115,8 +115,8 @@ export class SimulatedProcess implements EventOwner {
   }
 
   /**
-   * Resumes the process (SIGCONT), and immediately delivers all deferred events in order. With `random`, they are delivered one connection
-   * at a time instead, as polling would find them, so one connection's last frame may come before another's first.
+   * Resumes the process (SIGCONT), and immediately delivers all deferred events in arrival order. With `random`, the events are grouped by
+   * connection instead, as in a real event loop's poll, so order is only preserved within a connection.
    */
   resume(random?: SeededRandom): void {
     this.#paused = false

@@ -4,8 +4,8 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const POLL_MS = 500
 /**
- * Matches a plan that is stuck on a new shard, which needs one node per replica. If too many nodes are damaged, removed or drained, the
- * operator cancels that plan.
+ * Matches the message for a new shard that cannot be created, because too many nodes are damaged, removed or drained to host its replicas.
+ * The operator then cancels the plan.
  */
 const cannotOpenShard = /cannot be opened/
 

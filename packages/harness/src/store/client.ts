@@ -5,12 +5,15 @@ import type { PlannedOperation } from '../workload/plan.ts'
 import type { Outcome, WorkloadClient } from '../workload/worker.ts'
 
 /**
- * A call must only resolve once the store has acknowledged it. A rejected call has an unknown outcome: it may have taken effect, or may
+ * A call must only resolve after the store has acknowledged it. A rejected call has an unknown outcome: it may have taken effect, or may
  * still do so.
  *
- * `isRefused` identifies errors after which the call definitely has no effect. It must be accurate both ways: a false positive makes a
- * correct store fail the check, and too many unknown deletions can explain away a faulty store's lost writes. ECONNREFUSED is always
- * treated as refused. The underlying library must therefore not retry a lost write by itself, which could also apply it twice.
+ * `isRefused` identifies errors after which the call definitely has no effect. It must be accurate:
+ * - If it matches too much, a correct store fails the check.
+ * - If it matches too little, deletions with unknown outcomes can mask a faulty store's lost writes.
+ *
+ * ECONNREFUSED is always treated as refused, so the underlying library must not retry a lost write by itself. A retry could also apply the
+ * write twice.
  */
 export interface StoreClient {
   /** Resolves with the key's entry, or with null if it does not exist. */

@@ -44,7 +44,7 @@ export const etcd: Store = {
         const answer = await call('/v3/kv/txn', { compare, success })
         return answer.succeeded === true ? revisionOf(answer) : null
       },
-      // etcd returns these errors before it proposes the write. After that point, any error means that the outcome is unknown.
+      // etcd returns these errors before it proposes the write, so the write has no effect. Any later error leaves the outcome unknown.
       isRefused: ({ message }) => /too many requests|request is too large|proposal dropped/.test(message),
     }
   },

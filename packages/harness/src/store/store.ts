@@ -35,8 +35,11 @@ export interface Store {
   /** Returns the command that runs a node until it is killed. Every restart uses the same command. */
   command(machine: Machine, machines: readonly Machine[]): Command
   /**
-   * Resolves with a client that may use any of the machines. May reject while the store is still starting. Return a `WorkloadClient` if the
-   * store's responses carry more detail than a `StoreClient` can express. Only a store with the feature `quorate` receives `options`.
+   * Resolves with a client that may use any of the machines. May reject while the store is still starting.
+   *
+   * Return a `WorkloadClient` if the store's responses carry more detail than a `StoreClient` can express.
+   *
+   * `options` is only passed to a store with the feature `quorate`.
    */
   connect(machines: readonly Machine[], options?: ConnectOptions): Promise<StoreClient | WorkloadClient>
   /** Returns the status of each Quorate node that responds. */

@@ -28,7 +28,7 @@ const EXTRA_DURATION_MS = 2_000
 const PROOF_MS_MAX = 15_000
 /** The delay from the start of a round until a nemesis injects its fault. */
 const DELAY_RANGE_MS = [0, 2_000] as const
-/** A nemesis that gets no machines, or is refused, for this long skips the round and runs in the next one. */
+/** If a nemesis cannot inject its fault within this time, for example because no machines are free, it waits for the next round. */
 const TURN_MS_MAX = 60_000
 /** The pause before a nemesis tries again to reserve machines. */
 const RETRY_MS = 100
@@ -106,7 +106,8 @@ export class TrialFaultRunner {
     if (injected === null) return
     this.#rounds.recordInjection(nemesis)
     await this.#holdAndHeal(nemesis, injected)
-    // Keep the machines reserved until they have caught up. Otherwise a lagging node plus the next faulty node could cost the majority.
+    // Keep the machines reserved until they have caught up. Otherwise the next fault could hit a second node while the first still lags,
+    // and leave no working majority.
     if (taken.length > 0) await this.#waitForReplication()
     this.#reservations.free(taken)
   }

@@ -38,7 +38,7 @@ export interface Finding {
   /** The checker or threshold that produced the finding. */
   readonly by: string
   readonly message: string
-  /** The operations that demonstrate it, as human-readable lines. */
+  /** The operations that demonstrate the finding, as human-readable lines. */
   readonly operations: readonly string[]
   /** The same operations as data, with timestamps as in the history. Absent if there are none. */
   readonly evidence?: readonly Evidence[]
@@ -51,10 +51,10 @@ export type Evidence = Operation & {
 
 /** Near cache statistics of a run with `--near`. */
 export interface NearResult {
-  /** Successful lease reads. `fromMemory` of them were served by a near cache. */
+  /** The number of successful lease reads. `fromMemory` counts the subset that a near cache served. */
   readonly lease: number
   readonly fromMemory: number
-  /** A lower bound on the answers that waited at an invalidation barrier. */
+  /** A lower bound on the number of responses that had to wait for near caches to confirm an invalidation. */
   readonly gateWaits: number
   /** The number of client faults that took effect, by kind. */
   readonly faults: Readonly<Record<string, number>>
@@ -62,8 +62,9 @@ export interface NearResult {
 
 export interface TrialResult {
   /**
-   * `illegal`: clients observed an impossible result. `unknown`: a checker could not decide. `failed`: the run proves nothing, because a
-   * fault had no effect or the store was unavailable.
+   * - `illegal`: clients observed an impossible result.
+   * - `unknown`: a checker could not decide.
+   * - `failed`: the run proves nothing, because a fault had no effect or the store was unavailable.
    */
   readonly verdict: Verdict
   readonly store: string

@@ -2,10 +2,7 @@
 import type { Random } from '@quorate/runtime'
 import type { Nemesis } from '../nemesis/fault.ts'
 
-/**
- * With more concurrent faults, no machine would ever be free and no replica would catch up, so faults that need either would never be
- * injected.
- */
+/** Some faults need a free machine or fully caught-up replicas. With more concurrent faults than this, they would never be injected. */
 export const CONCURRENT_FAULTS_MAX = 4
 
 export class NemesisRounds {

@@ -8,7 +8,7 @@ const KEYS_PER_BURST = 3
 const READS_PER_KEY = [5, 20] as const
 /** The mean pause between bursts, as a multiple of the mean pause between reads (`gapMs`). */
 const PAUSE_IN_GAPS = 25
-/** A client watches this many of the keys that it last read from its near cache, and rereads them when they are most likely to be stale. */
+/** The number of recent near cache hits whose keys a client remembers, in order to reread them when they are most likely to be stale. */
 const WATCHED_MAX = 8
 /** A delay just long enough that, in the history, a read starts after the operation that triggered it. */
 const EPSILON_MS = 0.001
@@ -62,9 +62,8 @@ export class Bursts {
   }
 
   /**
-   * Called whenever any client completes an operation. If the operation reveals a change to a watched key, this client reads the key
-   * immediately, as if the other client had notified it. If the invalidation barrier released the answer too early, that read returns a
-   * stale value.
+   * Called whenever any client completes an operation. If the operation shows that a watched key has changed, this client reads the key
+   * immediately. The read is stale if the leader answered the other client before invalidating this client's near cache.
    */
   ended({ process, type, key, how, applied, seen, isFromMemory }: Operation): void {
     const version = seen?.version ?? null

@@ -1,8 +1,10 @@
 /**
- * One call of the fill workload. The result of `getOrSet` does not reveal its steps, so the call is recorded as the individual operations
- * that the client reports to its observer. Each operation's precondition is derived from the contract, not from the client's request: a
- * fill lease replaces the entry that was read, or is stored under a separate key while a stale value is served, and the loaded value
- * replaces exactly that lease or stale value.
+ * One `getOrSet` call of the fill workload. Its result does not reveal its steps, so the history records the individual operations that the
+ * client reports to its observer.
+ *
+ * Each operation's precondition comes from the contract of `getOrSet`, not from the client's request:
+ * - A fill lease replaces the entry that was read. While a stale value is served, the lease is stored under a separate key instead.
+ * - The loaded value replaces exactly that lease or that stale value.
  */
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
@@ -55,7 +57,10 @@ export class FillCall {
   /** All values returned by a read or by the loader. The call's result must be one of them. */
   readonly #shown = new Set<unknown>([undefined])
   #intents: readonly Intent[]
-  /** The earliest possible start of the operation in flight, in true time. `#sinceOwnMs` is the same moment on the client's clock. */
+  /**
+   * The earliest possible start of the operation in flight, on the history's clock. `#sinceOwnMs` is the same moment on the client's clock,
+   * which may be skewed.
+   */
   #sinceMs: number
   #sinceOwnMs: number
   #loads = 0
@@ -101,8 +106,8 @@ export class FillCall {
   }
 
   /**
-   * Returns whether the lease had already expired when the call received it, so that the call reread the key, without success, instead of
-   * loading. Such a lease needs no release.
+   * Returns true if the fill lease had already expired on arrival, and the call's subsequent reread of the key did not succeed. The call
+   * then never loaded, and has no lease to release.
    */
   #wasLate(): boolean {
     const plan = this.#plan

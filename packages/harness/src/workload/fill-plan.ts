@@ -41,7 +41,7 @@ export function drawFill(key: string, value: number, random: SeededRandom): Fill
   return { f: 'fill', key, value, ttl, staleWhileRevalidate, lease, timeout, loader }
 }
 
-/** Most loaders end well within their lease. The others fail, hang, or lose to the next caller. */
+/** Most loaders finish well within their lease. The others fail, hang, or take so long that the next caller acquires the lease. */
 function loaderWithin(lease: number, random: SeededRandom): LoaderPlan {
   const afterMs = lease * (random.chance(0.7) ? random.between(0, 0.5) : random.between(0.5, 3))
   const kind = random.next()

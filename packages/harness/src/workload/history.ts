@@ -14,8 +14,8 @@ export interface Seen {
 export const noEntry: Seen = { value: null, version: null }
 
 /**
- * `(slot epoch, version, t)`. For an applied write, `version` is the write's own version. For any other operation, it is the shard's change
- * counter at evaluation.
+ * An operation's place in its key's history: `(slot epoch, version, t)`. For an applied write, `version` is the write's own version.
+ * Otherwise it is the shard's change counter when the operation was evaluated.
  */
 export interface OperationPosition {
   readonly epoch: number
@@ -24,8 +24,10 @@ export interface OperationPosition {
 }
 
 /**
- * `ok` happened between call and return. `fail` certainly did not happen and never will. `info` may have happened at any time
- * after its call, or may still happen.
+ * A recorded operation. Its `type` gives the outcome:
+ * - `ok`: it happened between call and return.
+ * - `fail`: it certainly did not happen and never will.
+ * - `info`: it may have happened at any time after its call, or may still happen.
  */
 export interface Operation {
   readonly process: string

@@ -11,8 +11,8 @@ const GAP_MS_MEAN = 600
 const POLL_MS = 100
 const PREFERRED_PROBABILITY = 0.7
 /**
- * The minimum client clock rate in real runs. A node's clock may run at 3x speed, and a client's clock may be at most four times slower
- * than a node's.
+ * The minimum client clock rate in real runs. Quorate tolerates a client clock four times slower than a node's, and faults run a node's
+ * clock at up to 3x speed, hence 3/4.
  */
 const REAL_RATE_MIN = 0.75
 /** Every run has these faults, however short it is. */

@@ -4,8 +4,8 @@ import type { Worker } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 
 /**
- * How long a set of keys stays in use. Each operation with an unknown outcome adds orderings for the checker to try, and one minute
- * produces few of them under any fault. The interval is multiplied by the clients' `slowdown`.
+ * How long a set of keys stays in use, before scaling by the clients' `slowdown`. Each unknown outcome adds orderings for the checker to
+ * try, and no fault causes many unknown outcomes within one minute.
  */
 const ROTATION_MS = 60_000
 

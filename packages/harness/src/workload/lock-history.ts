@@ -22,7 +22,7 @@ export interface LockRequest {
   readonly lock: string
   readonly client: string
   readonly host: ClientHost
-  /** Returns whether the client has run without a pause since it requested the lock. */
+  /** Returns true if no fault has paused the client since it requested the lock. */
   readonly hasRun: () => boolean
 }
 
@@ -44,8 +44,8 @@ export class LockHistory {
   }
 
   /**
-   * A *take-over* is a hold that began before an earlier holder had released the lock. A *fenced* write was rejected because its token was
-   * outdated.
+   * The counters include *take-overs* (a lock was granted before its previous holder released it) and *fenced* writes (rejected because of
+   * an outdated token).
    */
   get counts(): Tally {
     return this.#counts
@@ -56,8 +56,8 @@ export class LockHistory {
   }
 
   /**
-   * Must be called in the same event loop turn in which the client acquires the lock. Checks the abort signal of every other holder, as
-   * those holders could at this moment.
+   * Records a new hold, and checks whether the abort signal of every other holder has fired. Must be called in the event loop turn in which
+   * the client acquires the lock.
    */
   begin({ lock, client, host, hasRun }: LockRequest, { token, signal }: Grant): Hold {
     this.#counts.holds += 1

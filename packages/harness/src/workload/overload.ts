@@ -11,9 +11,10 @@ import { requireCoverage, type Workload, type WorkloadContext } from './workload
 
 const CLIENT_MULTIPLIER = 32
 /**
- * With this value length, the clients together have 28 MiB in flight, more than the 20 MiB that a Quorate shard queues. Longer strings
- * would get their own V8 heap pages, which costs the clients more time than a write costs the store. That would distort the probe, which
- * runs in the clients' process.
+ * The value length. It puts 28 MiB in flight across all clients, more than the 20 MiB that a Quorate shard queues.
+ *
+ * Longer strings would each get their own V8 heap pages, making the clients slower than the store. That would distort the recovery probe,
+ * which runs in the clients' process.
  */
 const LENGTH = 114_688
 /** The timeout of each operation. The client retries refused attempts until it expires. */

@@ -65,7 +65,8 @@ async function call(
       const result = await cache.set<string | number | null>(key, argument, { ...common, ...condition })
       if (result.applied) return { seen: { value: argument, version: result.version }, applied: true }
       if (result.version === 0) return { seen: noEntry, applied: false }
-      // The response to a retried write may omit the value. The version alone proves less, so record no observation.
+      // The response to a retried write may omit the value. A version without its value is an incomplete observation, so it is not
+      // recorded.
       if (result.valueOmitted === true) return { seen: null, applied: false }
       return { seen: { value: plain(result.value), version: result.version }, applied: false }
     }

@@ -12,9 +12,10 @@ import type { Worker } from './worker.ts'
 import { requireCoverage, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
 
 /**
- * `resumers` is the number of watchers that keep resuming on a new client. Real runs use few writers, because all clients run in the
- * harness's process and keep it busy. A run must deliver at least `changesMin` changes. That minimum is low in the simulator, where all
- * watchers of a short run may watch only single keys.
+ * - `resumers`: the number of watchers that keep resuming on a new client.
+ * - `writers`: low in real runs, where all clients compete for the harness's process.
+ * - `changesMin`: the minimum number of changes that a run must deliver. It is low in the simulator, where all watchers of a short run
+ *   might watch single keys.
  */
 const SIZES = {
   real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readFraction: 0.02, changesMin: 500 },
@@ -74,8 +75,8 @@ export const watch: Workload = {
       lacks: (during) => {
         leaderChanges = countLeaderChanges(during.leaders)
         const changes = count('set', 'gone')
-        // Gaps are limited only in real runs. The simulator does not report its faults, and many of them deliberately destroy the window of
-        // recent changes.
+        // Only real runs limit the number of gaps in a watch. The simulator does not report its faults to workloads, and many of them
+        // deliberately destroy the recent changes that a watch needs to resume.
         const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
         return [
           ...requireCoverage(

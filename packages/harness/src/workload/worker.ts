@@ -42,7 +42,7 @@ export interface Worker {
   readonly client: WorkloadClient
   /** True if the client has a near cache. Its reads are then lease reads by default. */
   readonly isNear: boolean
-  /** Null unless the client has a near cache or the workload requested hosts. */
+  /** The host through which client faults are injected. Null unless the client has a near cache or the workload set `hasHosts`. */
   readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock

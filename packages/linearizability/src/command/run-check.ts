@@ -37,7 +37,8 @@ function check(parsed: CheckArguments, output: Output): number {
   const faults = parsed.faults === null ? [] : read(parsed.faults, readFaults)
   const history = read(parsed.history, (path) => readHistory(path, parsed.model))
   if (history.counts.ok === 0) {
-    // Any system would pass such a history. The client may never have connected, or the file was never written.
+    // Reject a history without successful operations, because any system would pass it. The client may never have connected, or the file
+    // was never written.
     output.error(`${parsed.history}: the history has no ok operations, so there is nothing to check`)
     return EXIT_USAGE
   }

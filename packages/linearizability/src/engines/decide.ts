@@ -1,5 +1,7 @@
-// Runs the engines that follow the witness engine. It first drops uncertain operations whose effect was never observed, then checks unique
-// values with the zone algorithm, and finally falls back to a search.
+// Checks a key's history without relying on the order that the system reported:
+// 1. Drop operations of unknown outcome whose effect was never observed.
+// 2. If all written values are unique, use the zone algorithm.
+// 3. Otherwise, fall back to a search.
 import type { KeyHistory } from '../history/key-history.ts'
 import type { Budget } from './budget.ts'
 import { placeRejecting } from './place-rejecting.ts'

@@ -17,9 +17,8 @@ export function reduce(problem: ValueProblem): ValueProblem {
 }
 
 /**
- * Tightens the return times of operations whose effect was observed. If a value has only one writer, any operation that saw the value
- * proves that the write happened, and that it took effect before that observer returned. The same argument then applies to the value that
- * the writer itself required.
+ * Moves the return times of observed writes earlier. If a value has only one writer, then that write must have taken effect before any
+ * operation that saw the value returned. A conditional write has itself seen a value, so the bound propagates to the writer of that value.
  */
 export function endObserved(problem: ValueProblem): ValueProblem {
   const { operations, values } = problem
@@ -49,9 +48,10 @@ export function endObserved(problem: ValueProblem): ValueProblem {
 }
 
 /**
- * Drops writes with an unknown outcome whose value no operation requires, because nothing observed the register between such a write and
- * the next. However, an operation that *rejects* a value may have seen that value replaced, so a write is kept if a rejecting operation
- * returns after the write's call.
+ * Drops writes of unknown outcome whose value no operation requires, since they were never observed.
+ *
+ * Such a write is kept if an operation that *rejects* a value (such as a failed compare-and-set) returns after the write's call, because
+ * the write may explain the rejection.
  */
 function dropUnobserved(problem: ValueProblem): ValueProblem {
   const rejected = lastRejection(problem)

@@ -29,7 +29,10 @@ class Search {
   readonly #problem: Problem
   readonly #certain: Int32Array
   readonly #open: Int32Array
-  /** For each open operation, the previous open operation with the same effect, or -1. The search must take that earlier twin first. */
+  /**
+   * For each operation of unknown outcome, the previous such operation with the same effect, or -1. The two are interchangeable, so the
+   * search always takes the earlier one first.
+   */
   readonly #twin: Int32Array
   readonly #openTaken: Uint8Array
   readonly #events: EventList

@@ -11,7 +11,12 @@ import { countWriters, type ValueOperation, type ValueProblem } from './value-pr
 import { chainBlocks } from './value-blocks.ts'
 import { orderBlocks, type UniqueFinding } from './zones.ts'
 
-/** Returns null if the engine does not apply: a value is written twice, or an operation is open or rejects a value. */
+/**
+ * Returns null if this engine does not apply, which is the case if:
+ * - a value is written twice
+ * - an operation has an unknown outcome
+ * - an operation rejects a value, as a failed compare-and-set does
+ */
 export function checkUniqueValues(problem: ValueProblem): UniqueFinding | null {
   if (!isApplicable(problem)) return null
   const blocks = chainBlocks(problem)

@@ -3,8 +3,8 @@ import { UNKNOWN } from '../models/model.ts'
 import type { ValueProblem } from './value-problem.ts'
 
 /**
- * A subset of the operations that is not linearizable by itself. `loose` means that the conflict holds regardless of which value that
- * operation expects.
+ * A subset of the operations that is not linearizable by itself. An operation is marked `loose` if its expected value is irrelevant to the
+ * conflict.
  */
 export interface Conflict {
   readonly operations: readonly { readonly at: number; readonly loose: boolean }[]

@@ -7,8 +7,10 @@ export class ValueCounts {
   readonly #effects: readonly ValueEffect[]
   readonly #open: Uint8Array
   /**
-   * Per value, the number of remaining operations that write it (`#writers`), that certainly require it (`#certain`), and that require it
-   * if they happen (`#possible`).
+   * Per value, the number of remaining operations that:
+   * - write it (`#writers`)
+   * - require it and have completed (`#certain`)
+   * - require it, including those of unknown outcome (`#possible`)
    */
   readonly #writers: Int32Array
   readonly #certain: Int32Array

@@ -5,7 +5,10 @@ import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts
 import { REFUSED } from '../models/model.ts'
 import { isOpen } from './problem.ts'
 
-/** The budget, per operation, of attempts to fill gaps with operations of unknown outcome. It keeps the engine at O(n log n). */
+/**
+ * Limits the attempts to explain a missing write with operations of unknown outcome. A fixed budget per operation keeps the engine at O(n
+ * log n).
+ */
 const TRIES_PER_OPERATION = 32
 
 export type WitnessFinding =
@@ -55,7 +58,10 @@ export function followWitness(history: History, keyHistory: KeyHistory): Witness
   return { kind: 'order', order: Int32Array.from(order) }
 }
 
-/** The operations that fill a gap, in order, and the state after the operation that they make legal. */
+/**
+ * The operations of unknown outcome that were inserted to make a completed operation legal, in order, and the state after that completed
+ * operation.
+ */
 interface Filled {
   readonly indexes: readonly number[]
   readonly state: number

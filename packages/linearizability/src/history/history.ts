@@ -24,8 +24,9 @@ export interface Row {
 }
 
 /**
- * The operations of a history. Those that certainly did not happen are counted and dropped, and so are those of unknown outcome
- * that would have had no effect: neither can make a history legal or illegal.
+ * The operations of a history. Two kinds are counted but not stored, because they cannot affect the verdict:
+ * - operations that certainly did not happen
+ * - operations of unknown outcome that would have had no effect
  */
 export class History {
   readonly model: Model

@@ -3,8 +3,9 @@ import { HistoryError } from './history-error.ts'
 import type { JsonValue } from './json-value.ts'
 
 /**
- * `ok` happened between call and return. `fail` certainly did not happen. `info` may have happened at any time after its call, or
- * may still happen.
+ * - `ok`: the operation happened between call and return.
+ * - `fail`: it certainly did not happen.
+ * - `info`: it may have happened at any time after its call, or may still happen.
  */
 export type Outcome = 'ok' | 'fail' | 'info'
 

@@ -59,7 +59,7 @@ function acquire(state: State, token: number): State | undefined {
   if (token === NOBODY) return state.held ? state : undefined
   if (state.held) return undefined
   if (token === UNKNOWN) return { held: true, token: state.token + 1, isTokenKnown: false }
-  // An unknown last token is at least `state.token`, so only a greater token than that can follow.
+  // If the last token is unknown, `state.token` is its lower bound, so a new token must exceed `state.token` in either case.
   return token > state.token ? { held: true, token, isTokenKnown: true } : undefined
 }
 

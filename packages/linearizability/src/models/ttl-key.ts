@@ -1,6 +1,8 @@
-// The model of a key that may expire. Time is the system's own clock, which every response carries and which never decreases for a key. An
-// entry exists until just before its deadline. An operation of unknown outcome takes effect at an unknown time, so only bounds are known
-// for the deadline it sets, and each later response narrows them.
+// The model of a key that may expire. An entry exists until just before its deadline. Time is the system's own clock, which every response
+// carries and which never decreases for a key.
+//
+// A write of unknown outcome takes effect at an unknown time, so the model tracks a range for its deadline. Each later response narrows
+// that range.
 import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'

@@ -20,7 +20,7 @@ export interface HistoryShape extends OperationMix {
 /** The maximum duration of an operation and of a client's pause, in ns. The reference implementation's clock is in ms. */
 const OPERATION_NS = 2_000_000
 const PAUSE_NS = 500_000
-/** An operation of unknown outcome takes effect within this many times its duration. */
+/** An operation of unknown outcome may take effect late, by up to this multiple of its duration. */
 const LATE = 10
 
 interface Planned {

@@ -30,8 +30,8 @@ export function gatherEvidence(keyHistory: KeyHistory, decision: Decision, now: 
 }
 
 /**
- * Returns the suspects: operations such that discounting any one of them makes the whole history legal. Tries read-only operations first.
- * If none qualifies, tries writes, whose acknowledgement may have been wrong.
+ * Returns the suspects. An operation is a suspect if ignoring it alone makes the whole history legal. Read-only operations are tried first.
+ * If none qualifies, writes are tried, since their acknowledgement may have been wrong.
  */
 function findSuspects(
   histories: SubHistories,

@@ -105,8 +105,8 @@ export function leaveOut(
     if (stays.has(ref)) continue
     stays.add(ref)
     const { needs = -1, rejects = -1 } = effects.get(ref) ?? {}
-    // An operation that requires a value keeps all possible writers of that value. An operation that rejects a value keeps all writers,
-    // because it may have seen any of them.
+    // If a remaining operation requires a value, keep all possible writers of that value. If it rejects a value, keep all writers, because
+    // it may have seen any of them.
     if (rejects >= 0) pending.push(...[...writersInChunk.values()].flat())
     else pending.push(...(writersInChunk.get(needs) ?? []))
   }

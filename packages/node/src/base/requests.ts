@@ -15,8 +15,9 @@ export interface ReadRequest {
   /** If set, the request reads one page of a scan instead of `keys`. */
   readonly scan?: ScanSection | undefined
   /**
-   * Delivers the results. Stale reads pass `age`, in ms or null if unknown. Reads that requested near cache tracking pass `grant`, which
-   * must be queued for the client immediately.
+   * Delivers the results.
+   * - `age` is set for stale reads: the data's age in ms, or null if unknown.
+   * - `grant` is set for reads that requested near cache tracking, and must be queued for the client immediately.
    */
   readonly answers: (answers: readonly Answer[], age?: number | null, grant?: NearGrant) => void
   readonly refused: (code: Rejection) => void

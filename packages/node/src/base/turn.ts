@@ -3,9 +3,10 @@
 import { asError, type Timers } from '@quorate/runtime'
 
 /**
- * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch. Committed entries are applied
- * while the disk syncs that batch and the peers write theirs. All groups apply back to back, so that Raft steps in between do not evict the
- * state machine's code from the CPU cache.
+ * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch.
+ *
+ * `apply` follows `log`, so that committed entries are applied while the local and peer disks are busy. All groups apply back to back,
+ * which keeps the state machine's code in the CPU cache.
  */
 const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients'] as const
 type Phase = (typeof phases)[number]

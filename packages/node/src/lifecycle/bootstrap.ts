@@ -158,7 +158,7 @@ export class Bootstrap {
     this.#form(nodes.filter((node) => this.#isInitialMember(node)))
   }
 
-  /** An older node is always included, because it assumes that it is an initial member and would never request to join. */
+  /** A node of an older release is always included, because it assumes that it is an initial member and would never request to join. */
   #isInitialMember({ name, dirId }: MapNode): boolean {
     return (
       this.#initialMembers.has(name) ||
@@ -167,8 +167,9 @@ export class Bootstrap {
   }
 
   /**
-   * Returns whether the seed may already belong to a cluster. A seed reports that only when the link opens, so if this node is not an
-   * initial member, the seeds may have formed the cluster since. Seeds that have not simply ignore the join request.
+   * Returns whether the seed node may already belong to a cluster. A seed only reports its cluster id when the link opens, and the initial
+   * members may have formed the cluster since then without this node. A wrong guess is harmless, because a seed without a cluster ignores
+   * join requests.
    */
   #mayBeMember({ welcome }: Seed): boolean {
     return welcome !== null && (welcome.clusterId !== null || !this.#initialMembers.has(this.#self.name))

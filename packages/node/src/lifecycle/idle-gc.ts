@@ -5,7 +5,10 @@ import type { NodeContext } from '../base/context.ts'
 import type { MemoryBudget } from '../replication/group/memory-budget.ts'
 import type { Journal } from '../base/journal.ts'
 
-/** A collection requires at least 32 MiB of log writes, because less creates little garbage. */
+/**
+ * A collection is only forced after at least this many bytes (32 MiB) were written to the log, because a smaller load creates little
+ * garbage.
+ */
 const LOAD_BYTES = 33_554_432
 /** The node must be idle for this long first. Under load V8 collects by itself, and a forced collection would be wasted. */
 const IDLE_MS = 5_000

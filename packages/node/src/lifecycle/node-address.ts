@@ -55,8 +55,8 @@ export class PortAddress {
   }
 
   /**
-   * Returns the address to advertise. If no option specifies a host, it combines the host of `known`, the previously advertised address,
-   * with the current port.
+   * Returns the address to advertise. If no option specifies a host, it uses the current port with the host of the previously advertised
+   * address (`known`).
    */
   advertisedAddress(known: string | undefined): string {
     if (this.#advertised !== undefined) return this.#advertised
@@ -85,9 +85,11 @@ export class NodeAddresses {
   }
 
   /**
-   * Checks that others can reach this node, since each of them would interpret a wildcard address as its own machine. A new node fails the
-   * check. A node that has run this way before only logs a warning, as does a standalone node, which local programs can still reach.
-   * @throws QuorateError `ARGUMENT_INVALID`.
+   * Checks that this node does not advertise a wildcard address, which clients and peers would interpret as their own machine. Two cases
+   * only log a warning:
+   * - an existing node that has already run this way
+   * - a standalone node, which local programs can still reach
+   * @throws QuorateError `ARGUMENT_INVALID` for any other node with such an address.
    */
   check(isBlank: boolean, warn: (event: NodeEvent) => void): void {
     const missing = [this.clients.missingAdvertise, this.peers.missingAdvertise].filter(

@@ -36,7 +36,10 @@ export class Ticker {
     this.#timer = timers.after(this.#dueAt - clock.monotonicMs(), () => this.#tick(false))
   }
 
-  /** Runs a tick. A late tick is deferred once (`hasRead`), so that pending messages are read before timeouts are evaluated. */
+  /**
+   * Runs a tick. A late tick is first deferred, so that pending messages are read before timeouts are evaluated. `hasRead` is true for the
+   * deferred call.
+   */
   #tick(hasRead: boolean): void {
     if (this.#stopped) return
     const { runtime, late, tick, failed } = this.#deps

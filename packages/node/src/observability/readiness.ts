@@ -73,8 +73,8 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
-    // A node without replicas has no leader check that would reveal a partition, so check its peers. If cut off, it could only redirect
-    // clients to nodes that it cannot reach.
+    // On a node without replicas, no per-group check would reveal a partition, so check that peers are reachable. A partitioned node could
+    // only redirect clients to nodes that it cannot reach.
     ...(formed && groups.size === 0
       ? [
           healthCheck(
@@ -108,7 +108,8 @@ function groupCheck(
   if (isArriving) return healthCheck(name, true, 'being copied to this node')
   if (replica === undefined && quarantinedReplica !== undefined)
     return healthCheck(name, false, `condemned: ${quarantinedReplica.reason ?? 'unknown reason'}`)
-  // If the next node were restarted now, this replica might have to lead, and would answer nothing until it has applied its log.
+  // A replica that is still applying its log is not ready. If a rolling restart moved on to the next node, this replica might become leader
+  // and be unable to answer.
   if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'still applying its log')
   return found
 }

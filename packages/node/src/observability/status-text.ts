@@ -6,7 +6,9 @@ import type { NodeStatus } from '../status.ts'
 /** Bytes available in a frame for the status text. */
 export const STATUS_TEXT_BYTES: number = limits.frameBytes - 64
 
-/** Returns JSON of at most `bytesMax` bytes in UTF-8. If shards must be omitted, the shards that are not live are kept in preference. */
+/**
+ * Returns JSON of at most `bytesMax` bytes in UTF-8. If not all shards fit, live shards are omitted first, so that problems stay visible.
+ */
 export function statusText(status: NodeStatus, bytesMax: number): string {
   const whole = JSON.stringify(status)
   if (Buffer.byteLength(whole) <= bytesMax) return whole

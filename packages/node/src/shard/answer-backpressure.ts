@@ -3,9 +3,10 @@
 import { decodeSection, encodeSection } from '@quorate/protocol'
 
 /**
- * Returns the portion of a section to admit, or null. Only acknowledgements and session closes free stored answers. Both travel through the
- * log, so refusing them would keep the shard full forever. A section that closes a session is admitted unchanged (`whole`). A command
- * section is reduced to its acknowledgement, plus a dummy command that apply must refuse as STALE.
+ * Returns the part of a section to admit while the shard stores too many answers, or null. Acknowledgements and session closes must still
+ * reach the log, because nothing else frees stored answers.
+ * - A section that closes a session is admitted unchanged (`whole`).
+ * - A command section is reduced to its acknowledgement, plus a dummy command that the state machine must refuse as STALE.
  */
 export function admitUnderBackpressure(
   bytes: Uint8Array,

@@ -4,9 +4,10 @@ import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 
 /**
- * Returns the size limit in bytes for the shard's entries, or 0 for no limit. Until slots can move, all shards have the same limit. After
- * that it is proportional to the slots that the shard owns according to its own log. The map can lag by a second, so using it would evict
- * entries that have just arrived.
+ * Returns the size limit in bytes for the shard's entries, or 0 for no limit. All shards have the same limit until slot moves are enabled.
+ * From then on, the limit is proportional to the shard's number of slots.
+ *
+ * That number comes from the shard's own log, because the map can lag by a second and would cause newly arrived entries to be evicted.
  */
 export function byteLimitOf(
   { map, settings, slotsMayMove }: Pick<ReplicaHost, 'map' | 'settings' | 'slotsMayMove'>,

@@ -46,14 +46,14 @@ const LOCK_RESERVE_FRACTION = 0.05
  */
 const SLACK = 1 / 32
 /**
- * Fraction of the limit up to which `replace` may grow pinned entries. It has its own bound because the leader cannot yet know whether the
- * replaced entry is pinned.
+ * `replace` commands may grow the pinned entries up to this fraction of the shard's limit. They need a separate bound because, when it
+ * admits a `replace`, the leader does not know whether the entry is pinned.
  */
 const PINNED_GROWTH_FRACTION = 0.2
 
 /**
- * Maximum number of consecutive victims to skip because near caches hold them. After that they are evicted too, because the shard has
- * hardly any other entries.
+ * Eviction skips entries that near caches hold, but at most this many in a row. A longer streak means that the shard has hardly any other
+ * entries, so they are evicted too.
  */
 const SKIPPED_MAX = 4_096
 
@@ -149,7 +149,7 @@ export class Evictor {
     }
   }
 
-  /** Returns false if `admit` will refuse a lock whose key and value total `bytes`, until other pinned entries are removed. */
+  /** Returns false if a lock whose key and value total `bytes` cannot be admitted unless other pinned entries are removed first. */
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
     if (limit === 0 || this.#fitsLockReserve(1)) return true

@@ -10,7 +10,10 @@ const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 export class KeyspaceNotifier {
   readonly #host: Pick<ReplicaHost, 'broker'>
   readonly #barriers: Pick<ShardBarriers, 'current'>
-  /** Notifications waiting at the invalidation barrier, or queued after others that are. No invalidation takes longer than 600 ms. */
+  /**
+   * Notifications that wait for near caches to confirm an invalidation, and the later notifications queued after them. An invalidation
+   * takes at most 600 ms.
+   */
   readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
 
   constructor(host: Pick<ReplicaHost, 'broker'>, barriers: Pick<ShardBarriers, 'current'>) {

@@ -51,7 +51,9 @@ export interface MovingShard {
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
 }
 
-/** Builds the section for one step of a move. Only `accept` and `own` also need `digests`, `lastVersion` or `clock` to be set. */
+/**
+ * Builds the log section for one step of a slot move. `digests`, `lastVersion` and `clock` matter only for the steps `accept` and `own`.
+ */
 export function moveSection(
   { group }: Pick<MovingShard, 'group'>,
   step: MoveStep,

@@ -11,8 +11,8 @@ interface RoundReads {
 }
 
 /**
- * Each read is either refused, or evaluated once after its round is confirmed and its read index is applied. A read has no side effects, so
- * its outcome is never unknown.
+ * Each read is either refused or evaluated exactly once. It is evaluated after its heartbeat round is confirmed and its read index is
+ * applied. A read has no side effects, so its outcome is never unknown.
  */
 export class ReadQueue {
   #arrived: ReadRequest[] = []
@@ -30,7 +30,9 @@ export class ReadQueue {
     this.#count += 1
   }
 
-  /** Groups all newly arrived reads under one tag, to wait for `round`. Returns null if there are none. */
+  /**
+   * Assigns one tag to all newly arrived reads, which then wait for the heartbeat round `round`. Returns null if there are no new reads.
+   */
   begin(round: number): { readonly tag: number; readonly count: number } | null {
     if (this.#arrived.length === 0) return null
     this.#tag += 1

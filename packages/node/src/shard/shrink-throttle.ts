@@ -9,7 +9,10 @@ import { removalBatchSize } from './expiry-sweeper.ts'
 export const HEADROOM = 0.25
 /** Fraction of the limit that entries with `evict: false` may use, so that there is always something to evict. */
 export const PINNED_FRACTION = 0.1
-/** Pause between two evictions while a shard shrinks, so that eight shards evict some 20,000 small entries a second. */
+/**
+ * Pause between two eviction batches while a shard shrinks. At this rate, eight shards together evict about 20,000 small entries per
+ * second.
+ */
 export const SHRINK_PAUSE_MS = 100
 
 /**
@@ -34,8 +37,8 @@ export class ShrinkThrottle {
   }
 
   /**
-   * Returns the pause in ms after an eviction, or 0 unless the shard has shrunk since the last pause. Otherwise clients could write faster
-   * than eviction removes entries, and the shard would never reach its limit.
+   * Returns how long to pause after an eviction, in ms. There is no pause if the shard has not shrunk since the last one, because clients
+   * could otherwise outpace eviction and keep the shard above its limit forever.
    */
   pauseMs({ bytes }: Pick<ShardStats, 'bytes'>): number {
     if (this.#lowWaterBytes === null || bytes >= this.#pausedAt) return 0

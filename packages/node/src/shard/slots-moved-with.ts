@@ -1,10 +1,12 @@
-// Finds the slots that one hint to a client can cover (docs/internals/sessions.md, "Clients while slots move").
+// Finds the slots that can be reported together in one redirect hint to a client (docs/internals/sessions.md, "Clients while slots move").
 import type { ShardMap } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 
 /**
- * Returns the slots that moved out of a shard together with `slot` and still have the same owner, including `slot` itself and purged slots.
- * An undone move produces no new map, so only hints can redirect a client back from the move's target.
+ * Returns the slots that left a shard together with `slot` and are now on the same shard as `slot`. The result includes `slot` itself and
+ * purged slots.
+ *
+ * Undoing a move produces no new map, so only redirect hints can send a client back from the move's target.
  */
 export function slotsMovedWith(
   slot: number,

@@ -52,7 +52,7 @@ async function raise(
 ): Promise<BumpResult | Rejection> {
   // A leader that has not applied all entries of earlier terms may be missing an earlier bump.
   if (!shard.moving.leads || shard.leaderTime === null) return 'NOT_LEADER'
-  // An arriving slot may carry versions from a shard that was already bumped, and they would be bumped a second time.
+  // A slot that is moving in may come from a shard that was already bumped. Bumping now would raise its versions a second time.
   if (shard.state.slotsIn('arriving').length > 0 || isMapStale(group, shard, slots)) return 'not_ready'
   const clock = Math.floor(shard.leaderTime)
   const target = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)

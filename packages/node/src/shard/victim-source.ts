@@ -1,6 +1,6 @@
 /**
  * Chooses the entries to evict. Entries that are only on disk are preferred, as long as finding them takes few row reads. Otherwise the
- * eviction hand chooses among the entries in memory, which needs no reads.
+ * victims are chosen among the entries in memory, which needs no disk reads.
  */
 import { asError } from '@quorate/runtime'
 import type { Victim } from '@quorate/protocol'
@@ -12,9 +12,12 @@ import type { Replica } from '../replication/group/replica.ts'
 /** Maximum number of store scans per eviction. */
 const EVICT_SCANS = 16
 
-/** The store is searched first if at least this fraction of the rows in its last search were victims. */
+/** The store is searched before memory if its last search found at least this many eviction victims per row read. */
 const YIELD_MIN = 0.25
-/** Even with a low yield, every 64th search tries the store, because entries keep dropping out of memory. */
+/**
+ * Every 64th search tries the store even if it had few victims last time, because entries that drop out of memory keep adding candidates
+ * there.
+ */
 const STORE_RETRY_INTERVAL = 64
 
 export class VictimSource {

@@ -1,4 +1,4 @@
-// The charts for view 2 (load per node), and the demo load panel.
+// The charts of each node's load, and the demo load panel.
 import { linesOf, loadLines, type Sample } from '../time-series.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
@@ -36,7 +36,9 @@ export function Charts({ moments }: { readonly moments: readonly Sample[] }): Ma
   </section>`
 }
 
-/** The demo load always has an operation in flight, so its waiting time is shown only from this threshold on. */
+/**
+ * The demo load's waiting time is shown only if it is at least this long. Short waits are normal, because an operation is always in flight.
+ */
 const WAITING_SHOWN_MS = 1000
 
 export interface LoadProps {

@@ -1,4 +1,4 @@
-// View 5: the events of all nodes in one list, newest first.
+// The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
 import { filterEvents, EVENTS_SHOWN, keyOf, describeEvent } from '../events.ts'
 import { html, type Markup } from '../html.ts'

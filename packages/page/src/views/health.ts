@@ -1,4 +1,4 @@
-// View 1: the cluster's health, and warnings about what may fail next.
+// The health view: the cluster's health, and warnings about what may fail next.
 import { html, type Markup } from '../html.ts'
 import type { FindingOverview, ClusterOverview } from '../overview.ts'
 import { adviceOf, verdictOf } from '../format.ts'

@@ -1,4 +1,4 @@
-// View 3: the busiest and largest keys. Nodes measure them only on request.
+// The hot keys view: the busiest and largest keys. Nodes measure them only on request.
 import { useState } from 'preact/hooks'
 import { summarizeHot, type HotSummary, type Row } from '../hot.ts'
 import { html, type Markup } from '../html.ts'

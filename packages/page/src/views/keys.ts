@@ -1,4 +1,4 @@
-// View 4: searches for keys by prefix and displays their values.
+// The keys view: searches for keys by prefix and displays their values.
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
 import type { FoundKeys, KeyPreview } from '../overview.ts'

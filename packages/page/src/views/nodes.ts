@@ -1,4 +1,4 @@
-// View 2: a table of the load on each node, with one column per node.
+// The nodes view: a table of the load on each node, with one column per node.
 import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'

@@ -1,13 +1,16 @@
 // Allocates memory for bytes that outlive their frame.
 
 /**
- * V8 keeps arrays of up to 64 bytes on its heap. Larger arrays are pooled, because a dedicated allocation costs 1 us or more, and a pool
- * slice only 0.2 us.
+ * The smallest allocation that comes from a pool. V8 keeps arrays of up to 64 bytes on its own heap. A larger array takes 1 us or more to
+ * allocate separately, but only 0.2 us to slice from a pool.
  */
 const POOLED_BYTES_MIN = 65
 /** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB. */
 const POOLED_BYTES_MAX = 1_024
-/** Largest allocation served from this module's slabs. A slice pins at most 120 times its own length, as in Node's pool. */
+/**
+ * Largest allocation served from this module's slabs. A slice keeps its whole slab alive, which is at most 120 times the slice's length, as
+ * in Node's pool.
+ */
 const TRANSIENT_BYTES_MAX = 16_384
 /** Kept below 128 KiB, the threshold at which glibc uses a fresh mmap for each allocation. */
 const SLAB_BYTES = 122_880

@@ -163,9 +163,10 @@ interface Scratch {
 }
 
 /**
- * A pool of buffers from finished writers. Fresh memory outside V8's heap costs 0.7 us and must be zeroed, whereas a pooled writer pays
- * only for one exact-size copy of its output. The pool holds several buffers because writers nest. A writer that fails never returns its
- * buffer.
+ * A pool of buffers from finished writers. Reuse costs only one exact-size copy of the output, whereas a new buffer outside V8's heap takes
+ * 0.7 us and must be zeroed.
+ *
+ * The pool holds several buffers because writers can be nested. A writer that throws does not return its buffer.
  */
 const free: Scratch[] = []
 const SCRATCH_BYTES_MIN = 65_536

@@ -27,7 +27,7 @@ export const READ = 2
 export const RELAXED_READ = 3
 export const SCAN = 4
 export const NEAR_READ = 5
-/** A near read ends with the client's cached version of each key. This is the size of one such version. */
+/** The size of one version in a near cache's read request, which ends with the client's cached version of each key. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
 export const WRITE_BYTES = 17
@@ -119,7 +119,7 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
   }
 }
 
-/** Returns the length that a request adds to a `requests` frame. */
+/** Returns the number of bytes that a request adds to a `requests` frame. */
 export function clientRequestBytes(request: ClientRequest): number {
   if (request.type === 'write') return WRITE_BYTES + request.section.length
   if (request.type === 'scan') return SCAN_BYTES + scanSectionBytes(request.section)
@@ -199,7 +199,7 @@ export function writeConsistency(writer: ByteWriter, how: RelaxedRead): void {
   if (how.maxAge !== null) writer.milliseconds(how.maxAge, 'maxAge')
 }
 
-/** Writes the fields of a near read that precede the group id. */
+/** Writes the header of a near cache's read request: the fields before the group id. */
 export function writeNearHeader(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
   assert.ok(!wantsTracking || how?.consistency === 'lease', 'only a lease read may request key tracking')
   if (how === null) writer.u8(LINEARIZABLE, 'consistency')

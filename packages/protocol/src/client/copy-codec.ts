@@ -34,7 +34,7 @@ export function decodeCopy(bytes: Uint8Array): CopyFrame {
   return { type: 'copy', requestId, request: readRequest(fields.oneOf(requestTypes), fields.array()) }
 }
 
-/** Skips the usual check of decoding the frame again, because a copy sends many pages. */
+/** Unlike other MessagePack encoders, this does not verify the frame by decoding it, because a shard copy sends many pages. */
 export function encodeCopied({ requestId, answer }: CopiedFrame): Uint8Array {
   return checkedFrame(packFrame(serverFrameTypes.copied, [requestId, answer.type, answerFields(answer)]))
 }

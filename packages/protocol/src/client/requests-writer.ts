@@ -32,7 +32,10 @@ import {
   writeNearHeader,
 } from './client-frame-codec.ts'
 
-/** The maximum size of a request, excluding its drafts. It also covers a request that opens a session, which has no drafts. */
+/**
+ * The maximum size of a request, excluding its drafts (pre-encoded commands and keys). A request that opens a session has no drafts, and
+ * fits entirely in this size.
+ */
 export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES
 /** The maximum size of an entire scan request. Scans do not use drafts. */
 export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
@@ -40,7 +43,10 @@ export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8
 /** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
 export interface SequencedDraft extends Draft {
   readonly sequence: number
-  /** The offsets of the commands after the first. These commands take the consecutive numbers after `sequence`. */
+  /**
+   * If the draft holds several commands, the offsets of all but the first. Their sequence numbers are `sequence + 1`, `sequence + 2`, and
+   * so on.
+   */
   readonly extraOffsets?: readonly number[]
 }
 

@@ -36,7 +36,8 @@ const GRANTED_ANSWERS = 5
 /** `type u8 | requestId f64 | leaderTime f64 | count u16`. */
 const ANSWERS_BYTES = 19
 /**
- * Covers either `hasAge u8 | age f64` or a grant's `holder f64`. A grant also adds one byte per answer, which `answerBytesMax` includes.
+ * Space for a reply's optional fields: a stale read's `hasAge u8 | age f64`, or a near cache grant's `holder f64`. A grant also adds one
+ * byte per answer, but `answerBytesMax` already counts that byte.
  */
 const AGE_BYTES_MAX = 9
 

@@ -5,7 +5,7 @@ import { limits } from '../limits.ts'
 import type { MapGroup, MapNode, ShardMap } from '../shard-map.ts'
 import { groupsOf } from './slot-runs.ts'
 
-/** Covers the version, cluster id, epoch, list lengths and the maximum number of slot runs. */
+/** The part of a map's size bound that is the same for all maps: version, cluster id, epoch, list lengths and the largest slot table. */
 const FIXED_BYTES = 64 + 6 * limits.slots
 /**
  * Upper bounds on the sizes that `shard-map-codec.ts` writes. A node's size excludes its strings. A group's size includes a membership

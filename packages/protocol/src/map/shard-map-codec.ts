@@ -10,7 +10,7 @@ import { packSlots, readPackedSlots } from './packed-slots.ts'
 import { encodeSlots, readSlots } from './slot-runs.ts'
 
 const SHARD_MAP_VERSION = 2
-/** Like version 2, with `bytesMax` after the slots. Used only for clusters with a size limit. */
+/** Map format 3 is format 2 with `bytesMax` after the slots. Used only for clusters with a size limit. */
 const BOUNDED_MAP_VERSION = 3
 /** Like version 3, but with bit-packed slots and an optional size limit. Used only on the wire; stored maps are run-length encoded. */
 const PACKED_MAP_VERSION = 4

@@ -15,8 +15,10 @@ export type Copies = 1 | 3 | 5
 export type Labels = Readonly<Record<string, string>>
 
 /**
- * Leader placement policies. `together` puts leaders on one node, which makes writes cheapest. `even` spreads them over more CPUs. `auto`
- * keeps them together until the node is too busy.
+ * Leader placement policies:
+ * - `together` puts all leaders on one node, which makes writes cheapest.
+ * - `even` spreads leaders over the nodes, to use more CPUs.
+ * - `auto` keeps leaders together until their node is too busy.
  */
 export const leaderPolicies = ['auto', 'even', 'together'] as const
 export type LeaderPolicy = (typeof leaderPolicies)[number]

@@ -11,8 +11,8 @@ export type Operation =
       readonly do: 'view'
       readonly change?: PlanChange
       /**
-       * Marks a read-only query, which a node answers even if it would refuse changes from this caller. Before making a change, a client
-       * omits this flag to find a node that will accept the change.
+       * Marks the query as read-only, so a node answers it even if this caller may not make changes there. A client that is about to make a
+       * change omits the flag, so that the query finds a node that will accept the change.
        */
       readonly onlyLooks?: true
     }
@@ -61,7 +61,7 @@ export interface PlanChange {
   readonly maxPauseMs?: number
   /** Raises the cluster's feature level, which cannot be undone. Nodes do this automatically when a client first needs a feature. */
   readonly level?: number
-  /** How 0.2.0 nodes request the level `transactions`. */
+  /** The equivalent of `level` that 0.2.0 nodes send to enable transactions. */
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }
@@ -117,7 +117,7 @@ export interface LimitForecast {
   readonly maxBytesLeast: number
   /** Estimate of the bytes to evict. */
   readonly bytes: number
-  /** The number of entries of average size in `bytes`. Many more are evicted if the least recently used ones are small. */
+  /** Estimate of the entries to evict, assuming average size. Many more are evicted if the least recently used are small. */
   readonly entries: number
   /** Estimate of how long the evictions take, for entries of average size. */
   readonly ms: number
@@ -159,7 +159,7 @@ export interface ClusterView {
   readonly onlyLooks?: string
   /** The tokens, without their secrets. */
   readonly tokens?: readonly TokenView[]
-  /** Present once shards or slots have been changed, and in the plan for such a change. */
+  /** Present if shards or slots were ever changed, or if the view previews such a change. */
   readonly slots?: SlotsView
 }
 
@@ -208,8 +208,8 @@ export interface NodeView {
   /** Identity of the data directory. */
   readonly dirId: string
   /**
-   * `up`; `full`: low on disk space; `unfit`: its disk hangs or is damaged; `silent`; `lost`: silent for so long that others replace it;
-   * `leaving`: being removed.
+   * `up`, `full` (low on disk space), `unfit` (disk hangs or is damaged), `silent` (unreachable), `lost` (unreachable long enough to be
+   * replaced) or `leaving` (being removed).
    */
   readonly state: 'up' | 'full' | 'unfit' | 'silent' | 'lost' | 'leaving'
   /** True if the node is kept empty. */

@@ -28,7 +28,7 @@ const ENTRY_BYTES = 25
 
 const entryTypes = ['noop', 'commands', 'configuration'] as const
 
-/** Returns an upper bound of the length that a message adds to a `messages` frame. */
+/** Returns an upper bound on the bytes that a message adds to a `messages` frame. */
 export function groupMessageBytesMax({ payloads }: GroupMessage): number {
   return payloads.reduce(
     (length, { payload }) => length + ENTRY_BYTES + payload.length,

@@ -33,7 +33,7 @@ export function rowChecksum(row: Pick<SnapshotRow, 'kind' | 'slot' | 'key' | 'va
   return zlib.crc32(row.value, zlib.crc32(row.key, zlib.crc32(header)))
 }
 
-/** Returns an upper bound of the length that a row adds to a chunk. */
+/** Returns an upper bound on the bytes that a row adds to a chunk. */
 export function snapshotRowBytesMax(row: Pick<SnapshotRow, 'key' | 'value'>): number {
   return ROW_BYTES_MAX + row.key.length + row.value.length
 }

@@ -20,11 +20,13 @@ export type BusMessage =
   /** The sender now has `count` subscribers of this topic. */
   | { readonly type: 'topic'; readonly kind: TopicKind; readonly name: Uint8Array; readonly count: number }
   /**
-   * `events` holds the enabled `keyspaceEvents` bits. Stamp 0 denotes the sender's startup setting. Any other stamp comes from a `CONFIG
-   * SET`, and the highest stamp wins.
+   * The keyspace notification setting. `events` holds the enabled `keyspaceEvents` bits. `stamp` orders conflicting settings, and the
+   * highest wins. It is 0 for the sender's startup setting, and higher for a setting made with `CONFIG SET`.
    */
   | { readonly type: 'events'; readonly stamp: number; readonly events: number }
-  /** Confirms that the sender has seen the start of the receiver's stream `stream`, and has finished sending its full list of topics. */
+  /**
+   * Confirms that the sender has seen the receiver start the stream with this number, and has finished sending its own full list of topics.
+   */
   | { readonly type: 'current'; readonly stream: number }
 
 export type BusFrame =

@@ -139,7 +139,7 @@ export class CommandCursor {
   }
 
   /**
-   * Advances to the next command. Returns false at the end of the section, whose offset is `end`.
+   * Advances to the next command. Returns false if the section has no more commands; `end` is then the offset after the section.
    * @throws BadFrameError
    */
   next(): boolean {

@@ -106,8 +106,8 @@ export function commandKeys(bytes: Uint8Array): readonly Uint8Array[] {
 }
 
 /**
- * Returns true if a log entry's payload contains a transaction. It avoids allocating per command, because nodes call it on every append
- * until the cluster uses transactions.
+ * Returns true if a log entry's payload contains a transaction. Nodes call this on every append while transactions are not yet enabled in
+ * the cluster, so it avoids allocating per command.
  */
 export function hasTransaction(payload: Uint8Array): boolean {
   cursor.attach(payload)

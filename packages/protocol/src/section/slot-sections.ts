@@ -25,7 +25,7 @@ const steps: readonly MoveStep[] = ['expect', 'freeze', 'accept', 'drop', 'thaw'
 
 const hasVersionAndClock = (step: MoveStep): boolean => step === 'accept' || step === 'own'
 
-/** Returns the length that one entry adds to a `stage` section. */
+/** Returns the number of bytes that one entry adds to a `stage` section. */
 export function stagedEntryBytes({ key, value }: Pick<StagedEntry, 'key' | 'value'>): number {
   return ENTRY_BYTES + key.length + valueLength(value)
 }

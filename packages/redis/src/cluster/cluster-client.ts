@@ -7,8 +7,9 @@ import { hasSlot, type Topology, type SlotRange, slotsIn } from './topology.ts'
 import { ErrorReply } from '../protocol/reply.ts'
 
 /**
- * A client is assumed to route by slot once it has used this many distinct slots in a row that all belong to this node. A non-routing
- * client would eventually do that by chance, so a client that has already sent another node's key needs `LATE_PROOF_SLOTS`.
+ * Thresholds for detecting that a client routes by slot: how many distinct slots of this node it must use in a row. A non-routing client
+ * would eventually reach `PROOF_SLOTS` by chance, so the higher `LATE_PROOF_SLOTS` applies to a client that has already sent a key of
+ * another node.
  */
 const PROOF_SLOTS = 12
 const LATE_PROOF_SLOTS = 40
@@ -18,14 +19,16 @@ const LATE_PROOF_SLOTS = 40
  */
 const REDIRECT_MS = 1_000
 /**
- * The minimum time between redirects while the topology is unchanged. They must still recur, because a node can restart too quickly for the
- * topology to change.
+ * The minimum time between redirects while the topology is unchanged. Redirects are still needed then, because a client may have given up
+ * on a node that restarted too quickly to show up as a topology change.
  */
 const PAUSE_MS = 60_000
 /**
- * How long to serve another node's keys before redirecting. The client may be sending them because their owner has just died, which this
- * node takes a second to notice. MOVED would then send the client back to the dead node until its library gives up. There is no grace
- * period if the owner is known to have just come back.
+ * How long this node serves another node's keys before it responds with MOVED. The client may be sending them because their owner has just
+ * died, which takes this node a second to notice. An immediate MOVED would keep sending the client to the dead node until its library gives
+ * up.
+ *
+ * There is no grace period if the owner is known to have just come back.
  */
 const GRACE_MS = 2_000
 
@@ -39,7 +42,7 @@ export class ClusterClient {
    * back.
    */
   #borrowed: readonly SlotRange[] | null = null
-  /** The times of the first and last recent commands for another node's slots. */
+  /** When the client's recent run of commands for other nodes' slots began (`since`), and when the latest such command arrived (`at`). */
   #foreign: { readonly since: number; readonly at: number; readonly topology: Topology } | null = null
   #redirected: { readonly slot: number; readonly at: number; readonly topology: Topology } | null = null
 

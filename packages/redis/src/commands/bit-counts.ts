@@ -127,8 +127,8 @@ async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Bu
 }
 
 /**
- * Combines the strings as if shorter strings were zero-padded. Each string costs only its own length, so many short strings stay cheap next
- * to a long string.
+ * Combines the strings as if the shorter ones were zero-padded. The padding is not processed for each string, so combining many short
+ * strings with one long string stays fast.
  */
 async function combined(
   { client }: Context,

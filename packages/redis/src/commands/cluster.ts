@@ -54,8 +54,8 @@ const info = ({ endpoints }: Topology): string => {
 }
 
 /**
- * StackExchange.Redis sends CLUSTER to every server. On any successful reply it switches to cluster mode, where it refuses databases and
- * MGET. It identifies itself in the library name, or in the client name in older versions.
+ * Detects StackExchange.Redis by its library name or, in older versions, its client name. That library sends CLUSTER to every server, and
+ * any successful reply switches it to cluster mode, where it refuses databases and MGET.
  */
 const STACKEXCHANGE_REDIS = /\bSE\.Redis/i
 

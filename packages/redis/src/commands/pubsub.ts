@@ -96,8 +96,10 @@ const publish = (kind: ChannelMessage['kind']): Command => ({
 })
 
 /**
- * Cluster-mode clients add up the replies of all nodes. On the cluster port, a node therefore reports only its own subscribers. For sharded
- * channels it reports subscribers cluster-wide, but only for the channels in its slots.
+ * Returns whose subscribers a reply should count. Cluster-mode clients add up the replies of all nodes, so on the cluster port a node
+ * avoids double counting:
+ * - For channels and patterns, it reports only its own subscribers.
+ * - For sharded channels, it reports all subscribers in the cluster, but only for the channels in its own slots.
  */
 const scopeOf = (kind: TopicKind, { server }: Context): TopicScope =>
   server.isCluster && kind !== 'sharded' ? 'node' : 'cluster'

@@ -1,6 +1,7 @@
-// EVAL, SCRIPT and FUNCTION. Only a subset of Lua is supported: short scripts that operate on keys, each run as one transaction. Some
-// libraries send scripts that need more, so the server recognizes those scripts by their SHA1 and implements each natively as one update of
-// one key.
+// EVAL, SCRIPT and FUNCTION. Only a subset of Lua is supported: short scripts that operate on keys. Each script runs as one transaction.
+//
+// Some libraries send scripts outside this subset. The server recognizes those scripts by their SHA1, and implements each natively as an
+// update of a single key.
 import { readModifyWrite } from '../keyspace/read-modify-write.ts'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { AllowanceExceeded, fail } from '../lua/budget.ts'
@@ -40,7 +41,7 @@ const countInWindow = (
   })
 
 const knownScripts: Readonly<Record<string, KnownScript>> = {
-  // redlock 4: lock, unlock, extend.
+  // Native versions of the lock, unlock and extend scripts of the library redlock 4.
   e5a322e2634ef59a516e8ea150cb085afafee684: (key, [owner = EMPTY_BUFFER, ttl], context) => {
     const ttlMs = futureTtlOf('PX', ttl, context.now(), 'set')
     return readModifyWrite<Reply>(context, key, (current) =>
@@ -61,12 +62,12 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
         : { result: 0 },
     )
   },
-  // rate-limiter-flexible 11.
+  // A native version of the script of the library rate-limiter-flexible 11.
   a1de965f42e177aa339706bd580f049065eca79a: (key, [points, seconds], context) => {
     const windowMs = futureTtlOf('EX', seconds, context.now(), 'set')
     return countInWindow(context, key, { by: integerOf(points), windowMs })
   },
-  // rate-limit-redis 6: increment, get.
+  // Native versions of the increment and get scripts of the library rate-limit-redis 6.
   '895b92e1712734e1b464999be23953485475357b': (key, [window], context) =>
     readModifyWrite<Reply>(context, key, (current) => {
       // Start a new window if the counter is missing or has no ttl.
@@ -90,8 +91,8 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
 const PIPELINED_BYTES = 1_048_576
 
 /**
- * 1 GiB: the limit on the value bytes that one script run may read and write, which takes a few seconds. Even a short command like SETBIT
- * copies its whole value.
+ * One script run may read and write at most 1 GiB of values, which limits it to a few seconds. Bytes are counted because even a short
+ * command like SETBIT copies its whole value.
  */
 const HANDLED_BYTES_MAX = 1_073_741_824
 

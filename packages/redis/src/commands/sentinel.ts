@@ -1,6 +1,8 @@
-// Emulates Redis Sentinel for clients that use it for discovery. Each node reports itself as the master, since it can serve every key, and
-// a client that loses its node queries the next. Only master names that the operator configured are recognized, because some libraries
-// treat any server that responds as a sentinel.
+// Emulates Redis Sentinel for clients that use it for discovery. Any node can serve every key, so each node reports itself as the master. A
+// client that loses its node then queries the next node.
+//
+// Only master names that the operator configured are recognized, because some libraries assume that any server that answers SENTINEL is a
+// sentinel.
 import type { Commands, Context } from '../context.ts'
 import type { NodeEndpoint } from '../cluster/topology.ts'
 import { MapReply, type Reply } from '../protocol/reply.ts'

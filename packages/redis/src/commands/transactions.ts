@@ -32,8 +32,8 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
 }
 
 /**
- * Returns the key with its current version. A missing key has no version that could reveal a later create and delete, so this writes a
- * placeholder, which has a version but is invisible to reads.
+ * Returns the key with its current version. If the key is missing, writes a placeholder, which has a version but is invisible to reads.
+ * Without it, WATCH could not detect that the key was created and deleted again.
  */
 async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
   const { version } = await readKey(cache, key)

@@ -107,9 +107,11 @@ function seriesOf(
 }
 
 /**
- * Returns whether `next` may join the same batch. An INCR that finds a string is retried on the slow path, since the string may be numeric,
- * and no later write may take effect first. Only INCRs can follow safely, because they fail on the same string. Deletes are batched
- * separately because they are still accepted when the disk is full.
+ * Returns whether `next` may follow `last` in the same batch.
+ *
+ * - Only an INCR may follow an INCR. An INCR that finds a string fails and is retried on the slow path, since the string may be numeric. No
+ *   later write may overtake that retry, and further INCRs cannot, because they fail on the same string.
+ * - Deletes are batched only with deletes, because they are still accepted when the disk is full.
  */
 const mayFollow = (last: CommandBody, next: CommandBody): boolean =>
   last.op === 'incr' ? next.op === 'incr' : (last.op === 'del') === (next.op === 'del')

@@ -1,7 +1,10 @@
-// Tracks and orders the unanswered commands of one connection (docs/internals/redis-port.md, "Order"). Commands on the same key run in
-// order. Commands on different keys run concurrently, as if each key had its own connection. A multi-key command waits for all earlier
-// commands. So does a pub/sub command, except that consecutive commands of one kind, such as PUBLISH, form a *lane* and do not wait for
-// each other.
+// Tracks and orders the unanswered commands of one connection (docs/internals/redis-port.md, "Order").
+//
+// - Commands on the same key run in order.
+// - Commands on different keys run concurrently, as if each key had its own connection.
+// - A multi-key command waits for all earlier commands.
+// - A pub/sub command also waits for earlier commands. However, consecutive commands of one kind, such as PUBLISH, form a *lane* and do not
+//   wait for each other.
 import type { Request } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 
@@ -94,8 +97,8 @@ export class Pipeline {
   }
 
   /**
-   * A pub/sub command waits for earlier commands outside its lane, because a subscriber may read the keys that the publisher has just
-   * written.
+   * Returns whether the job may be added now. A pub/sub command must wait for earlier commands, because a subscriber may read the keys that
+   * the publisher has just written. It need not wait for pub/sub commands of the same kind (its lane).
    */
   admits({ key, lane }: Job): boolean {
     return key !== null || this.#first === null || (lane !== null && lane.name === this.#lane?.name)

@@ -2,7 +2,7 @@
 import { Glob } from '@quorate/protocol'
 import { CommandError } from '../commands/arguments.ts'
 
-/** Large enough for a bracketed set for each byte of the longest key (1 KiB). */
+/** The maximum pattern length. It allows a character class such as `[a-z]` for each byte of the longest key (1 KiB). */
 const PATTERN_BYTES_MAX = 16_384
 
 /** Compiles the pattern into a predicate on the bytes of a key. */

@@ -74,8 +74,8 @@ export async function readSnapshot(
   }
   await readAll(keys)
   if (isSufficient([...reads.values()])) return reads
-  // Only missing keys and frequently changing keys must be read in the same request. Stable keys can be read afterwards, because their
-  // versions prove that they have not changed since.
+  // For a consistent snapshot, missing keys and frequently changing keys must be read together in one request. Stable keys can be read
+  // afterwards, because their versions prove that they have not changed since that request.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
   for (const key of keys) {
     const version = reads.get(nameOf(key))?.version
@@ -93,9 +93,11 @@ export async function readSnapshot(
 export const nameOf = (key: Buffer): string => key.toString('latin1')
 
 /**
- * Returns true if these reads, all in one slot, were valid at a single point in time. An existing entry was valid from the write that set
- * its version until the read. A missing key is only known to be missing at the time of its read, because other clients may have created and
- * deleted it before or after. Several missing keys are therefore consistent only if the shard changed nothing between their reads.
+ * Returns true if these reads, all in one slot, were valid at a single point in time.
+ *
+ * - An existing entry was valid from the write that set its version until the read.
+ * - A missing key is known to be missing only at the instant of its read, because it may have existed just before or after. Several missing
+ *   keys are therefore consistent only if the shard changed nothing between their reads.
  */
 export function isConsistentSnapshot(reads: readonly KeyRead[]): boolean {
   if (reads.length === 0) return true

@@ -72,8 +72,9 @@ function readConsistently(
 }
 
 /**
- * On a busy shard, keys can be proven missing at the same time only within one request. If too many are missing for that, skip them in the
- * check; otherwise large reads of a cold cache would always fail.
+ * Checks that the reads form a consistent snapshot, but ignores the missing keys if there are too many for one request. On a busy shard,
+ * only a single request can prove that several keys were missing at the same time, so large reads of a cold cache would otherwise always
+ * fail.
  */
 function areConsistent(reads: readonly KeyRead[]): boolean {
   const present = reads.filter(({ version }) => version > 0)
@@ -100,8 +101,8 @@ const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknow
 ]
 
 /**
- * A transaction does not report how many keys it deleted, so this first reads which keys exist and makes the transaction conditional on
- * that. Concurrent overwrites cause no conflict.
+ * Deletes the keys of one slot in a transaction. A transaction does not report which keys it deleted, so this first reads which keys exist,
+ * and commits only if exactly those keys still exist. Concurrent overwrites cause no conflict.
  */
 async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
   try {

@@ -34,7 +34,7 @@ export async function writePinned<Result>(
   try {
     return await write({ signal: full.signal })
   } catch (error) {
-    // Report OOM only if the write was refused, because this very write may have succeeded and filled the quota.
+    // Report OOM only if the write was definitely refused. Otherwise the quota may be full because this write succeeded.
     const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
     if (!full.signal.aborted || !isRefused) throw error
     throw new CommandError(

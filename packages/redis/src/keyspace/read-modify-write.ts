@@ -69,7 +69,7 @@ function changeOf(key: Buffer, next: NextValue | null, entry: Entry | undefined)
   const { text, ttl, evict } = next
   if (text === undefined) return typeof ttl === 'number' ? { op: 'touch', key, ttl } : { op: 'persist', key }
   const value = valueOf(text)
-  // If the entry has no ttl before or after, use `replace`. The entry may be a lock, and `replace` keeps it exempt from eviction.
+  // Use `replace` if the ttl stays unchanged. The entry may be a lock, and `replace` keeps it exempt from eviction.
   const keepsTtl = ttl === undefined || (ttl === null && entry?.ttl === undefined && evict === undefined)
   if (entry !== undefined && keepsTtl) return { op: 'replace', key, value }
   return {

@@ -6,8 +6,8 @@ const STEPS_MAX = 10_000
 /** The maximum number of operators and operands evaluated. This is limited separately because one statement may have thousands. */
 const OPERATIONS_MAX = 500_000
 /**
- * 128 MiB, twice the longest reply. This covers a run's tables, and the strings that it compares, converts, exchanges with commands or
- * returns.
+ * The data limit for one script run: 128 MiB, twice the longest reply. Tables count towards it, as does every string that the script
+ * compares, converts, returns or exchanges with a command.
  */
 const SCRIPT_DATA_BYTES_MAX = 134_217_728
 

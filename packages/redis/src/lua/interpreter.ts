@@ -30,8 +30,8 @@ const REPLY_DEPTH_MAX = 128
 /** The memory overhead of a value, excluding its string content. */
 const VALUE_BYTES = 32
 /**
- * A run checks its time slice after this many operations. The await also unwinds the stack, which a long `1 + 1 + ...` would otherwise
- * overflow.
+ * After this many operations, a script checks whether it must yield to the event loop. The check's `await` also unwinds the call stack,
+ * which a long expression like `1 + 1 + ...` would otherwise overflow.
  */
 const OPERATIONS_PER_CHECK = 256
 /** Lua formats numbers of at least this magnitude in exponent notation. */

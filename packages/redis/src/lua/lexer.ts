@@ -20,8 +20,8 @@ const KEYWORDS = new Set(
  */
 const SPACE = /(?:[ \t-\r]+|--\[(=*)\[[^]*?\]\1\]|--(?!\[=*\[)[^\r\n]*)*/y
 /**
- * This deliberately does not match `--`, which at this point can only start an unterminated comment. Failing immediately prevents `SPACE`
- * from rescanning the rest of the script repeatedly.
+ * Matches one token. `--` deliberately does not match: `SPACE` has already skipped valid comments, so it can only start an unterminated
+ * comment. Failing immediately keeps `SPACE` from repeatedly searching the rest of the script for the comment's end.
  */
 const TOKEN =
   /([A-Za-z_]\w*)|(\d+(?:\.\d*)?(?:[eE][-+]?\d+)?(?![\w.]))|("(?:\\[^]|[^"\\\r\n])*"|'(?:\\[^]|[^'\\\r\n])*')|(\.\.(?!\.)|\.(?!\.)|[=~<>]=|-(?!-)|[+*/%<>=(){}[\],;#])/y

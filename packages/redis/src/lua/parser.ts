@@ -55,7 +55,7 @@ export interface Script {
   readonly slots: number
 }
 
-/** Longer scripts would need more of Lua than this subset anyway. */
+/** The maximum script size. A longer script would be unlikely to stay within the supported subset of Lua anyway. */
 const SCRIPT_BYTES_MAX = 16_384
 /** The maximum nesting depth of expressions and blocks. */
 const DEPTH_MAX = 64

@@ -7,7 +7,8 @@ const EVALUATED_MAX = 1_000
 /** 32 MiB for scripts from SCRIPT LOAD, including 256 bytes of overhead each. Beyond that, the least recently used scripts are evicted. */
 const LOADED_BYTES_MAX = 33_554_432
 /**
- * Syntax trees are cached for up to 2 MiB of source, including the same overhead. A tree can take fifty times as much memory as its source.
+ * Syntax trees are cached for up to 2 MiB of source, counting 256 bytes of overhead per script. The limit is low because a tree can take
+ * fifty times as much memory as its source.
  */
 const PARSED_BYTES_MAX = 2_097_152
 const SCRIPT_BYTES = 256

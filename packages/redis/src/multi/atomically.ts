@@ -44,8 +44,8 @@ export async function atomically<Result>(
     const changes = pending.changes(watched)
     if (changes === null) return null
     const read = changes.filter(isConditional).map(({ key }) => key as Buffer)
-    // An error must be validated like any other result, because inconsistent reads may have caused it. Read-only attempts are validated
-    // without a log write, so that they work with read-only tokens.
+    // Validate the reads even if the attempt ended in an error, because inconsistent reads may have caused that error. Read-only attempts
+    // are validated without a log write, so that they work with read-only tokens.
     if (changes.every(({ op }) => op === 'check')) {
       if (pending.sawConsistentSnapshot(read)) return finish(end)
     } else {

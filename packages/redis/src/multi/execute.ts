@@ -117,7 +117,8 @@ class Execution {
   async #commitOne(transaction: Transaction): Promise<void> {
     const [first] = transaction.parts
     try {
-      // A lone per-slot piece of a DEL or MSET is already atomic. Running it directly avoids conflicts with concurrent writers.
+      // If the transaction consists only of one slot's keys of a DEL or MSET, run that command directly. It is already atomic, and this
+      // avoids conflicts with concurrent writers.
       if (
         transaction.parts.length === 1 &&
         first?.positions !== undefined &&
@@ -191,8 +192,8 @@ class Execution {
   }
 
   /**
-   * Records which of a transaction's keys existed at the position of a database-wide command. By the time that command runs, the store
-   * already has a later state of these keys.
+   * Records which of a transaction's keys existed at the point in the MULTI where a database-wide command, such as KEYS, was queued. That
+   * command runs after the transaction commits, so the store would show it a later state of these keys.
    */
   #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
     const overlay = this.#overlays.get(part) ?? new Map<string, Buffer | null>()

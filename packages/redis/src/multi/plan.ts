@@ -38,7 +38,8 @@ export interface Plan {
 }
 
 /**
- * The maximum number of database-wide commands between commands on the same slot. Each of them adds a `Part` to that slot's transaction.
+ * A MULTI may have at most this many database-wide commands, such as KEYS, between commands on the same slot. The limit exists because each
+ * of them adds a `Part` to that slot's transaction.
  */
 const SPANNED_MAX = 16
 
@@ -78,8 +79,8 @@ class MultiPlanner {
     { readonly transaction: Transaction; readonly firstStep: number; step: number }
   >()
   /**
-   * PUBLISH commands and keyless scripts join `#host`, the first transaction that the current step uses. They wait in `#keyless` until it
-   * exists.
+   * PUBLISH commands and keyless scripts have no slot, so they are added to the current step's first transaction, `#host`. Until the step
+   * has a transaction, they are collected in `#keyless`.
    */
   #host: Transaction | null = null
   readonly #keyless: Part[] = []

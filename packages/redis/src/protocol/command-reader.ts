@@ -35,9 +35,9 @@ const LINE_BYTES_MAX = 65_536
 const EMPTY_BUFFER = Buffer.alloc(0)
 
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
-/** The number of digits in the largest valid length. */
+/** The maximum number of digits in a valid array or string length. */
 const DIGITS_MAX = 7
-/** Up to this length, a loop is faster than calling `Buffer.copy`. */
+/** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
 const SHORT_BYTES = 48
 
 /**

@@ -40,14 +40,17 @@ export interface ConnectionReport {
   readonly heldMs: number
 }
 
-/** How long a client may take to notice that its connection has ended. */
+/** How long a closing connection waits for the client to close its side. */
 const LINGER_MS = 5_000
 /** A closing connection is destroyed if its client reads none of the remaining replies for this long. */
 const IDLE_MS = 60_000
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
 
-/** Added to the size of each argument of a pub/sub command, so that a pipeline begins at most a thousand subscriptions at a time. */
+/**
+ * Each argument of a pub/sub command counts as this many extra bytes towards the pipeline's byte limit. This keeps a pipeline from starting
+ * more than about a thousand subscriptions at a time.
+ */
 const ARGUMENT_COST_BYTES = 4_096
 /** The socket is paused once more than this many bytes of commands are waiting to start, which applies backpressure to the client. */
 const UNPARSED_BYTES_MAX = 65_536
@@ -69,7 +72,10 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   #nextJob: Job | null = null
   /** The size of the last reply, used to estimate the size of the next replies. */
   #replyBytes = 0
-  /** While true, no command starts. `#resume` clears the flag, when called by the fair queue or in the next event loop turn. */
+  /**
+   * While true, no command starts. `#resume` clears the flag, either when the fair queue admits the connection again or in the next event
+   * loop turn.
+   */
   #isSuspended = false
   #isSliceCheckDue = false
   /** True if the reader has no complete command left. */
@@ -153,8 +159,9 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       const { isUnauthenticated } = this.#dispatcher
       const job = this.#nextJob ?? this.#parse(isUnauthenticated)
       if (job === null) break
-      // Two cases bypass fair queuing. An unauthenticated connection only gets errors and must not be counted as a client, and pub/sub
-      // commands only wait for other nodes.
+      // Two cases bypass fair queuing:
+      // - An unauthenticated connection only gets errors, and must not be counted as a client.
+      // - Pub/sub commands spend their time waiting for other nodes.
       const mayBegin =
         this.#pipeline.admits(job) && (isUnauthenticated || job.lane !== null || this.#admitToFlow(job))
       this.#nextJob = mayBegin ? null : job
@@ -285,7 +292,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     try {
       return encodeReply(reply, this.client.version)
     } catch (error) {
-      // Close the connection. Otherwise the client would mistake the next reply for the missing reply.
+      // This reply could not be sent, so close the connection. Otherwise the client would take the next reply as the answer to this
+      // command.
       this.#deps.failed(error)
       this.#socket.destroy()
       return Buffer.alloc(1)

@@ -21,8 +21,8 @@ export interface RedisListener {
 const TLS_HANDSHAKE = 22
 const HANDSHAKE_MS = 5_000
 /**
- * How long a client may take to send its first command. The connection pools of some libraries connect early, and send a health check
- * within half a minute.
+ * How long a client may take to send its first command. The timeout is long because some libraries open pooled connections early, and send
+ * nothing until a health check up to 30 seconds later.
  */
 export const FIRST_COMMAND_MS = 60_000
 /** The TCP keep-alive delay. A client may disappear without closing its connection, so the kernel probes it. */

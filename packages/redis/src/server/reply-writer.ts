@@ -1,7 +1,7 @@
 // Batches the replies of one event loop turn into a single socket write, because a system call takes longer than an entire command.
 import type { Socket } from 'node:net'
 
-/** Once a connection has produced this many bytes of replies, it starts no more commands in the current event loop turn. */
+/** Once a connection has produced this many bytes of replies in one event loop turn, it starts no more commands until the next turn. */
 const TURN_BYTES = 65_536
 
 /** The flush callbacks of all connections with replies in this turn. They share one `setImmediate`, which is cheaper than one each. */

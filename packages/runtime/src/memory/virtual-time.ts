@@ -10,7 +10,7 @@ import { EventHeap } from './event-heap.ts'
 const BATCH_EVENTS = 64
 
 /**
- * Times are rounded to whole ticks, with a power of two ticks per ms. As a result, sums are exact, no timer fires early because of a
+ * Times are rounded to multiples of 1/1,024 ms. With a power of two, floating-point sums are exact, so no timer fires early because of a
  * rounding error, and a positive delay always advances time.
  */
 const TICKS_PER_MS = 1_024
@@ -141,10 +141,12 @@ export class VirtualTime {
   }
 
   /**
-   * Runs events until `done` returns true or `budgetMs` has elapsed, and resolves with the last result of `done`. With an infinite budget,
-   * the run ends when the queue is empty, and the clock stays at the last event. Set `everyMs` if `done` is expensive: `done` is then
-   * called at the start, at the end, and at most once per `everyMs` of virtual time in between. Rejects if an event throws. Several runs
-   * may be active at once, and each ends independently.
+   * Runs events until `done` returns true or `budgetMs` has elapsed. Resolves with the last result of `done`, or rejects if an event
+   * throws.
+   *
+   * - With an infinite budget, the run ends when the queue is empty, and the clock stays at the last event.
+   * - Set `everyMs` if `done` is expensive. It is then called at the start, at the end, and at most once per `everyMs` of virtual time.
+   * - Several runs may be active at the same time, and each ends independently.
    */
   async run(budgetMs: number, done: () => boolean = never, everyMs: number = 0): Promise<boolean> {
     if (done()) return true
@@ -188,7 +190,8 @@ export class VirtualTime {
   #arm(): void {
     if (this.#turns > 0) return
     this.#turns = this.#isAutoAdvancing ? 1 : BATCH_EVENTS
-    // Node runs all promise callbacks between two immediates, however long their chain.
+    // Give each event its own `setImmediate`. Node drains the promise callbacks between two immediates, so one event's promise chain
+    // finishes before the next event runs.
     for (let count = this.#turns; count > 0; count -= 1) setImmediate(this.#turn)
   }
 

@@ -11,9 +11,11 @@ interface Mount {
 }
 
 /**
- * Returns a function that reads the lowest limit of this process's cgroup and its parents, in bytes; infinite if there is none. The mounts
- * are searched only once, because a busy machine has thousands. The limit is read each time, because a running container can be resized.
+ * Returns a function that reads the lowest memory limit of this process's cgroup and its parents, in bytes, or Infinity if there is none.
  * `fileRoot` is `/`, except in tests.
+ *
+ * The mounts are searched only once, because a busy machine has thousands. The limit is reread on each call, because a running container
+ * can be resized.
  */
 export function findCgroupLimit(fileRoot: string = '/'): () => number {
   const read = (...path: string[]): string => readOrEmpty(posix.join(fileRoot, ...path))

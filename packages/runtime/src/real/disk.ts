@@ -8,9 +8,10 @@ import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
 
 /**
- * The real disk. `write` calls `writev` into the page cache on this thread, and `datasync` calls `fdatasync` in libuv's thread pool. This
- * split measured faster than doing both in the pool, doing both synchronously, or using O_DSYNC. Zeros are also written in the pool. Every
- * failure is a `DiskError` with the system error code.
+ * The real disk. Every failure is a `DiskError` with the system error code.
+ *
+ * `write` calls `writev` on this thread, while `datasync` and `writeZeros` run in libuv's thread pool. In measurements, this was faster
+ * than writing and syncing in the pool, doing both on this thread, or using O_DSYNC.
  */
 export function createRealDisk(): Disk {
   return {

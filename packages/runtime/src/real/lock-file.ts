@@ -1,11 +1,14 @@
-// A lock file that shows operators, and nodes in the same PID namespace, which process is using a data directory. A killed process does not
-// leave the directory locked.
+// A lock file that shows operators, and nodes in the same PID namespace, which process is using a data directory.
 //
-// The file identifies its owner by process id, process start time and boot id. The lock is stale if that owner is no longer running. To
-// take over a stale lock, processes race to create `<lock>.<nonce of the stale lock>` with link(2), which fails if the name exists. The
-// winner checks that the stale lock is still in place and renames its own file over it. A process that loses or arrives late sees a
-// different nonce and backs off. Process ids are meaningless across PID namespaces (two containers on one volume). That case is covered by
-// the kernel's file lock, which the storage layer takes first.
+// The file identifies its owner by process id, process start time and boot id. The lock is stale if that owner is no longer running, so a
+// killed process does not leave the directory locked. A stale lock is taken over as follows:
+//
+// 1. Processes race to create `<lock>.<nonce of the stale lock>` with link(2), which fails if the name exists.
+// 2. The winner checks that the stale lock is still in place, and renames its own file over it.
+// 3. A process that loses or arrives late sees a different nonce and backs off.
+//
+// Process ids are meaningless across PID namespaces (two containers on one volume). That case is covered by the kernel's file lock, which
+// the storage layer takes first.
 import { isError } from '../errors.ts'
 import crypto from 'node:crypto'
 import fs from 'node:fs'

@@ -1,7 +1,7 @@
 /**
- * The native timer and clock functions, captured when this module is loaded. A test runner's fake timers would stall connections and
- * deadlines, because the runner does not advance its clock for them. The functions come from Node's built-in modules, which test runners do
- * not patch, even if the runner was loaded first.
+ * The real timer and clock functions, captured when this module is loaded. If a user's tests install fake timers, connections and deadlines
+ * must keep running on real time. The functions come from Node's built-in modules, which test runners do not patch, so this works even if
+ * the runner was loaded first.
  */
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'

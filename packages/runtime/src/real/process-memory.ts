@@ -4,7 +4,7 @@ import process from 'node:process'
 import type { ProcessMemory } from '../process-memory.ts'
 import { findCgroupLimit } from './cgroup-limit.ts'
 
-/** Queries the operating system only on demand, because clients use this runtime too. */
+/** Queries the operating system lazily, because clients create this runtime too and do not need the memory statistics. */
 export function createRealProcessMemory(): ProcessMemory {
   let cgroupLimit: (() => number) | undefined
   return {
@@ -27,9 +27,10 @@ export function createRealProcessMemory(): ProcessMemory {
 /** 64 MiB. Allocating this much memory outside the V8 heap triggers a garbage collection. */
 const COLLECTED_AFTER_BYTES = 67_108_864
 /**
- * 32 MiB, the largest heap for which a collection is forced. A node that is idle after handling large values has half this much heap, and
- * pauses for 20 ms. With 64 MiB of small objects, the pause would be 60 ms on a busy machine. With the heap of an application that embeds
- * the node, it could be half a second.
+ * A garbage collection is forced only while the heap is at most 32 MiB, because the pause grows with the heap:
+ * - 20 ms for 16 MiB, the heap of a node that is idle after handling large values;
+ * - 60 ms for 64 MiB of small objects, on a busy machine;
+ * - up to half a second for the heap of an application that embeds the node.
  */
 const COLLECTED_HEAP_BYTES = 33_554_432
 

@@ -55,8 +55,8 @@ export function getEntry({ key, hash, slot }: HashedKey, context: ApplyContext):
 }
 
 /**
- * Returns the entry for a key that is not in memory. Nothing has been evicted from memory since `prefetch`, so if the store could contain
- * the key, the key has been fetched.
+ * Returns the stored entry for a key that is not in memory. `prefetch` has already fetched every such key that the store could contain, and
+ * no key has dropped out of memory since.
  */
 export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: ApplyContext): MaybeEntry {
   if (known.hot.holdsAll) return null

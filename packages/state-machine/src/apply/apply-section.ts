@@ -167,8 +167,8 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
 const RETURNED_VALUE_BYTES_MAX = 4 * limits.frameBytes
 
 /**
- * Omits the current value from the answer to a failed conditional command once the byte limit is exceeded, because the command still needs
- * an answer. The answer to a retried command omits the value too (docs/internals/sessions.md).
+ * Once the byte limit is exceeded, strips the entry's current value from the answer to a failed conditional command. The command is still
+ * answered. The answer to a retried command can omit the value in the same way (docs/internals/sessions.md).
  */
 function limitReturnedValue(answer: AppliedAnswer, context: ApplyContext): Answer {
   const { result } = answer
@@ -197,7 +197,8 @@ function refuseAll(count: number, context: ApplyContext, code: RefusalCode): rea
 
 /**
  * Refuses a command that has the `settles` flag, and stores the refusal in the session. No other attempt with this sequence number can then
- * execute, even if the slot moves back. The session window is checked first, because the session could otherwise grow without bound.
+ * execute, even if the slot moves back. A sequence number beyond the session's window is refused without being stored, so that the session
+ * cannot grow without bound.
  */
 function storeMovedRefusal(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)

@@ -24,7 +24,10 @@ export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   }
 }
 
-/** Accepts the slots whose rows match the digest that the source shard sealed. The other slots can be staged again and accepted later. */
+/**
+ * Accepts the slots whose copied rows match the digest that the source shard reported when it froze them. A slot that does not match can be
+ * copied again and accepted later.
+ */
 function acceptSlots(
   { move, slots, digests, lastVersion, clock }: MoveSection,
   context: ApplyContext,

@@ -201,9 +201,10 @@ class PayloadScanner {
 const movesSlots = (kind: Section['kind']): boolean => kind === 'move' || kind === 'stage' || kind === 'purge'
 
 /**
- * Returns the keys that the log entry's sweeps may remove, or null if too little of the deadline index is in memory. Keys that the same log
- * entry's commands or evictions touch may be removed first, so they do not count towards the limit. Entries that these commands write
- * cannot have expired yet.
+ * Returns the expired keys that the log entry's sweeps may remove, or null if too little of the deadline index is in memory.
+ *
+ * A command or eviction in the same log entry may remove such a key before the sweep runs, so the keys that they touch do not count towards
+ * the sweep's limit. Entries that the commands write can be ignored, because they cannot have expired yet.
  */
 function expiredFor(
   { cursor, sections, sweeps }: PayloadScanner,

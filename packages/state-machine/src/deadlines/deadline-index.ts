@@ -1,8 +1,11 @@
 /**
- * The index of all keys that have a deadline, in (deadline, key) order. The store holds the full index, with one row per member, written in
- * the same checkpoint as the member's entry. Memory holds only the changes that have not been checkpointed yet, and a *window* of all
- * members that sort below a *horizon*. A sweep removes members from the front of the window, so its result depends only on the index's
- * contents, never on how much of the index a replica has in memory.
+ * The index of all keys that have a deadline (its *members*), in (deadline, key) order.
+ *
+ * The store holds the full index, with one row per member, written in the same checkpoint as the member's entry. Memory holds only:
+ * - the changes that have not been checkpointed yet, and
+ * - the *window*: all members that sort below a bound called the *horizon*.
+ *
+ * A sweep removes members from the front of the window, so its result never depends on how much of the index a replica has in memory.
  *
  * Members in slots that this shard does not serve are *suspended*: sweeps must not remove them, and the leader must not wait for their
  * deadlines. They are resumed when their slot is served again.
@@ -24,7 +27,8 @@ import type { SlotTable } from '../slots/slot-table.ts'
 import { StringHeap } from './string-heap.ts'
 
 /**
- * The number of rows per scan, and half the window's maximum size. Even with a sweep every few milliseconds, the store is rarely queried.
+ * How many rows of the deadline index are loaded per scan. The in-memory window holds up to twice as many. At this size the store is rarely
+ * queried, even with a sweep every few milliseconds.
  */
 export const DEADLINE_WINDOW = 4096
 
@@ -35,23 +39,25 @@ const rowValue = Uint8Array.of(DEADLINE_FORMAT)
 interface Changes {
   /** Maps a sort key to true if it was added to the index, or false if it was removed. */
   readonly members: Map<string, boolean>
-  /** Added members that sort at or above the horizon, and so are outside the window. Some may have been removed again. */
+  /** Added sort keys that lie beyond the in-memory window (at or above its horizon). Some may have been removed again. */
   readonly later: StringHeap
-  /** Added members below the horizon that are suspended, and so are in neither the window nor the heap. */
+  /**
+   * Added sort keys that would belong in the in-memory window, but whose slot is not served. They are in neither the window nor `later`.
+   */
   suspended: string[]
   bytes: number
 }
 
 export class DeadlineIndex {
   readonly #windowMax: number
-  /** All members of served slots that sort below the horizon, in ascending order. */
+  /** The in-memory front of the index: the sort keys below `#horizon` whose slots are served, in ascending order. */
   #window: string[] = []
   /** The exclusive upper bound of the window. Null if the window covers the entire index. */
   #horizon: string | null = null
   readonly #slots: Pick<SlotTable, 'isServed' | 'unserved'>
   /**
-   * The suspended members below the horizon, by slot. Null if there were too many to keep in memory, so that they must be reread from the
-   * store.
+   * For each slot that is not served, its sort keys below `#horizon`. Null if a slot had too many to keep in memory; they must then be
+   * reread from the store.
    */
   readonly #suspended: Map<number, Set<string> | null> = new Map()
   #suspendedCount = 0
@@ -183,8 +189,8 @@ export class DeadlineIndex {
       key: deadlineRowKey(horizon),
       limit,
       complete: (rows) => {
-        // Discard the rows if a checkpoint was released during the scan, because members may be missing from them. Reads do the same (rule
-        // 27).
+        // Discard the rows if a checkpoint finished during the scan. Its changes are no longer in memory, and the scan may have missed
+        // them. Reads have the same check (rule 27).
         if (this.#horizon !== horizon || this.#releases !== releases) return
         this.#advance(
           rows.map(({ key, value }) => decodeDeadlineRow(key, value)),

@@ -107,7 +107,8 @@ export class EntryTable {
       return
     }
     const valueLength = records.valueLength(ref)
-    // Append an entry that was deleted and then recreated. In its old position, the eviction hand would mistake it for an old entry.
+    // An entry that was deleted and then recreated gets a new record at the end. Eviction judges age by position, and would treat a reused
+    // record as old.
     const forceAppend = before !== 0 && this.records.isAbsent(before)
     const to = this.#allocateRecord(before, from.bytes, keyAt, keyLength, hash, valueLength, forceAppend)
     const valueAt = records.valueAt(ref)

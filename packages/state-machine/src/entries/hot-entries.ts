@@ -2,10 +2,11 @@
  * An in-memory cache of clean entries: recent rows of the store, and keys known to be absent. It is limited in bytes and evicts in FIFO
  * order.
  *
- * The entries are spread over several tables, oldest first. After a checkpoint, the released overlay becomes the newest table. Writes never
- * update these tables. Instead, a stale record is shadowed by the overlay, and later by the table that the overlay becomes. This is correct
- * only if a newer table is never dropped before an older table. Eviction therefore always starts with the oldest table, and a surplus table
- * is merged record by record into the next older table, overwriting the older versions.
+ * The entries are spread over several tables, oldest first. Writes go to the overlay, never to these tables, and after a checkpoint the
+ * overlay becomes the newest table. Older tables may therefore hold stale records, which newer records shadow.
+ *
+ * A stale record must never become visible again, so a newer table is never dropped before an older one. Eviction always starts with the
+ * oldest table. If there are too many tables, one is merged into the next older table, overwriting the stale records there.
  */
 import type { MaybeEntry } from './entry.ts'
 import { EntryTable } from './entry-table.ts'
@@ -14,8 +15,8 @@ export interface HotTableLimits {
   /** Tables beyond this number are merged, because a miss has to search every table. At least 2. */
   readonly tablesMax: number
   /**
-   * A released overlay within both of these limits is copied into the newest table instead of becoming a new table. The copy takes about 1
-   * ms at either limit.
+   * After a checkpoint, an overlay within both of these limits is copied into the newest table instead of becoming a table of its own. The
+   * limits keep the copy to about 1 ms.
    */
   readonly copiedEntriesMax: number
   readonly copiedBytesMax: number
@@ -40,11 +41,11 @@ const EVICTIONS_PER_CALL = 256
 /** The maximum number of records that `shrinkCache` evicts per call, which takes about 1 ms. */
 const SHRINK_EVICTIONS_MAX = 4_096
 /**
- * A new table is started when the current table reaches the cache's limit divided by this number, because a table's index is freed only
- * with the entire table.
+ * A new table is started when the current one reaches a quarter of the cache's limit. Tables are kept small because a table's index is
+ * freed only when the entire table is dropped.
  */
 const TABLE_SIZE_DIVISOR = 4
-/** 64 KiB, the minimum size of a full table. It matters only if the cache's limit is very low. */
+/** A table may always grow to 64 KiB before a new one is started. This matters only if the cache's limit is very low. */
 const TABLE_BYTES_MIN = 65_536
 
 export class HotEntries {
@@ -111,8 +112,8 @@ export class HotEntries {
   }
 
   /**
-   * Evicts a larger batch than `trim` after the limit has been lowered, because an idle shard never calls `trim`. Returns false if the
-   * cache is within its limit, or if eviction is suspended, in which case `unpin` resumes it.
+   * Evicts a large batch after the limit has been lowered. `trim` is not enough for this, because an idle shard never calls it. Returns
+   * false if the cache is within its limit, or if eviction is suspended until `unpin`.
    */
   shrinkCache(): boolean {
     if (this.#pinned || this.bytes <= this.#limit()) return false
@@ -133,8 +134,8 @@ export class HotEntries {
   }
 
   /**
-   * Merges the smallest table into its predecessor, because that is cheapest. The oldest table is never the target. If it were refilled at
-   * the back while being evicted from the front, it would never empty, and its index and chunk numbers would grow forever.
+   * Merges the smallest table into the next older table, because that is cheapest. Nothing is merged into the oldest table, which is being
+   * evicted: it would never become empty, and its index and chunk numbers would grow forever.
    */
   #merge(): void {
     const tables = this.#tables

@@ -61,8 +61,8 @@ const SUPERSEDED = 0x2_0000
 /** Flag: the entry is never evicted. */
 const PINNED = 0x4_0000
 /**
- * Flag: the entry has been used since it was inserted or since the eviction hand last passed it. This flag is local, not part of the
- * replicated state.
+ * Flag: the entry has been used since it was inserted or last checked for eviction (SIEVE's visited bit). This flag is local, not part of
+ * the replicated state.
  */
 const VISITED = 0x8_0000
 
@@ -182,8 +182,8 @@ export class RecordArena {
   }
 
   /**
-   * A faster `hasKey` for a reference that once pointed to this key. Only the numbers of single-record chunks are reused, so only a
-   * reference to the start of a chunk can have changed keys.
+   * A faster `hasKey` for a reference that is known to have pointed to this key earlier. A reference can come to point to another key only
+   * if its chunk number is reused. That happens only for chunks with a single record, so only references to offset 0 need a key comparison.
    */
   stillHasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
     return (ref & UNIT_MASK) !== 0 ? !this.isDropped(ref) : this.hasKey(ref, bytes, at, length)
@@ -282,7 +282,7 @@ export class RecordArena {
     const end = (ref & UNIT_MASK) + this.#units(ref)
     for (let passed = this.#droppedChunk; passed < number; passed++) this.#chunks[passed] = noChunk
     this.#droppedChunk = number
-    // A single-record chunk may extend beyond the highest unit that a reference can encode.
+    // Cap the position, because a chunk that holds one large record may extend beyond the highest offset that a reference can encode.
     this.#droppedUnit = Math.min(end, CHUNK_UNITS)
   }
 

@@ -8,7 +8,10 @@ import type { RecordArena } from './record-arena.ts'
 const FIRST_SLOTS = 16
 /** A segment of this many slots takes 32 KiB. */
 const SEGMENT_SLOTS = 4096
-/** A segment at this depth is enlarged instead of split. With a keyed hash, this depth is not reached by chance. */
+/**
+ * The maximum number of hash bits that select a segment. A full segment at this depth is enlarged instead of split. With a keyed hash, that
+ * practically never happens.
+ */
 const DEPTH_MAX = 20
 
 interface Segment {

@@ -64,7 +64,7 @@ export class ColdCursor {
     const hash = this.#known.hash(key)
     const { ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
-    // Skip entries that are in memory: the eviction hand handles them, and an overlay may hold a newer version than this row.
+    // Skip entries that are in memory. `EvictionHand` chooses victims among those, and memory may hold a newer version than this row.
     if (ref !== 0) return
     const { pinned, version } = decodeEntryRow(key, row)
     if (!pinned) victims.push({ key: key.slice(), version })

@@ -12,11 +12,11 @@ import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** The maximum number of records examined per call, which takes about 0.5 ms. */
+/** The maximum number of records examined per call. This keeps a call to about 0.5 ms. */
 const STEPS_MAX = 2048
 /**
- * The hand gives up after reaching the end this many times. It may start in the middle, spend the next pass clearing visited flags, and
- * find a victim only in the third pass.
+ * The search for eviction victims gives up after reaching the end of the records this many times. The first pass may start in the middle,
+ * and the second may only clear visited flags, so a victim may first turn up in the third.
  */
 const ENDS_WITHOUT_VICTIM = 3
 

@@ -43,7 +43,7 @@ export class PageReads {
     const { clock, releases } = this.#now
     const isCurrent = ticket.releases === releases && this.#pages.serves(section, end)
     if (!isCurrent) return this.beginScan(section, ticket.t)
-    // The log clock may have advanced past the ticket's `t` in the meantime, as in a point read.
+    // As in a single-key read, the log clock may have advanced past the scan's time `t` while the rows were fetched.
     const t = Math.max(ticket.t, clock)
     const page = this.#pages.read({ section, end, t }, walked, clock)
     if (page === null) return { type: 'tick', t }
@@ -65,8 +65,8 @@ export class PageReads {
     const page = this.#pages.copy(request, walked)
     const { next } = page
     if (page.entries.length > 0 || next === null) return { type: 'page', page }
-    // Skip empty pages. Deleted rows stay in the store until the next checkpoint, so a caller that deletes each page's entries would
-    // otherwise make no progress until then.
+    // Continue past an empty page instead of returning it. Deleted rows stay in the store until the next checkpoint, so a caller that
+    // deletes each page's entries would otherwise keep getting the same empty page.
     const slots = request.slots.filter((slot) => slot >= next.slot)
     return this.beginCopy({ ...request, slots, after: next.after })
   }

@@ -40,7 +40,7 @@ export class PointReads {
       const hash = this.#known.hash(key)
       const result = this.#findAndMarkVisited(key, hash)
       if (result?.type === 'entry') bytes += valueLength(result.value)
-      // Give up early, because every value found is copied.
+      // Stop as soon as the values exceed one frame, to avoid copying further values that cannot be sent.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
       const lookup = { key, hash, slot: slotOf(key), result }
       lookups.push(lookup)
@@ -94,7 +94,8 @@ export class PointReads {
     const fetched = new Map<string, ReadResult>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
       const row = rows[at]
-      // Ignore the row if the key was written during the fetch. No checkpoint was released, so any such write is still in an overlay.
+      // Ignore the fetched row if the key was written during the fetch. No checkpoint has finished since the fetch began, so any such write
+      // is still in an overlay.
       if (this.#known.isDirty(key, hash)) continue
       const known = row === undefined ? null : decodeEntryRow(key, row)
       fetched.set(keyName(key), resultOfEntry(known))

@@ -1,5 +1,5 @@
-// The result of reading one key. Creating a typed array costs more than all other objects of a read combined, so each small value allocates
-// only one typed array.
+// Builds the result of reading one key. A small value gets exactly one typed array, with no intermediate views, because a typed array costs
+// more to create than all other objects of a read combined.
 import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
 import { entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'

@@ -5,8 +5,8 @@ export interface ReadState {
   readonly clock: number
   readonly lastVersion: number
   /**
-   * The number of checkpoints released so far. Rows requested before the latest release may be missing changes that were only in memory at
-   * that time.
+   * The number of checkpoints that have finished and released their changes from memory. If this number changes during a store read, the
+   * fetched rows may lack those changes.
    */
   readonly releases: number
 }

@@ -42,6 +42,9 @@ export interface CopyTicket {
   /** The state object that made the ticket. */
   readonly owner: object
   readonly request: CopyRequest
-  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, they are fetched again. */
+  /**
+   * The number of finished checkpoints when the ticket was issued. If another finishes before the rows arrive, they may be stale and are
+   * fetched again.
+   */
   readonly releases: number
 }

@@ -31,11 +31,14 @@ export interface ReadTicket {
   readonly lookups: readonly KeyLookup[]
   /** The lookups whose rows were requested from the store, in request order. */
   readonly missing: readonly KeyLookup[]
-  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, the read restarts. */
+  /**
+   * The number of finished checkpoints when the ticket was issued. If another finishes before the rows arrive, they may be stale and the
+   * read restarts.
+   */
   readonly releases: number
   /**
-   * The ownership of each lookup's slot. The read restarts if an ownership has changed, because no rows were requested for slots that were
-   * not served.
+   * The ownership of each lookup's slot when the read began. The read restarts if any has changed, because a slot that was not served then
+   * has had no rows fetched.
    */
   readonly owners: readonly SlotOwner[]
 }

@@ -42,6 +42,9 @@ export interface ScanTicket {
   readonly t: number
   /** The slot at which the walk ends (exclusive). */
   readonly end: number
-  /** The number of released checkpoints when the ticket was issued. If it has changed when the rows arrive, they are fetched again. */
+  /**
+   * The number of finished checkpoints when the ticket was issued. If another finishes before the rows arrive, they may be stale and are
+   * fetched again.
+   */
   readonly releases: number
 }

@@ -1,7 +1,8 @@
 /**
- * A session's stored answers, by sequence number. All sequence numbers are above `ackedUpTo`, by at most the session window. Nearly all
- * answers are plain `written` results, which are packed as numbers into a ring buffer. Objects are used only for other results, and for
- * `written` results whose sequence numbers are so far apart that the ring would be mostly empty.
+ * A session's stored answers, by sequence number. All sequence numbers are in (`ackedUpTo`, `ackedUpTo + limits.sessionWindow`].
+ *
+ * Nearly all answers are plain `written` results, which are packed as numbers into a ring buffer. Objects are used only for other results,
+ * and for `written` results whose sequence numbers are so far apart that the ring would be mostly empty.
  */
 import { limits } from '@quorate/protocol'
 import { assert } from '../assert.ts'
@@ -43,7 +44,10 @@ export class AnswerWindow {
     return this.#others.size === 0 ? undefined : this.#others.get(sequence)?.answer
   }
 
-  /** Hints that `count` consecutive answers may follow, because growing the ring step by step costs more than storing the answers. */
+  /**
+   * Hints that `count` consecutive answers may follow, so that the ring buffer can be sized in one step. Growing it repeatedly would take
+   * longer than storing the answers.
+   */
   expect(count: number): void {
     this.#expected = Math.min(count, limits.sessionWindow)
   }
@@ -77,8 +81,8 @@ export class AnswerWindow {
 
   /** Drops the answers with sequence numbers from `from` to `to`, inclusive. There must be no answers below `from`. */
   forget(from: number, to: number): void {
-    // `to` comes from the client and may be huge, so iterate over the stored answers instead if they are fewer. The session window bounds
-    // their number.
+    // `to` comes from the client and may be huge. If the range is larger than the number of stored answers, iterate over the answers
+    // instead, because the session window limits their number.
     if (to - from < this.size) for (let sequence = from; sequence <= to; sequence++) this.#remove(sequence)
     else for (const sequence of this.#unsorted()) if (sequence <= to) this.#remove(sequence)
     if (this.#inRing === 0 && this.#ring.length > IDLE_CAPACITY * STRIDE) this.#ring = noRing

@@ -1,7 +1,8 @@
 /**
- * The steps that a move applies to a slot, on the source and the target shard. Each command carries its move number, and may arrive late or
- * more than once. It is evaluated per slot, and takes effect only if no later move has touched the slot, or if the slot is still in the
- * state that the same move left it in.
+ * The steps that a move applies to a slot, on the source and the target shard. A step may arrive late or more than once, so it carries its
+ * move number and is checked for each slot. It takes effect only if:
+ * - no later move has touched the slot, or
+ * - the slot is still in the state that an earlier step of the same move left it in.
  */
 import { limits } from '@quorate/protocol'
 import type { SlotOwner } from './slot-owner.ts'
@@ -28,8 +29,10 @@ export type SlotStep =
    */
   | 'break'
   /**
-   * Ends all moves up to this move number on this shard. Owned slots stay owned. Any other slot waits until it is purged or assigned to
-   * this shard by `own`. A number above `limits.moveMax` marks a recovery, after which the state may be stale, so no slot stays owned.
+   * Ends this shard's part in all moves up to the given move number. Owned slots stay owned. Any other slot waits until it is purged or
+   * assigned to this shard by `own`.
+   *
+   * A move number above `limits.moveMax` marks a recovery. The shard's state may then be stale, so even owned slots must wait.
    */
   | 'fence'
   /**
@@ -63,8 +66,8 @@ export function stepSlot(owner: SlotOwner, step: SlotStep, move: number): SlotOw
       if (state === 'none' && isNew) return { ...owner, lastMove: move }
       return (state === 'gone' && isOwn) || (state === 'none' && lastMove === move) ? owner : null
     case 'thaw':
-      // A former leader of the target may have an uncommitted `accept` in its log, and could later be the target's only surviving replica.
-      // The source's data must then win as newer, so its epoch becomes `move + 1`, which no other move of this slot can use.
+      // Resume with epoch `move + 1`, which no other move of this slot can use. A former leader of the target may hold an uncommitted
+      // `accept` with epoch `move`. If the target is later recovered from that replica alone, the higher epoch makes the source's data win.
       if (state === 'gone' && isOwn) return { ...owner, state: 'owned', move: 0, epoch: move + 1 }
       // The `freeze` has not arrived yet. Record the move number, so that a late `freeze` has no effect.
       if (state === 'owned' && isNew) return { ...owner, lastMove: move }
@@ -88,7 +91,8 @@ function fenced(owner: SlotOwner, move: number): SlotOwner | null {
   const { state, lastMove } = owner
   const isRecoveryFence = move > limits.moveMax
   if (lastMove === move) return owner
-  // Reject the fence if a later move or reconciliation has touched the slot. A recovery is ordered after everything already in the log.
+  // Reject the fence if a later move or reconciliation has touched the slot. A recovery's fence has a number above every move, so it always
+  // passes this check.
   if (lastMove > move && !awaitsReconciliation(owner)) return null
   if (state === 'none') return { ...owner, lastMove: move }
   // Use epoch 0, because this shard never served the rows of an arriving slot.

@@ -204,9 +204,10 @@ export function readHeader(
 }
 
 /**
- * Parses all records of the batch at the start of `bytes`. Hard states are returned last, so that their replicas are already known even if
- * the batch removes a replica and creates its successor. Returns null if any record is damaged, except that one intact copy of each hard
- * state is enough.
+ * Parses all records of the batch at the start of `bytes`. Returns null if any record is damaged. Hard states are stored twice, so one
+ * intact copy of each is enough.
+ *
+ * Hard states are returned last, so that their replicas are already known even if the batch removes a replica and creates its successor.
  */
 export function readBatch(bytes: Buffer, header: BatchHeader, identity: LogIdentity): LocatedRecord[] | null {
   const start = (at: number): number => seedAt(identity.seed, header.segment, header.offset + at)

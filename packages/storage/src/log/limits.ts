@@ -6,8 +6,8 @@ export const BLOCK_BYTES = 4096
 export const SEGMENT_BYTES: number = 64 * 1024 * 1024
 export const SEGMENT_BYTES_MIN: number = 64 * 1024
 /**
- * The maximum size of the first segment after a restart, because startup waits for that segment to be zero-filled. Zeros are written and
- * synced in slices of at most `ZERO_SLICE_BYTES`, so that they do not delay the log's own syncs.
+ * `BOOT_SEGMENT_BYTES` keeps the first segment after a restart small, because startup waits for that segment to be zero-filled.
+ * `ZERO_SLICE_BYTES` limits how many zeros are written per sync, so that zero-filling does not delay the log's own syncs.
  */
 export const BOOT_SEGMENT_BYTES: number = 4 * 1024 * 1024
 export const ZERO_SLICE_BYTES: number = 1024 * 1024
@@ -22,9 +22,10 @@ export const READ_CHUNK_BYTES: number = 256 * 1024
  */
 export const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
 /**
- * The memory budget for cached log entries across all groups. Unwritten entries are kept even if they exceed it. The budget is enough as
- * long as followers and apply keep up. A larger cache would add copying work for the garbage collector and push the state out of the CPU
- * cache.
+ * The memory budget for cached log entries across all groups. Unwritten entries are kept even if they exceed it.
+ *
+ * 4 MiB is enough unless a follower or the state machine falls behind. A larger cache would add copying work for the garbage collector and
+ * push the state out of the CPU cache.
  */
 export const TAIL_BYTES_MAX: number = 4 * 1024 * 1024
 /** The per-entry overhead that is charged against `TAIL_BYTES_MAX` in addition to the payload. */
@@ -35,7 +36,10 @@ export const IDLE_MARKER_MS = 10
 export const REWRITE_FRACTION = 0.25
 /** The maximum number of records relocated at once, because each record needs a synchronous read. */
 export const REWRITE_RUNS_MAX = 4096
-/** Records are relocated only once the log exceeds its target size by this many segments, so that compaction gets a chance first. */
+/**
+ * Live records are copied out of old segments only when the log exceeds its target size by this many segments. Until then, Raft log
+ * compaction may free those segments without any copying.
+ */
 export const REWRITE_AFTER_SEGMENTS = 2
 /** The size of the ballast file, which is deleted when space runs out so that a checkpoint can still complete and free log segments. */
 export const BALLAST_BYTES: number = 16 * 1024 * 1024

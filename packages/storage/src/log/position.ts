@@ -2,7 +2,9 @@
 import type { LogPosition } from './log.ts'
 
 const OFFSETS = 2 ** 32
-/** With 64 MiB segments, this limit is reached after writing 128 TiB. */
+/**
+ * The highest segment number for which a log position is still a safe integer. With 64 MiB segments, it is reached after writing 128 TiB.
+ */
 export const SEGMENT_MAX: number = 2 ** 21 - 1
 
 export function positionOf(segment: number, offset: number): LogPosition {

@@ -22,8 +22,10 @@ export function oldestNeeded(replicas: Iterable<ReplicaLog>, newest: number): nu
 }
 
 /**
- * Returns the newest segment that must be deleted to shrink the log to `retainBytes`, or 0 if the log is small enough. The current segment
- * is measured by the bytes used. Older segments are measured by their file size, because every restart abandons a nearly empty segment.
+ * Returns the newest segment that must be deleted to shrink the log to `retainBytes`, or 0 if the log is small enough.
+ *
+ * The current segment is measured by the bytes written. Older segments are measured by their file size, because every restart leaves behind
+ * a segment that is nearly empty but still occupies disk space.
  */
 export function excessUpTo(segments: readonly Segment[], retainBytes: number): number {
   const older = segments.slice(0, -1)
@@ -58,12 +60,12 @@ export function pinningGroups(replicas: Iterable<ReplicaLog>, upTo: number): Pin
 }
 
 /**
- * Selects records to copy into the current segment, so that the oldest segments can be deleted. Selects the oldest records first, up to
- * `bytesMax` bytes and `REWRITE_RUNS_MAX` records.
+ * Selects live records to copy into the current segment, so that the oldest segments can be deleted. Selects the oldest records first, up
+ * to `bytesMax` bytes and `REWRITE_RUNS_MAX` records.
  *
- * Normally, a segment is selected only if all its live records fit. Partial segments are allowed if at most half of the excess log is live,
- * because otherwise a group with more than `bytesMax` in the oldest segment would pin the log forever. This threshold avoids pointlessly
- * copying a log that is entirely live because a follower is lagging.
+ * Normally, a segment is selected only if all its live records fit. But a segment with more than `bytesMax` of them could then never be
+ * deleted, so it may also be copied piece by piece. This is allowed only if at most half of the data in the excess segments is live.
+ * Copying would gain nothing for a log that is entirely live because a follower is lagging.
  */
 export function selectRunsToRelocate(
   replicas: Iterable<ReplicaLog>,

@@ -1,4 +1,4 @@
-// Replays the log: applies intact records, reports corrupt synced records as damage, and drops a torn tail.
+// Replays the log. Intact records are applied, corruption in synced records is reported as damage, and a torn tail is dropped.
 import type { BatchHeader, LogIdentity, LocatedRecord } from './batch.ts'
 import { BLOCK_BYTES } from './limits.ts'
 import { offsetOf, positionOf, segmentOf } from './position.ts'
@@ -123,7 +123,7 @@ export class Replayer {
 
   /**
    * After an unreadable header, quarantines every replica replayed so far, because any of them may have lost records. Replicas created in
-   * later segments are not affected, so that rereading the same damage at each boot does not quarantine the replacements.
+   * later segments are exempt. Otherwise each boot would find the same damage again and quarantine the replacement replicas too.
    */
   #quarantineAll(): void {
     const reason = this.#unreadable

@@ -95,8 +95,8 @@ export class ReplicaTable {
   }
 
   /**
-   * Applies a replica's state from a segment's preamble. The state is new only if recovery starts with this segment. Otherwise it must
-   * agree with the records already replayed.
+   * Applies the replica state recorded at the start of a segment (its preamble). In the first segment that recovery reads, this initializes
+   * the replica. In later segments, it must agree with the records already replayed.
    */
   #applyRow(row: StoredRecord & { readonly kind: 'replica' }): ApplyResult {
     const known = this.#replicas.get(row.group)

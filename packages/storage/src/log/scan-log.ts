@@ -107,7 +107,8 @@ export function findChain(scan: LogScan): SegmentChain {
     if (before === undefined) return { links, gapAtEnd }
     assert(before.number < number, `segment ${number} follows segment ${before.number}`)
     end = named ? offsetOf(opening.syncedUpTo) : null
-    // If the newest segment's first header is unreadable, take the oldest needed segment from the newest readable first header.
+    // A segment's first batch header names the oldest segment still needed. If that header is unreadable in the newest segment, use the
+    // value from the most recent segment in which it is readable.
     if (newest.opening === null) oldestNeeded = Math.max(oldestNeeded, before.opening?.firstSegment ?? 1)
     current = before
   }

@@ -28,8 +28,8 @@ export interface SegmentPreallocatorOptions {
 }
 
 /**
- * Keeps one preallocated segment ready. Its blocks have already been written (Node has no fallocate), which makes syncs cheap. A full disk
- * is also detected a whole segment before it would block a record.
+ * Keeps one preallocated segment ready. Its blocks have already been written (Node has no fallocate), which makes syncs cheap.
+ * Preallocation also detects a full disk one segment before the log runs out of space.
  *
  * On a nearly full disk, the state store has priority, because its checkpoints free log space. A segment is therefore preallocated only if
  * a full segment's worth of space remains free afterwards. Otherwise the segment is made smaller, or is not created until the log needs it.
@@ -151,8 +151,8 @@ export class SegmentPreallocator {
         this.#bytes = Math.min(segmentBytes, 2 * bytes)
         return made
       } catch (error) {
-        // A full disk is recoverable at this point: the file holds no acknowledged data, so creating another file does not retry a failed
-        // write. A failed sync is always fatal.
+        // A full disk is recoverable at this point. The file holds no acknowledged data, so it can be discarded and a new one created
+        // without retrying a failed write. A failed sync is always fatal.
         if (!isDiskFullError(error)) throw error
         const file = `${directory}/${segmentName(number)}`
         if (disk.exists(file)) disk.unlink(file)

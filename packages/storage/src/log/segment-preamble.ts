@@ -14,9 +14,11 @@ const NO_VOTE: HardState = { currentTerm: 0, votedFor: null }
 const NEW_ROW: ReplicaRow = { state: 'live', reason: null, configuration: new Uint8Array(0), compacted: null }
 
 /**
- * Tracks replica state from written records only, unlike `ReplicaTable`, which also includes queued records. A preamble that included
- * queued records would contradict those records when they are replayed after it. Without preambles, deleting an old segment would delete
- * the term and vote of an idle group (A4).
+ * Tracks the replica state that is repeated at the start of each segment. Without this preamble, deleting an old segment would delete the
+ * term and vote of an idle group (A4).
+ *
+ * Unlike `ReplicaTable`, this class ignores records that are queued but not yet written. They will follow the preamble on disk, so a
+ * preamble that already reflected them would conflict with them during replay.
  */
 export class SegmentPreamble {
   readonly #rows = new Map<number, Row>()

@@ -13,9 +13,13 @@ import { makeSegment, type PreparedSegment, SegmentPreallocator } from './segmen
 import { capacityOf, SegmentedLog } from './write-ahead-log.ts'
 
 /**
- * Starts the log in a new segment. The segment's first batch is atomic. It contains the preamble with the state as of the last known sync,
- * every record past that sync, and records for newly quarantined replicas. The log never appends to a segment from an earlier boot, because
- * the remains of a torn tail could then reappear as entries. Rejects with `DiskError`.
+ * Starts the log in a new segment. Appending to a segment from an earlier boot could make the remains of a torn tail reappear as entries.
+ * Rejects with `DiskError`.
+ *
+ * The segment's first batch is atomic, and contains:
+ * - the preamble, with the replicas' state as of the last known sync;
+ * - every record past that sync;
+ * - a record for each newly quarantined replica.
  */
 export async function startLog(recovered: RecoveredLog, options: LogOptions): Promise<SegmentedLog> {
   const { disk, directory, segmentBytes } = options

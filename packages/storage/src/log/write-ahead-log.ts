@@ -63,7 +63,7 @@ export class SegmentedLog implements WriteAheadLog {
   /** True while a batch is waiting for the next segment to be prepared. */
   #waiting = false
   #markerTimer: Timer | null = null
-  /** True if a marker on disk shows the next recovery that all written records were synced. */
+  /** True if a marker on disk records that all written records were synced. Recovery reads this marker. */
   #marked = true
   #segmentOpened = false
   /**
@@ -74,8 +74,8 @@ export class SegmentedLog implements WriteAheadLog {
   #neededFrom: number
   #deleting: Promise<void> | null = null
   /**
-   * The oldest segment that holds a run dropped by a record that is still queued. Until that record is written, the run is still live on
-   * disk.
+   * The oldest segment with entries that were dropped in memory but not yet on disk, because the record that drops them is still queued.
+   * The segment is needed until that record is written.
    */
   #droppedFrom: number = Number.POSITIVE_INFINITY
   #failed = false
@@ -220,8 +220,8 @@ export class SegmentedLog implements WriteAheadLog {
       this.#deps.rows.apply(record)
       this.#writtenTicket = ticket
       if (run === null) return
-      // If the run was dropped while queued, keep this segment, because the record that dropped the run may not be written until after the
-      // next preamble.
+      // These entries were dropped while they waited in the write queue. Keep their segment anyway, because the record that drops them may
+      // not reach the disk until after the next segment has started.
       if (run.location === null && run.entries === null)
         this.#droppedFrom = Math.min(this.#droppedFrom, number)
       run.location = { segment: number, offset: offsets[index] ?? end, bytes }
@@ -303,7 +303,7 @@ export class SegmentedLog implements WriteAheadLog {
   #writeMarker(): void {
     const fits = this.#current.end + batchBytesMax(0, 0, 0) <= this.#capacity
     if (fits && !this.#canReclaimSegments()) this.#writeBatch([])
-    // Otherwise start a new segment, whose preamble also serves as a marker.
+    // Otherwise start a new segment. Its first batch records how far the log is synced, just as a marker does.
     else if (!this.#openNextSegment()) {
       this.#waiting = false
       this.#busySince = null
@@ -314,8 +314,8 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   /**
-   * Returns true if the log is too long and writing a new preamble would allow its oldest segments to be deleted. An idle log does not wait
-   * for its segment to fill up first, because on a nearly full disk no more writes may be accepted until those segments are deleted.
+   * Returns true if the log is too long, and starting a new segment would allow the oldest segments to be deleted. An idle log must not
+   * wait for its current segment to fill up: on a nearly full disk, writes may be refused until the old segments are deleted.
    */
   #canReclaimSegments(): boolean {
     const { files, preallocator, table } = this.#deps
@@ -369,7 +369,10 @@ export class SegmentedLog implements WriteAheadLog {
     })
   }
 
-  /** Schedules a new preamble if segments were compacted while no preamble could be written, so that those segments can now be deleted. */
+  /**
+   * Schedules the start of a new segment if that would allow old segments to be deleted. This covers compactions that happened while no new
+   * segment could be started.
+   */
   #scheduleReclaim(): void {
     if (this.#closing || !this.#canReclaimSegments()) return
     this.#marked = false

@@ -24,7 +24,9 @@ import {
 import { type HeadChanges, StoredGroups } from './stored-groups.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
-/** How much is added to a batch per event loop turn. This is well under 1 ms of work (measured at 2-3 us per small row). */
+/**
+ * The number of bytes added to a write batch per event loop turn. At a measured 2-3 us per small row, this keeps each turn well under 1 ms.
+ */
 const SLICE_BYTES = 64 * 1024
 /** The fixed processing cost of a row, expressed as an equivalent number of bytes. */
 const ROW_COST_BYTES = 192

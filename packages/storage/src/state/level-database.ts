@@ -17,8 +17,9 @@ interface DatabaseOptions {
 }
 
 /**
- * The databases that this process has open or is opening, by device and inode. A second attempt must never reach LevelDB, which opens and
- * closes the LOCK file before refusing. Closing any descriptor of a file releases all of the process's locks on that file (fcntl(2)).
+ * The databases that this process has open or is opening, by device and inode. Opening one twice must be refused before LevelDB is called.
+ * LevelDB would refuse too, but it first opens and closes the LOCK file, and closing any descriptor of a file releases all of the process's
+ * locks on that file (fcntl(2)).
  */
 const open = new Set<string>()
 
@@ -42,8 +43,8 @@ export async function openDatabase<Database>(
     open.delete(inodeKey)
     throw error
   } finally {
-    // Fix the ownership now, because this process may be killed and the next may run as another user. That user only needs to read the
-    // files that LevelDB creates later.
+    // Fix the files' ownership now, because this process may be killed and the next one may run as another user. Files that LevelDB creates
+    // later are not a problem, because that user only needs to read them.
     chownAllToParent(directory)
   }
   return {

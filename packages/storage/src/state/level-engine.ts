@@ -24,16 +24,17 @@ export interface LevelEngineOptions {
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
 const CACHE_BYTES = 32 * 1024 * 1024
 /**
- * Beyond this many tables, LevelDB reopens a table for every lookup, which is four times slower. With LevelDB's default of 1,000 and the 2
- * MiB tables of earlier releases, that slowdown began at 2 GB of state. Each open table uses 30 KiB of memory, and keeps a file descriptor
- * only if the process's limit is high.
+ * The maximum number of tables that LevelDB keeps open. With more tables than this, lookups must reopen them and become four times slower.
+ * LevelDB's default of 1,000 was reached at 2 GB of state, with the 2 MiB tables of earlier releases.
+ *
+ * Each open table uses 30 KiB of memory. It holds a file descriptor only if the process's open-file limit is high.
  */
 const OPEN_TABLES_MAX = 10_000
 /** With LevelDB's default of 2 MiB, 20 GB of state would need more than `OPEN_TABLES_MAX` tables. */
 const TABLE_BYTES = 8 * 1024 * 1024
 /**
- * The number of tables compacted per step when reclaiming the space of deleted rows. A view that is opened during a step pins this many
- * obsolete tables.
+ * The number of tables compacted per step when reclaiming the space of deleted rows. Steps are small because a reader that opens a view
+ * during a step keeps that step's obsolete tables on disk.
  */
 const TABLES_PER_COMPACTION = 4
 /** The maximum size of one read from a view, because the data is copied and verified within a single event loop turn. */
@@ -82,7 +83,8 @@ export async function openLevelEngine(
       maxFileSize: tableBytes,
     })
     try {
-      // Opening created files (a new manifest, and tables from the replayed log) that must survive a power loss.
+      // LevelDB creates files when it opens (a new manifest, and tables from its replayed log). Sync the directory so that they survive a
+      // power loss.
       await syncDirectory(directory)
       if (isMerged || (await mergeVersions(directory, opened.database))) await markOneVersion(directory)
     } catch (error) {
@@ -102,9 +104,10 @@ class LevelEngine implements RowEngine {
   readonly #tableBytes: number
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
   /**
-   * A snapshot of the latest state that all reads use until the next write. Null until a read needs it. Otherwise LevelDB would take a
-   * snapshot per read, on this thread and under a mutex that compactions also hold. That cost a third of the event loop's time under a
-   * lookup workload.
+   * A snapshot of the latest state, shared by all reads until the next write. Null until a read needs it.
+   *
+   * Without a shared snapshot, LevelDB takes one per read, on this thread and under a mutex that compactions also hold. That took a third
+   * of the event loop's time under a lookup workload.
    */
   #newest: LevelSnapshot | null = null
   /** The number of open views. Each view pins all tables that existed when it was opened. */

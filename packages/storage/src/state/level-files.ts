@@ -1,4 +1,4 @@
-// Verifies LevelDB's files before LevelDB opens them, and syncs their directory in the cases that LevelDB omits.
+// Verifies LevelDB's files before LevelDB opens them, and syncs their directory when LevelDB does not do so itself.
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers'

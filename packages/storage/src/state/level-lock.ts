@@ -14,9 +14,12 @@ const GUARD = 'guard'
  * process.
  */
 const KEPT: ReadonlySet<string> = new Set(['LOCK', 'LOG', 'LOG.old'])
-/** Two processes that recreate the guard database at the same time interfere with each other, so they retry until either gets the lock. */
+/**
+ * The maximum number of attempts to take the lock. Two processes that recreate the guard database at the same time can make each other
+ * fail, so they retry until one of them succeeds.
+ */
 const ATTEMPTS_MAX = 20
-/** LevelDB's minimum, as nothing is ever written. */
+/** The smallest buffer that LevelDB allows. The database exists only for its lock, and is never written to. */
 const BUFFER_BYTES = 64 * 1024
 
 /** Locks the directory. If that fails, nothing has changed. */
@@ -68,8 +71,8 @@ async function openGuard(guard: string): Promise<OpenedDatabase<unknown>> {
 }
 
 /**
- * Disables LevelDB's info log by creating a directory at its path. LevelDB rotates that log before it takes the lock, even if another
- * process holds the lock. With a directory in the way, the rotation fails and LevelDB runs without a log.
+ * Disables LevelDB's info log by creating a directory at its path. LevelDB rotates that log before it takes the lock, so even a failed lock
+ * attempt would change files. With a directory in the way, the rotation fails and LevelDB runs without a log.
  */
 async function disableInfoLog(guard: string): Promise<void> {
   await mkdir(join(guard, 'LOG'), { recursive: true })

@@ -24,10 +24,14 @@ export function createLevelStateStore(options: LevelStateStoreOptions = {}): Ope
 }
 
 /**
- * Opens or creates the LevelDB store in `directory`. Rejects with `StorageRefusedError`: `IN_USE` (a process has it open), `WRONG_IDS` (it
- * belongs to another data directory), `NEWER_FORMAT`, `DAMAGED` (LevelDB or the identity is unreadable), `READ_ONLY`, `NO_SPACE` or
- * `NO_LOCKS`. Rejects with `DiskError` on a system failure that may be temporary. Other damage is reported in the store's `damage` and
- * `damagedGroups`.
+ * Opens or creates the LevelDB store in `directory`. Rejects with `DiskError` on a system failure that may be temporary, or with one of
+ * these `StorageRefusedError` codes:
+ * - `IN_USE`: a process has the store open.
+ * - `WRONG_IDS`: the store belongs to another data directory.
+ * - `DAMAGED`: the database or its identity is unreadable.
+ * - `NEWER_FORMAT`, `READ_ONLY`, `NO_SPACE` or `NO_LOCKS`.
+ *
+ * Any other damage is reported in the opened store's `damage` and `damagedGroups`.
  */
 export const openLevelStateStore: OpenStateStore = createLevelStateStore()
 
@@ -48,9 +52,11 @@ async function open(
 }
 
 /**
- * Deletes the files left by an interrupted first startup. LevelDB does not sync its first manifest, and never opens the directory again if
- * a power loss left that manifest empty. Although this process has locked the data directory, the deletion also takes LevelDB's lock,
- * because a node of an earlier release may have the database open.
+ * Deletes the files left by an interrupted first startup. LevelDB does not sync its first manifest, and cannot open the database again if a
+ * power loss left that manifest empty.
+ *
+ * The deletion takes LevelDB's own lock, because a node of an earlier release may have the database open without holding the data
+ * directory's lock.
  */
 async function deleteIncompleteStore(directory: string): Promise<void> {
   try {

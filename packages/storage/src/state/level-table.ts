@@ -52,7 +52,10 @@ function areContiguous(blocks: readonly (BlockHandle | null)[], end: number): bo
   return next === end
 }
 
-/** Returns the handles in the entries of an index block: `shared, unshared, length (varints) | key | value`, then restarts. */
+/**
+ * Returns the block handles listed in a LevelDB index block. Each entry is `shared, unshared, length (varints) | key | value`, and the
+ * entries are followed by the block's restart points.
+ */
 function listedHandles(block: Buffer): BlockHandle[] | null {
   if (block.length < 4) return null
   const entriesEnd = block.length - 4 - block.readUInt32LE(block.length - 4) * 4

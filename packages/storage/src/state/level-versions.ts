@@ -7,8 +7,8 @@ import type { LiveTable } from './level-manifest.ts'
 import { frozenIterator, type IterableDatabase } from './level-views.ts'
 
 /**
- * This file stores the manifest name from the last time a release that keeps one version per row opened the database. A different current
- * manifest means that another release has opened it since.
+ * This file marks the database as holding one version of each row. It stores the name of the manifest that was current at the time. LevelDB
+ * creates a new manifest on every open, so a different name means that a release without this guarantee has opened the database since.
  */
 const MARK_FILE = 'one-version'
 /** 2 GiB, the most extra disk space that LevelDB needs during a compaction. */

@@ -27,9 +27,10 @@ export interface IterableDatabase {
 }
 
 /**
- * Returns an iterator over the current rows that is unaffected by later writes. The snapshot is released immediately, because LevelDB needs
- * it only to create the iterator, which then pins the files and buffers that it reads. By default, ClassicLevel keeps the snapshot until
- * the iterator closes, which makes LevelDB copy old row versions into new tables.
+ * Returns an iterator over the current rows that is unaffected by later writes.
+ *
+ * By default, ClassicLevel holds a snapshot until the iterator closes, which makes LevelDB copy old row versions into new tables. This
+ * function releases the snapshot immediately. That is safe because the iterator itself pins the files and buffers that it reads.
  */
 export function frozenIterator(database: IterableDatabase, options: IteratorOptions): LevelIterator {
   const snapshot = database.snapshot()

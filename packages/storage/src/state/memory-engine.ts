@@ -29,7 +29,7 @@ export class MemoryEngine implements RowEngine {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    // LevelDB may read at any moment between the request and the response, so pick either extreme at random.
+    // LevelDB may read at any moment between the request and the response. Simulate this by randomly reading at one of those two moments.
     const read = (): (Uint8Array | undefined)[] => keys.map((key) => this.#directory.rows.get(key)?.slice())
     return this.#reads.run(() => {
       const early = this.#options.random.next() < 0.5 ? read() : null

@@ -60,9 +60,10 @@ export interface WalkResult {
 }
 
 /**
- * The state of all replicas of a node, in one LevelDB. Every row carries a checksum over generation, key and value, checked on every
- * read; a bad one rejects with `DamagedRowError`. A failed write rejects with `StoreFailedError`; afterwards the store accepts nothing,
- * and the node halts.
+ * The state of all replicas of a node, in one LevelDB.
+ *
+ * Every row carries a checksum over its generation, key and value. A read that finds a wrong checksum rejects with `DamagedRowError`. A
+ * failed write rejects with `StoreFailedError`, after which the store accepts no more operations and the node halts.
  */
 export interface StateStore {
   readonly dirId: string

@@ -40,7 +40,7 @@ export class StoredGroups {
     return this.#generations.get(group)
   }
 
-  /** Returns how many heads there are once a batch with these changes is written. */
+  /** Returns how many head rows the store will have after a batch with these changes is written. */
   headCountAfter({ heads = [], deletedGroup }: HeadChanges): number {
     const groups = new Set(this.#heads)
     for (const { group } of heads) groups.add(group)

@@ -5,8 +5,8 @@ import type { RowBatch, RowEngine } from './row-engine.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 
 /**
- * Each chain is a ring of this many rows, with sequence number n in row n mod `CHAIN_ROWS`. LevelDB never holds this many batches in its
- * logs before moving them to tables.
+ * Sequence numbers are stored in a ring of this many rows, with number n in row n mod `CHAIN_ROWS`. The ring covers every batch that could
+ * be lost, because LevelDB moves batches from its logs to tables before this many accumulate.
  */
 export const CHAIN_ROWS = 65_536
 

@@ -17,8 +17,8 @@ interface Receiver {
 }
 
 /**
- * The frames in flight in one direction. The receiver always gets a gapless prefix of them, because a skipped frame could be an
- * invalidation (docs/correctness.md, rule 28).
+ * The frames in flight in one direction. They are delivered in order, and no frame is delivered after a lost one, because the lost frame
+ * could be a near cache invalidation (docs/correctness.md, rule 28).
  */
 class DirectQueue {
   /** The total length of the frames in `#frames`. */

@@ -24,7 +24,7 @@ export interface Incarnation {
   alive: boolean
 }
 
-/** One connection, as the hub sees it. */
+/** The interface through which the in-memory network applies faults to one connection. */
 export interface Link {
   /** Called when a partition starts or heals, so that blocked frames can be delivered if possible. */
   resume(): void

@@ -29,9 +29,10 @@ export interface MemoryHub {
    */
   networkFor(host: string): Network
   /**
-   * Applies `fault` to every frame from now on. Null removes the fault. On links for which `lossy` returns true (default: none), frames can
-   * be lost, duplicated and reordered. All other links behave like TCP: each frame is delivered once and in order, after the longest of its
-   * delays, and a lost frame breaks the connection.
+   * Applies `fault` to every frame from now on. Null removes the fault.
+   * - On links for which `lossy` returns true (default: none), frames can be lost, duplicated and reordered.
+   * - All other links behave like TCP. Each frame is delivered exactly once and in order, after the longest delay that `fault` returns for
+   *   it. A lost frame breaks the connection.
    */
   setFault(fault: FrameFault | null, lossy?: LinkPredicate): void
   /**

@@ -61,7 +61,8 @@ export class Credentials {
       const found = load(this.#options, this.#use, this.#loaded)
       if (found !== this.#loaded) {
         const [objection] = this.#problemsOf(found)
-        // Reject a faulty new certificate only if the current certificate is valid. Otherwise the replacement cannot make things worse.
+        // Reject a faulty new certificate only if the current certificate is valid. If the current one is faulty too, replacing it cannot
+        // make things worse.
         if (objection !== undefined && this.objections.length === 0) throw new RangeError(objection)
         this.#loaded = found
         this.#use.taken?.()

@@ -1,5 +1,5 @@
-// Extracts the node names that a certificate authenticates from its subject alternative names: `URI:quorate:node:n1` for one node, or
-// `quorate:node:*` for any node.
+// Extracts node names from a certificate's subject alternative names. `URI:quorate:node:n1` authenticates the node `n1`, and
+// `quorate:node:*` authenticates any node.
 import type { X509Certificate } from 'node:crypto'
 
 /** The prefix of a URI that identifies a node. */

@@ -128,7 +128,7 @@ function bind(server: Server, host: string, port: number): Promise<void> {
     server.on('error', (error: NodeJS.ErrnoException) => {
       reject(new NetworkError(error.code ?? 'EUNKNOWN', error.message, { cause: error }))
     })
-    // Without a host Node listens on all addresses of both families, or of IPv4 if the machine has no IPv6.
+    // For `::`, omit the host. Node then listens on all IPv4 and IPv6 addresses, and falls back to IPv4 if the machine has no IPv6.
     server.listen(host === '::' ? { port } : { host, port }, resolve)
   })
 }

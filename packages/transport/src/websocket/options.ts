@@ -11,8 +11,9 @@ export interface WebSocketNetworkOptions {
   /** How long the peer may take to acknowledge a close before the socket is destroyed, in ms. Default 2,000. */
   readonly closeTimeoutMs?: number
   /**
-   * The maximum number of connections per listening address, including handshakes in progress. Excess connections are closed. Default: the
-   * limit for all ports of this process together, which is a fraction of its open-file limit so that it can still open files.
+   * The maximum number of connections per listening address, including handshakes in progress. Excess connections are closed. By default,
+   * only the process-wide connection limit applies. That limit is a fraction of the open-file limit, so that the process can still open
+   * files.
    */
   readonly connectionsMax?: number
   /** Called the first time that a connection is closed because of the connection limit. */

@@ -3,7 +3,10 @@
 import type { Duplex } from 'node:stream'
 import type { DirectEnd } from '../direct/channel.ts'
 
-/** 16 KiB. Copying a larger frame would cost more than it saves. */
+/**
+ * Frames of up to 16 KiB are copied into one buffer with their header. For a larger frame, the copy would be slower than writing two
+ * buffers.
+ */
 const JOINED_BYTES_MAX = 16_384
 /** The first header byte of an unfragmented binary message: the FIN bit and opcode 2. */
 const BINARY = 0x82

@@ -1,4 +1,5 @@
-// A cluster of one build for the `shares` run. It requires tokens. Node n2 leads the last shard, and n1 leads all the others.
+// The cluster for the fairness benchmark (`run shares`). Its nodes all run the same build and require tokens. Node n2 leads the last shard,
+// and n1 leads all the others.
 import { connect } from '@quorate/client'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'

@@ -1,4 +1,4 @@
-// Connections for the `shares` run, which give Quorate's client and ioredis a common interface.
+// A common interface for Quorate's client and ioredis, used by the fairness benchmark (`run shares`).
 import { connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 

@@ -28,7 +28,10 @@ import { runSteadyLoad, ORDINARY_CLIENTS, type LatencyStats } from './ordinary-c
 import { type FairnessCluster, startFairnessCluster } from './cluster.ts'
 
 const RATE_RATIO_MIN = 0.95
-/** A 0.3.0 node, which `--beside` may select, treats a client as its only client once all others have been silent for five seconds. */
+/**
+ * How long to wait until a 0.3.0 node treats a client as its only client, which requires 5 s of silence from all other clients. This
+ * matters if `--beside` selects that release for comparison.
+ */
 const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
 const WARM_SECONDS = 1
@@ -43,7 +46,7 @@ interface RunOptions {
   readonly nice: number
 }
 
-/** One build under one load. */
+/** One side of the comparison: a build's cluster and its results under one load. */
 interface Side {
   readonly cluster: FairnessCluster
   readonly greedy: RpcChildProcess<GreedyCommand, GreedyResult>
@@ -71,7 +74,7 @@ export const fairnessBenchmark: NamedRun = checkRun({
     try {
       clusters.push(await startFairnessCluster(path.join(directory, 'own')))
       if (other !== undefined) clusters.push(await startFairnessCluster(path.join(directory, 'other'), other))
-      // Run a discarded warm-up, because a new cluster stalls occasionally in its first seconds, which would inflate the first "before"
+      // Warm up and discard the result. A new cluster stalls occasionally in its first seconds, which would inflate the first baseline
       // latency.
       for (const load of chosen.slice(0, 1))
         await measure(clusters, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })

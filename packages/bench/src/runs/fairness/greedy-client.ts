@@ -1,4 +1,4 @@
-// The greedy client of the `shares` run, which sends requests as fast as it can. It runs in its own process.
+// The greedy client of the fairness benchmark (`run shares`). It runs in its own process and sends requests as fast as it can.
 import { setPriority } from 'node:os'
 import { type KeyValueClient, openConnections, type Target } from './connections.ts'
 import type { Load } from './loads.ts'

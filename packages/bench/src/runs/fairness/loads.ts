@@ -1,4 +1,4 @@
-// The load profiles of the greedy client in the `shares` run.
+// The load profiles of the greedy client in the fairness benchmark (`run shares`).
 
 export interface Load {
   readonly about: string
@@ -11,7 +11,10 @@ export interface Load {
   readonly isRedis: boolean
   /** If true, the greedy client uses a different token from the ordinary clients. */
   readonly hasOwnToken: boolean
-  /** If true, the ordinary clients only use a shard led by another node, which is exposed to the greedy load only as a follower. */
+  /**
+   * If true, the ordinary clients use a shard with a different leader than the greedy client's shards. That leader sees the greedy load
+   * only as a follower.
+   */
   readonly hasSeparateLeader: boolean
 }
 

@@ -1,4 +1,4 @@
-// The ten ordinary clients of the `shares` run, which read and write at a steady rate.
+// The ten ordinary clients of the fairness benchmark (`run shares`). They read and write at a steady rate.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { percentile } from '@quorate/harness'
 import { timed } from '../near/clients.ts'

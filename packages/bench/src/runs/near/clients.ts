@@ -39,8 +39,8 @@ export class NearBenchClient {
   }
 
   /**
-   * Reads the key until it is served from the near cache. On first use, that waits until the cluster has raised its feature level and set
-   * the shard's tracking flag.
+   * Reads the key until it is served from the near cache. The first call on a cluster takes longer, because the cluster must raise its
+   * feature level and enable near cache tracking for the shard.
    */
   async readUntilCached(key: string): Promise<void> {
     const isCached = await waitFor(async () => {

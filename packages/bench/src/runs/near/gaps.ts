@@ -6,7 +6,7 @@ import { leaseClient, probe, NearBenchClient, TIMEOUT_MS } from './clients.ts'
 import { type Stat, formatQuantity } from '../stat.ts'
 import { SHARD, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
-/** Longer than the 600 ms for which a change is treated as recent, and for which a new leader may delay answers. */
+/** Must exceed 600 ms. For that long, a node treats a key's change as recent, and a new leader may delay its answers. */
 const SETTLE_MS = 800
 const PROBES = ['read of an unchanged key', 'read of a changing key', 'write'] as const
 

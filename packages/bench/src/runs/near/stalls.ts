@@ -7,7 +7,9 @@ import type { NearBenchClusters } from './clusters.ts'
 /** Long enough to reveal a second 600 ms stall after the first. */
 const WATCH_MS = 1500
 const WAIT_MS_MAX = 700
-/** A slower write must have waited for a near cache, because no disk suitable for this benchmark takes that long. */
+/**
+ * A write that takes longer than this is assumed to have waited for a near cache, because no disk suitable for this benchmark is that slow.
+ */
 const DELAYED_MS = 150
 
 export async function measureStalls(clusters: NearBenchClusters): Promise<Stat[]> {

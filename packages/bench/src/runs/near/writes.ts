@@ -10,7 +10,7 @@ import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 const BLOCK_KEYS = 250
 const PROCESSES = 2
 const VALUE = 'x'.repeat(100)
-/** The maximum slowdown of a write if one client has cached its key, and if many clients have. */
+/** The allowed slowdown of a write, depending on whether one client or many clients have cached its key. */
 const FACTOR_MAX = { one: 1.1, many: 2 }
 const COUNTING_CLIENTS = 8
 const COUNTER_RATIO_MIN = 0.95
@@ -88,7 +88,7 @@ export async function measureCounter(
       processes: PROCESSES,
       isNear,
     })
-    // Cache a key first. Otherwise the shard's tracking flag would be unset, and its writes would skip the invalidation barrier.
+    // Cache a key first, to enable near cache tracking for the shard. Otherwise its writes would skip the wait for invalidations.
     if (isNear)
       await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
     return { programs, rates: [] as number[] }

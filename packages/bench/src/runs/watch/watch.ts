@@ -130,7 +130,7 @@ async function measureDelivery(
   for (let index = 0; index < rounds; index += 1)
     stopped.push(await round(fixture, { rate, seconds, isCrowdStopped: true }))
 
-  // Measure CPU while the `crowd` process is running, because waking a reader adds to the sender's cost.
+  // Measure CPU while the watchers' process (`crowd`) is not paused, because waking a reader adds to the sender's cost.
   const length = rounds * seconds
   const before = { watched: watched.cpuMs(), plain: plain.cpuMs() }
   const running = await round(fixture, { rate, seconds: length, isCrowdStopped: false }, () =>

@@ -1,7 +1,9 @@
 /**
- * Checks that a watch stream misses no change. `gap` events split the stream into segments, and each segment must contain every change of a
- * slot between the first and the last that it delivered. A gap only covers writes called before the watcher consumed the `gap` event,
- * because a program that rereads its keys after a gap must not miss a later write.
+ * Checks that a watch stream misses no change. `gap` events split the stream into segments. For each slot, a segment must contain every
+ * change between the first and the last that it delivered.
+ *
+ * A gap only excuses writes that were called before the watcher consumed the `gap` event, because a program that rereads its keys after a
+ * gap must not miss a later write.
  */
 import type { Operation } from '../../workload/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'

@@ -1,4 +1,4 @@
-// Limits how often `gap` events may occur. A gap is always legal, so otherwise a store that emitted only gaps would pass.
+// Limits how often `gap` events may occur. A gap is always legal, so without this limit a store that emitted only gaps would pass.
 import type { LeadersSample } from '../../trial/result.ts'
 import type { RunEvents } from '../../workload/workload.ts'
 import type { Stream } from './stream.ts'

@@ -10,8 +10,8 @@ const violation = violationsOf('watch')
 export type Transactions = ReadonlyMap<unknown, readonly string[]>
 
 /**
- * Returns the first violation. Order is checked per slot, which holds across moves. It cannot be checked per shard from outside, because
- * the watch of a moved slot resumes at the new shard from an older version.
+ * Returns the first violation. Order is checked per slot, because that order is preserved when slots move. It cannot be checked per shard,
+ * because the watch of a moved slot resumes at the new shard from an older version.
  */
 export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transactions): Violation[] {
   const reader = new WatchOrderChecker(stream, ledger, transactions)

@@ -6,7 +6,7 @@ import { waitFor } from '../../lab/wait-for.ts'
 import { launcher } from '../../store/quorate-serve.ts'
 import { unitCommand } from '../../store/quorate-systemd-unit.ts'
 
-/** A placeholder port, because the lab only assigns a machine's address together with a port. The systemd unit chooses its own ports. */
+/** An unused port, declared only because the lab needs a port to assign the machine an address. The systemd unit chooses its own ports. */
 export const PORTS: readonly string[] = ['any']
 /** The first two digits of the systemd unit's ports. The instance name supplies the last two. */
 const UNIT_PORTS = { client: 74, peer: 75, redis: 77, redisCluster: 78 }

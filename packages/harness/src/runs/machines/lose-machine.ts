@@ -7,7 +7,7 @@ import type { MachineDeployment } from './deployment.ts'
 
 const TIMEOUT_MS = 20_000
 const WRITERS = 32
-/** Each shard must acknowledge at least this many writes before the kill, and as many writes that started after it. */
+/** Each shard must acknowledge at least this many writes before the kill, and the same number of new writes after the kill. */
 const WRITES_EACH = 20
 
 /** Resolves with the violations. */
@@ -15,7 +15,8 @@ export async function loseMachine(deployment: MachineDeployment, cache: Cache): 
   const { slots } = cache.shardMap()
   const acknowledged: string[] = []
   /**
-   * The number of acknowledged writes per shard. The map is replaced at the kill, and a write is added to the map in use when it started.
+   * The number of acknowledged writes per shard. Counting restarts with a new map at the kill, and writes that started earlier are still
+   * counted in the old map.
    */
   let counts = new Map<number | undefined, number>()
   let [started, isWriting] = [0, true]

@@ -88,7 +88,7 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
       return shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length
     })
     if (Math.min(...leads) >= Math.max(1, Math.max(...leads) - 2)) return true
-    // Poll slowly, because one status request costs the nodes more than a second of idling does.
+    // Poll slowly, because answering one status request takes more CPU than an idle node uses in a second.
     return sleep(1_000, null)
   }
   if ((await waitFor(poll, LEADERS_TIMEOUT_MS)) === null)

@@ -50,7 +50,7 @@ const quorate: Contender = {
 }
 
 /**
- * Runs etcd's Go library `clientv3/leasing` through a gRPC proxy. Each client gets its own proxy, and the protocol requires a common
+ * Runs etcd's Go library `clientv3/leasing` through a gRPC proxy. Each client gets its own proxy, and all proxies must use the same leasing
  * prefix.
  */
 const leasingProxy = (endpoints: string): Server => ({

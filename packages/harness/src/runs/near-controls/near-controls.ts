@@ -25,8 +25,8 @@ interface Fault {
 const faults: readonly Fault[] = [
   // etcd has no expected verdict, because its server and client each check for lease expiry on a timer, and either may fire first.
   { name: 'cut', slowMs: 0, expected: { quorate: 'ok', redis: 'illegal' } },
-  // The slow phase covers one renewal of etcd's lease (every 20 s). etcd's client measures the lease from the delayed response, so it
-  // overestimates it.
+  // The link is slow for long enough to delay one renewal of etcd's lease (every 20 s). etcd's client times the lease from the arrival of
+  // the response, so it trusts the lease for too long.
   { name: 'slow, then cut', slowMs: 30_000, expected: { quorate: 'ok', etcd: 'illegal', redis: 'illegal' } },
 ]
 

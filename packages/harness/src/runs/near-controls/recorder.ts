@@ -42,7 +42,10 @@ export class Recorder {
     return value
   }
 
-  /** Rejects if the write is not acknowledged in time, because no read could then be stale and the run would prove nothing. */
+  /**
+   * Rejects if the write is not acknowledged in time. A read can only be stale relative to an acknowledged write, so the run would prove
+   * nothing.
+   */
   async write(client: KeyClient, value: string, timeoutMs: number): Promise<void> {
     const call = this.#now()
     const written = client.set(this.#key, value)

@@ -1,4 +1,5 @@
-// Finds leaders whose entries do not commit although a quorum answers their heartbeats: the network may fail in one direction only.
+// Finds leaders whose entries do not commit although a quorum answers their heartbeats. This can happen when the network fails in only one
+// direction.
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'
 

@@ -61,9 +61,10 @@ export class EligibilityMonitor {
   }
 
   /**
-   * Returns true if full disks are the only reason why no quorum of the group can accept more log entries. If the leader still admitted
-   * writes, its followers would write until they halt (rule 15). This node is treated as eligible, because its own disk space is checked
-   * separately, for all groups at once.
+   * Returns true if so many followers have full disks that no quorum can accept more log entries. The leader must then refuse writes, or
+   * those followers would write until they halt (rule 15).
+   *
+   * This node's own disk is assumed to have space, because it is checked separately.
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
     const { map, peerHealth } = this.#deps
@@ -143,8 +144,12 @@ export class EligibilityMonitor {
 }
 
 /**
- * `well`: no write or sync is stalled. `handOver`: leaders transfer leadership to healthy peers. `stepDown`: leaders step down. In the last
- * two states no local replica campaigns, but heartbeats and acknowledgements continue (docs/internals/time.md, "Stalls"; etcd#13527).
+ * - `well`: no write or sync is stalled.
+ * - `handOver`: leaders transfer leadership to healthy peers.
+ * - `stepDown`: leaders step down.
+ *
+ * In the last two states no local replica campaigns, but heartbeats and acknowledgements continue (docs/internals/time.md, "Stalls";
+ * etcd#13527).
  */
 export type DiskVerdict = 'well' | 'handOver' | 'stepDown'
 

@@ -1,7 +1,9 @@
 /**
- * Replaces leaders that threw while applying an entry. Such a leader may hold entries that no other replica has. It would not vote for a
- * shorter log, so with one more voter down, no candidate could win. It therefore brings a successor up to date before it steps down.
- * Meanwhile it proposes nothing and serves no requests.
+ * Replaces a leader that threw while applying an entry. The leader stops proposing and serving requests, brings a successor up to date, and
+ * only then steps down.
+ *
+ * If it stepped down immediately, it might have the longest log and so refuse to vote for any candidate. With one more voter down, no
+ * candidate could win.
  */
 import { limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'

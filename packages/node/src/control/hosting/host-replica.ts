@@ -53,8 +53,8 @@ export async function hostReplica(
   const { host, storage, joining, startedAt } = deps
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()
-  // The key seed comes from the same random number that the Raft core gets. The core reveals nothing about that number except when this
-  // replica campaigns.
+  // The key seed reuses the Raft core's random number. The core does not leak that number, which only affects the timing of this replica's
+  // elections.
   const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
   const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)

@@ -31,7 +31,8 @@ interface Removed {
   /** Null if the removal is already recorded in the log. */
   readonly incarnation: number | null
   /**
-   * Returns the generation of the replica's rows, or null if it never had any. Called only once no snapshot can install a newer generation.
+   * Returns the generation of the replica's rows, or null if it never had any. It is called after snapshot installs are locked out, so the
+   * result is final.
    */
   readonly generation: () => number | null
 }

@@ -246,7 +246,8 @@ export class Replicas {
   excluded({ group, to, configurationIndex }: Extract<PeerFrame, { type: 'excluded' }>): void {
     const replica = this.#hosted.get(group)?.replica
     if (replica?.incarnation !== to) return
-    // Only a configuration that is newer than one containing this replica proves that the replica was removed.
+    // Absence from a configuration only proves removal if this replica was a member of an earlier one. Otherwise it may simply not have
+    // been added yet.
     const { appliedConfiguration, appliedConfigurationIndex } = replica
     if (!isMember(appliedConfiguration, to) || configurationIndex <= appliedConfigurationIndex) return
     this.#remove(group)

@@ -40,8 +40,8 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   /** `bootstrapRecord` is null unless this node formed the cluster. */
   readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
   /**
-   * Called to raise the feature level when a shard was recovered, because older nodes could not read the log entries that follow from a
-   * recovery.
+   * Raises the cluster's feature level after a shard was recovered without a quorum. The recovery leads to log entries that older nodes
+   * cannot read.
    */
   readonly meta: { allowSlotMoves(): void }
 }

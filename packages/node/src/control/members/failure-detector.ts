@@ -5,8 +5,8 @@ import { type DirId, limits, type MapNode } from '@quorate/protocol'
 import { REPORT_VALIDITY_TICKS, REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
 
 /**
- * After this much silence, the old data directory of a wiped node is declared lost. Two running nodes that share a name by mistake both
- * respond, so neither is declared lost.
+ * A wiped node rejoins under the same name with a new data directory. Its old directory is declared lost after this much silence. If two
+ * running nodes share a name by mistake, both respond, so neither is declared lost.
  */
 const SUPERSEDED_MS = 10_000
 

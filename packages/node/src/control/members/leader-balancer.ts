@@ -28,8 +28,8 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
 /** Nodes send a load report at every check. A report expires if it is not renewed within this many checks. */
 const LOAD_EXPIRY_CHECKS = 2
 /**
- * A node receives leaderships only after reporting its load continuously for this many checks (10 s by default). A freshly started node is
- * still reading its log and catching up, and with flapping nodes, each transfer would add more unavailability.
+ * A node receives leaderships only after reporting its load for this many consecutive checks (10 s by default). This excludes freshly
+ * started nodes that are still catching up, and flapping nodes, to which a transfer would only add downtime.
  */
 const WARMUP_CHECKS = 20
 /** A transfer that has not completed after this long has failed, because the Raft core aborts it after one election timeout. */
@@ -65,9 +65,12 @@ interface LoadReport {
 }
 
 /**
- * A shard's leader makes the decision, because only it knows which voters could take over; the meta group's leader would have to query it.
- * If two nodes check at the same moment, they may act on outdated load reports. Randomized check intervals make that rare, and requiring a
- * difference of two leaderships makes it harmless. The meta group's leader is not balanced, because it does almost no work.
+ * Each shard's leader decides whether to transfer its leadership, because only it knows which voters could take over.
+ *
+ * Two nodes that check at the same moment may act on outdated load reports. That is rare because check intervals are randomized, and
+ * harmless because a transfer requires leader counts that differ by at least two.
+ *
+ * The meta group's leader is not balanced, because it does almost no work.
  */
 export class LeaderBalancer {
   readonly #deps: BalancerDeps
@@ -120,8 +123,8 @@ export class LeaderBalancer {
     const time = this.#time.read(now)
     // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
-    // Withholding the load report keeps peers from transferring leaderships to this node. Do so during an apply backlog, when its replicas
-    // would not take over.
+    // Withhold the load report while this node is drained or has an apply backlog, so that peers transfer no leaderships to it. A replica
+    // with a backlog would not take over.
     if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)

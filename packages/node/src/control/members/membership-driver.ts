@@ -30,8 +30,8 @@ interface ChangeProgress {
 }
 
 /**
- * A leader first claims the change for its term, through the meta group's log. The map that it acts on is therefore no older than its term,
- * and no action of an earlier leader can complete the change, so a cancelled change stays cancelled.
+ * Before acting on a membership change, a leader claims it for its term in the meta group's log. This ensures that the leader's map is no
+ * older than its term, and that no earlier leader can still complete the change. A cancelled change therefore stays cancelled.
  */
 export class MembershipDriver {
   readonly #deps: DriverDeps

@@ -183,9 +183,11 @@ export class OperationExecutor {
   }
 
   /**
-   * Requests cancellation of every pending shard membership change that an operator may have ordered. Each shard's log decides whether that
-   * is still possible. Returns an `UNKNOWN` refusal if any request fails: the plan has already changed, so the operation must not be
-   * retried at the next leader as if nothing had happened.
+   * Requests cancellation of every pending shard membership change that an operator may have ordered. Each shard's log decides whether it
+   * is too late to cancel.
+   *
+   * If a request fails, returns an `UNKNOWN` refusal. The plan has already changed by then, so the operation must not be retried as if it
+   * had no effect.
    */
   async #undoOpenChanges(): Promise<OperationAnswer | null> {
     const groups = this.#deps.meta.state?.map.groups ?? []

@@ -89,8 +89,8 @@ export class Placement {
   }
 
   /**
-   * Called before adding a node that may have labels. The node can publish them only once it is a member. Until then it appears to be a
-   * separate machine that could host any shard, so it gets no replicas until its labels are in the plan or overdue.
+   * Withholds replicas from a new node until it has published its labels or a timeout has passed. A node can only publish labels after
+   * joining, and without them the planner would assume that it runs on a machine of its own. Called before the node is added.
    */
   awaitLabels(node: DirId): void {
     this.#labelsDue.set(node, this.#ticks + LABELS_TICKS)
@@ -249,7 +249,8 @@ export class Placement {
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#failureDetector.isLost(node),
       isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
-      // Older nodes do not spread replicas over machines inferred from addresses, so all active nodes must support this.
+      // Spread replicas over machines (inferred from addresses) only if all active nodes support that feature, because older nodes place
+      // replicas without it.
       spreadOverMachines: map.nodes.every(
         ({ dirId }) => !nodes.isActive(dirId) || nodes.supportsLevel(dirId, levels.machines),
       ),

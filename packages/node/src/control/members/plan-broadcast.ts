@@ -64,8 +64,8 @@ export class PlanBroadcast {
   }
 
   /**
-   * Returns true if this node leads the meta group and has the newest plan. A plan loaded from disk is replaced by the leader's own state
-   * once all committed entries are applied.
+   * Returns true if this node leads the meta group and has the newest plan. After a restart it holds the plan from disk, which may be
+   * outdated, until it has applied all committed entries.
    */
   #leadsWithNewestPlan(): boolean {
     const { plan, meta } = this.#deps

@@ -61,8 +61,8 @@ export class PlanHolder {
   }
 
   /**
-   * Adopts `record` if it is newer. With `isNewest`, meaning that it comes from the meta group's leader, it always replaces a plan loaded
-   * from disk. Freshly recovered replicated state may be older than the file.
+   * Adopts `record` if it is newer than the current plan. Set `isNewest` if the record comes from the meta group's leader; it then replaces
+   * a plan loaded from disk regardless of epoch. Other records must not, because a restarted replica's state may be older than the file.
    */
   offer(record: PlanRecord, isNewest: boolean = false): void {
     if (record.epoch <= this.#record.epoch && !(isNewest && this.#isFromDisk)) return

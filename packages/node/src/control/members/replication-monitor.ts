@@ -78,8 +78,8 @@ export class ReplicationMonitor {
   }
 
   /**
-   * Becomes true when this node hosts no shard, and stays true until it hosts some and no expected replica is missing. The flag is
-   * persisted, because a node that restarts halfway already has some shards while others still need it.
+   * Whether this node is still receiving its first replicas. It becomes true when the node hosts no shard, and false when it hosts some and
+   * no expected replica is missing. The flag is persisted, because after a restart a half-filled node would otherwise appear complete.
    */
   get isFilling(): boolean {
     return this.#isFilling

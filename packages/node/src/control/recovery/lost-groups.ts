@@ -44,8 +44,8 @@ export function lostGroups(
       if (hosts.some((host) => host.incarnation === incarnation)) {
         if (hasQuorum(configuration.voters, gone) && hasQuorum(configuration.outgoing, gone)) return []
       } else if (group !== META_GROUP || hasQuorum(incarnationsOf(hosts), gone)) {
-        // Skip a replica that the map has replaced. Only an old replica of the meta group can still be used, because the nodes know the
-        // newest map.
+        // Skip a replica that has been replaced in the map. The meta group is an exception: its old replica is still usable, because the
+        // surviving nodes can supply the newest map.
         return []
       }
       const others = hosts

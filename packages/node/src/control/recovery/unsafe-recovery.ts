@@ -55,12 +55,13 @@ export class RecoveryRefusedError extends Error {
 }
 
 /**
- * The number of terms to skip, so that a node presumed lost cannot have led in the recovery's term. Two leaders in one term would write
+ * The recovery skips this many terms, to reach a term in which no lost node can have been leader. Two leaders in one term would write
  * different entries that Raft treats as identical.
  */
 const TERM_BUMP = 1_048_576
 /**
- * The number of versions to skip. It exceeds the versions that a shard can have assigned to writes that were lost with its other replicas.
+ * The recovery advances the shard's version counter by this much, so that it never reuses the version of a write that was lost with the
+ * other replicas.
  */
 const VERSION_BUMP = 4_294_967_296
 /** The number of map epochs to skip, to supersede any newer map that only the lost nodes received. */
@@ -122,8 +123,8 @@ export class UnsafeRecovery {
     const blocked = chosen.find(({ obstacle }) => obstacle !== null)
     if (blocked?.obstacle != null)
       throw new RecoveryRefusedError(`group ${blocked.group} cannot be recovered here: ${blocked.obstacle}`)
-    // Wait for near caches to expire. The lost nodes may have granted cached keys until just now, and the log entry that marks this may
-    // never have reached this replica.
+    // Always wait for near cache entries to expire. The lost nodes may have let clients cache keys until just now, and this replica may
+    // have missed the log entry that records the use of near caches.
     await new Promise<void>((resolve) => void this.#storageOptions.timers.after(limits.nearWaitMs, resolve))
     let failure: Error | null = null
     const storage = await openStorage({

@@ -17,7 +17,10 @@ const DELETES_PER_BATCH = 2_000
 const PIGGYBACKED_DELETES_MAX = 90
 /** The number of individual rows fetched per request. */
 const ROWS_PER_FETCH = 500
-/** Up to 64 KiB, rows are fetched in full without comparing versions first, because each extra round trip blocks clients for longer. */
+/**
+ * If the rows total at most this size, they are fetched without comparing versions first. The comparison takes an extra round trip, during
+ * which clients are blocked.
+ */
 const FULL_COPY_BYTES_MAX = 65_536
 
 export interface PickedEntries {

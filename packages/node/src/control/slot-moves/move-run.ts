@@ -86,8 +86,10 @@ export class MoveRun {
   }
 
   /**
-   * Takes over slots that an earlier leader left `arriving`. They are assumed frozen, because that leader may have frozen them at any time.
-   * Only a single-slot batch can be large enough to justify querying the source: if the source still serves that slot, most of it is copied
+   * Resumes the slots that an earlier leader left in the `arriving` state. They are assumed to be frozen, because that leader may have
+   * frozen them at any time.
+   *
+   * A batch with a single slot can be very large, so in that case the source is queried. If it still serves the slot, most rows are copied
    * before the freeze.
    */
   async #takeOver(): Promise<void> {
@@ -121,8 +123,8 @@ export class MoveRun {
   }
 
   /**
-   * Ends the batch if its `accept` was applied after this leader stopped waiting for it. No slot is frozen then, so the freeze deadline
-   * must not limit later steps.
+   * Clears the freeze deadline if the batch's `accept` was applied after this leader's wait for it timed out. No slot is frozen any more,
+   * so the deadline must not limit later steps.
    */
   #forgetDecided({ move, slots }: MoveView): void {
     if (this.#progress.frozenAt !== null && !slots.some((slot) => this.#isArriving(slot, move.id)))
@@ -215,8 +217,8 @@ export class MoveRun {
   }
 
   /**
-   * Returns true if the move has left no rows to delete on either shard. Commits a log entry first, because a leader that does not know it
-   * was deposed may have a state from before the move, which would also show nothing to delete.
+   * Returns true if the move has left no rows to delete on either shard. It first commits a log entry to confirm its leadership, because a
+   * deposed leader's state may predate the move and wrongly show nothing to delete.
    */
   async #isAllGone(): Promise<boolean> {
     const target = this.#target
@@ -349,8 +351,8 @@ export class MoveRun {
   }
 
   /**
-   * Throttles, then waits for space for these entries as long as the source still serves them. Resolves with false if a delayed command
-   * from an earlier leader has frozen the slots, because clients are then blocked.
+   * Throttles the copy, then waits until the target has space for these entries. Gives up and resolves with false if a delayed command from
+   * an earlier leader has frozen the slots, because further waiting would block clients.
    */
   async #waitForSpaceWhileServed(
     entries: readonly StagedEntry[],

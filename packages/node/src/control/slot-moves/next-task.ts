@@ -4,8 +4,8 @@ import type { SlotMove, SlotDigest } from '@quorate/protocol'
 import { awaitsReconciliation, type SlotOwner } from '@quorate/state-machine'
 
 /**
- * A batch holds about 1 MiB, or a single larger slot. Changes that clients make during its pre-copy must be copied while its slots are
- * frozen.
+ * A batch holds about 1 MiB, or a single larger slot. It is kept small because writes that arrive while it is being copied must be copied
+ * again during the freeze, which blocks clients.
  */
 const BATCH_BYTES = 1_048_576
 /** The maximum number of slots per batch, however small they are. */

@@ -1,5 +1,5 @@
-// This node's role in slot moves. It executes the moves whose target shard it leads, and responds to requests for the source shards that it
-// hosts (docs/internals/shards.md, "Moving slots").
+// This node's role in slot moves (docs/internals/shards.md, "Moving slots"). As leader of a target shard, it executes the move. As host of
+// a source shard, it responds to the target's requests.
 import {
   type DirId,
   type GroupId,
@@ -117,8 +117,8 @@ export class SlotMover {
   #begin(move: SlotMove): void {
     const target = this.#shard(move.to)
     if (target?.leads !== true || this.#waits.isClosed) return
-    // A recovered shard does not know which slots it has accepted. It would report the move as ended, and the source would never delete its
-    // rows.
+    // Do not run moves on a recovered shard, which does not know which slots it has accepted. It would wrongly report the move as ended,
+    // and the source would never delete its rows.
     if (recoveryIdOf(target) !== 0) return
     const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
     this.#running.set(move.id, { run, reportedAt: -Infinity, reportedEnded: false })

@@ -28,8 +28,10 @@ export class SlotRpcClient {
   }
 
   /**
-   * Resolves with the response of the group's leader, or with null on timeout. All replicas that have applied the freeze have the same
-   * rows, so a row request with `attempt` > 0 tries another replica first and falls back to the leader.
+   * Resolves with the response of the group's leader, or with null on timeout.
+   *
+   * A retried row request (`attempt` > 0) goes to another replica first, and falls back to the leader. That is safe because all replicas
+   * that have applied the freeze have the same rows.
    */
   async request(
     group: GroupId,

@@ -4,7 +4,9 @@ import type { Disk } from '@quorate/runtime'
 export const FLIGHT_DIRECTORY = 'flight'
 /** The number of recordings to keep. Older ones are deleted, because a recording is read either soon or never. */
 const FILES_MAX = 16
-/** A recording requires this multiple of its size in free disk space, because the log and checkpoints have priority. */
+/**
+ * A recording is only written if the free disk space is at least this multiple of its size, because the log and checkpoints have priority.
+ */
 const FREE_FACTOR = 4
 
 export class FlightFiles {

@@ -5,8 +5,8 @@ import type { RecordedInputs, InputRecorder } from '../../replication/group/host
 import { InputTape } from './input-tape.ts'
 
 /**
- * The capacity of one tape: 4 MiB, or about 60,000 inputs across all replicas of a node. Between one and two full tapes are kept. Shorter
- * tapes would cost more than they save, because every active replica copies its Raft state for each new tape.
+ * The capacity of one tape (a buffer of recorded inputs): 4 MiB, or about 60,000 inputs across all replicas of a node. Between one and two
+ * full tapes are kept. Smaller tapes would add overhead, because every active replica copies its Raft state whenever a new tape starts.
  */
 const NUMBERS_PER_TAPE = 524_288
 
@@ -33,8 +33,8 @@ export class SharedTapes {
   }
 
   /**
-   * Writes an input to the newest tape and returns the tape's sequence number. After its first write to a tape, a ring must take an image
-   * of its Raft core.
+   * Writes an input to the newest tape and returns the tape's sequence number. If this is the ring's first input on that tape, the ring
+   * must save a copy of its Raft core's state.
    */
   write(ring: FlightRing, input: Input): number {
     if (!this.#tapes[this.#newest % 2 === 0 ? 0 : 1].write(ring.owner, input)) {

@@ -1,8 +1,8 @@
 // Finds the heaviest items of an unbounded stream in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
 
 /**
- * The table shrinks to this size when it exceeds twice as many items. An item's weight may be underestimated by up to a thousandth of the
- * total weight, but is never overestimated.
+ * When the table holds more than twice this many items, it shrinks back to this size. Shrinking may underestimate an item's weight by up to
+ * a thousandth of the total weight, but never overestimates it.
  */
 const CAPACITY = 1000
 

@@ -108,8 +108,10 @@ export class Checkpointer {
   }
 
   /**
-   * Compacts the log up to the durable checkpoints, but no further than the log requests. The rest is kept for lagging followers, which
-   * would otherwise need a snapshot. Called after each checkpoint, and periodically in between because the log may have started a new file.
+   * Compacts the log as far as `compactionWanted` requests, but never beyond a durable checkpoint. The remaining entries spare lagging
+   * followers a snapshot.
+   *
+   * Called after each checkpoint, and also periodically, because the log may have started a new file.
    */
   compact(): void {
     for (const wanted of this.#deps.storage.log.compactionWanted()) {
@@ -212,8 +214,8 @@ export class Checkpointer {
       chosen.push({ replica, checkpoint: freeze(replica) })
     }
     if (chosen.length > 0) {
-      // A checkpoint must never be ahead of this node's own log (rule 13). Wait for the sync after freezing, not before: a leader whose
-      // disk is slower than its followers' has always applied more than it has synced, so it would never get to freeze.
+      // A checkpoint must never be ahead of this node's own log (rule 13), so wait for the log sync. The state is frozen before this wait,
+      // because a leader with a slower disk than its followers may never reach a moment when everything applied is also synced.
       await journal.whenSynced()
       const number = await store.checkpoint(
         chosen.map((one) => one.checkpoint),

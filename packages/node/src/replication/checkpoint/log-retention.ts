@@ -43,9 +43,8 @@ export class LogRetention {
   }
 
   /**
-   * Returns true if the log since `start` can no longer be retained for any receiver, so that a newer snapshot is needed. Under steady
-   * writes the newer snapshot would take just as long. A snapshot that makes progress is therefore abandoned only if its log needs too much
-   * space, or after `SNAPSHOT_RETENTION_MS`.
+   * Returns true if the log since `start` has been retained for `SNAPSHOT_RETENTION_MS` or takes too much space, so that the snapshot must
+   * be abandoned for a newer one. The limits are generous, because under steady writes a newer snapshot would take just as long.
    */
   exceedsLimit(start: RetentionStart): boolean {
     if (this.#host.now() - start.at >= SNAPSHOT_RETENTION_MS) return true

@@ -56,9 +56,11 @@ interface Walk {
 }
 
 /**
- * A pass reads each live replica through a frozen view of its newest checkpoint, verifies the store's files against LevelDB's own
- * checksums, and then sleeps for the rest of `scrubMs`. A mismatch quarantines the affected replica, and a damaged file quarantines all
- * replicas of the node. The result is ignored for a replica that stopped or installed a snapshot while it was being read.
+ * Each pass has three steps:
+ * 1. Read each live replica through a frozen view of its newest checkpoint. A mismatch quarantines the replica, unless it stopped or
+ * installed a snapshot during the read.
+ * 2. Verify the store's files against LevelDB's own checksums. A damaged file quarantines all replicas of the node.
+ * 3. Sleep for the rest of `scrubMs`.
  */
 export class Scrubber {
   readonly #deps: ScrubberDeps

@@ -108,9 +108,11 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Returns true if this replica has committed everything up to `index`. Such a snapshot is acknowledged as installed. If it were refused,
-   * a leader that missed the original answer could resend it forever, because the leader may have nothing newer to send until this replica
-   * acknowledges. This is safe: the answer only sets where replication resumes, and log matching proves what this replica holds.
+   * Returns true if this replica has already committed everything up to `index`.
+   *
+   * A snapshot at such an index is acknowledged as installed. If it were refused, a leader that missed the first acknowledgement could
+   * resend it forever. Acknowledging is safe, because it only sets where replication resumes, and log matching still verifies this
+   * replica's log.
    */
   #hasCommitted(index: number): boolean {
     return index <= this.#replica.raft.commitIndex

@@ -82,8 +82,8 @@ export class SnapshotSender {
   }
 
   /**
-   * The log may be deleted up to this index; Infinity if no snapshot needs it. The log since a snapshot stays until its receiver has
-   * installed it and caught up, within limits.
+   * The highest index up to which the log may be compacted, or Infinity if no snapshot restricts compaction. The entries after a snapshot
+   * are kept until its receiver has caught up or the retention limits are reached.
    */
   get compactionIndexMax(): number {
     let upTo = this.#retention.matchIndexMin

@@ -78,8 +78,8 @@ export class EntrySource {
   }
 
   /**
-   * Builds the entry field by field, as for all log entries, because V8 gives each spread copy of an object with a floating-point field its
-   * own hidden class.
+   * Builds the entry field by field instead of with a spread. V8 creates a new hidden class for every spread copy of an object that has a
+   * floating-point field.
    */
   #makeEntry({ index, term, bytes, configuration }: EntryMeta): LogEntry {
     const stamp = this.#deps.clock.stamp()

@@ -4,8 +4,11 @@ import type { Storage } from '@quorate/storage'
 import type { MemorySizes } from './memory-sizes.ts'
 
 /**
- * Incoming slots are not staged while the node holds more than 64 MiB of dirty entries. With little memory, the threshold is half the dirty
- * limit instead. A checkpoint must become due before that, and does so once the log has grown by a quarter of the limit.
+ * Copying of incoming slots pauses while the node holds more than this many bytes of dirty entries (64 MiB), or more than half the dirty
+ * limit if that is lower.
+ *
+ * A checkpoint must become due before this threshold is reached. It does, because log growth of a quarter of the dirty limit triggers a
+ * checkpoint.
  */
 const STAGING_BYTES_MAX = 67_108_864
 

@@ -125,8 +125,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Steps the Raft core with an input. Any follow-up inputs that the step triggers are handled before this returns. */
   step(input: ReplicaInput): void {
     if (this.condition === 'condemned' || this.#closed) return
-    // The core must know the applied index before it compacts its log. The index is reported now rather than after every entry, because
-    // only configuration entries need to be reported sooner.
+    // Report the applied index now, because the Raft core needs it before compacting its log. Otherwise the index is only reported after
+    // configuration entries, not after every entry.
     if (input.type === 'compacted') this.#inputs.push({ type: 'applied', index: this.state.appliedIndex })
     this.#inputs.push(input)
     this.#stepAll()
@@ -226,8 +226,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   /**
-   * Stops the replica after apply threw. It keeps its log and its vote, applies and serves nothing more, and leads only until a successor
-   * has the log (docs/internals/storage.md).
+   * Stops the replica after applying an entry threw. The replica keeps its log and its vote, but no longer applies entries or serves
+   * requests. If it is the leader, it stays leader only until a successor has caught up (docs/internals/storage.md).
    */
   stopApplying(error: Error): void {
     if (this.condition !== 'live') return

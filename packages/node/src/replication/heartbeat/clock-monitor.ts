@@ -9,10 +9,13 @@ import type { Clock } from '@quorate/runtime'
 const CLOCK_DRIFT_MS_MAX = 50
 
 /**
- * One instance per node. Two events void all leases until a later heartbeat is confirmed: a process stall, and drift between the wall and
- * monotonic clocks (the machine was suspended, or a clock was set). Every read checks for both, because no timer runs between a stall and
- * the read that immediately follows it. A hypervisor that stops both clocks at once is undetectable (docs/internals/time.md, "A virtual
- * machine whose clocks stand still").
+ * Two events void all of a node's leases until a later heartbeat is confirmed:
+ * - a process stall
+ * - drift between the wall and monotonic clocks (the machine was suspended, or a clock was set)
+ *
+ * Every read checks for both, because after a stall a read may run before any timer does.
+ *
+ * A hypervisor that stops both clocks at once is undetectable (docs/internals/time.md, "A virtual machine whose clocks stand still").
  */
 export class ClockMonitor {
   readonly #clock: Clock

@@ -2,8 +2,9 @@
 // readers before a crash.
 
 /**
- * Stores the first complete (uncapped) commit index that each incarnation learned since this process started. Everything the replica served
- * before a crash is at or below that index, because the reporting leader's term is at least the highest term on the replica's disk.
+ * Stores the first commit index that each replica learned from a leader since this process started, ignoring indexes that were capped to
+ * the replica's log. That index covers everything the replica served before a crash, because the leader's term is at least the highest term
+ * on the replica's disk.
  */
 export class FirstCommits {
   readonly #first = new Map<number, number>()

@@ -42,8 +42,8 @@ interface SenderState {
   /** True if no heartbeat arrived within the minimum election timeout. Every group then runs its own election timer. */
   silent: boolean
   /**
-   * When this node sent the heartbeat that the peer's newest heartbeat acknowledges, or null if it was sent in another boot or is no longer
-   * tracked. `confirmedAge` also comes from the peer's newest heartbeat.
+   * The peer's newest heartbeat acknowledges one of this node's heartbeats. This is the send time of the acknowledged heartbeat, or null if
+   * it predates a restart or is no longer tracked. `confirmedAge` is copied from the peer's heartbeat.
    */
   answeredSentAt: number | null
   confirmedAge: number
@@ -62,12 +62,15 @@ export interface ReceiverDeps {
 }
 
 /**
- * One instance per node. An answer confirms all groups that the peer leads, apart from a list of exceptions: groups whose named incarnation
- * this node does not host, whose replica is quarantined, or whose durable term differs.
+ * Answers all heartbeats that this node receives. An answer confirms every group that the peer leads, except those that it lists. A group
+ * is listed if:
+ * - this node does not host the addressed incarnation
+ * - its replica is quarantined
+ * - its durable term differs from the leader's
  *
- * A group is *quiesced* while its replica follows the announced leader in the announced term. Heartbeats that change nothing then do not
- * step the replica. Before its next step, the newest heartbeat is replayed with its arrival time (`missed`), so votes, election timers and
- * leases behave as if every heartbeat had been processed.
+ * A group is *quiesced* while its replica follows the announced leader in the announced term. Heartbeats that change nothing are then
+ * deferred. The newest is replayed with its arrival time before the replica's next step (`missed`), so votes, election timers and leases
+ * behave as if every heartbeat had been processed.
  */
 export class HeartbeatReceiver {
   readonly #senders = new Map<DirId, SenderState>()
@@ -145,13 +148,13 @@ export class HeartbeatReceiver {
     this.#unquiesce(following)
   }
 
-  /** Returns the newest heartbeat of the leader's node if the replica was not stepped with it yet, else null. */
+  /** Returns the newest heartbeat from the group's leader if it was deferred, or null if the replica has already processed it. */
   missed(group: GroupId): DeferredInput | null {
     const following = this.#quiesced.get(group)
     if (following === undefined || following.from.receivedSequence <= following.stepped) return null
     const { led, from } = following
     following.stepped = from.receivedSequence
-    // A commit index of 0 loses nothing, because a heartbeat with a new commit index is never deferred.
+    // Passing a commit index of 0 is safe, because a heartbeat that carries a new commit index is never deferred.
     return {
       input: { type: 'heartbeat', from: led.leader, term: led.term, commitIndex: 0 },
       at: Math.min(this.#deps.now(), from.receivedAt + from.idleGraceMs),
@@ -196,7 +199,7 @@ export class HeartbeatReceiver {
     return this.#deps.now() - answeredSentAt + confirmedAge
   }
 
-  /** True if the replica has applied all that was committed at some moment since this process started. */
+  /** True if the replica has applied its log up to the first leader commit index that it learned after this process started. */
   hasCaughtUp(incarnation: number, appliedIndex: number): boolean {
     return this.#firstCommits.reached(incarnation, appliedIndex)
   }

@@ -77,8 +77,8 @@ interface ReceiverState {
 }
 
 /**
- * An idle node's heartbeats and their answers are treated as arriving this much later, as if the network had delayed them. Timeouts then
- * allow the next heartbeat the same slack as under load.
+ * The extra time between an idle node's heartbeats. It is added to the arrival times of these heartbeats and their answers, so that
+ * timeouts keep the same margin as under load.
  */
 export const IDLE_GRACE_MS: number = limits.idleHeartbeatMs - limits.heartbeatMs
 
@@ -95,11 +95,14 @@ export interface HeartbeatSenderDeps {
 }
 
 /**
- * One instance per node. Sequence numbers are per peer and per boot of this node, and are never reused.
+ * Builds all heartbeats of this node. Sequence numbers are per peer and per boot of this node, and are never reused.
  *
- * A record is *confirmed* while its peer's newest answer confirms the group. Further answers then do not step the group's leader. Instead,
- * each peer's newest answer is replayed with its arrival time before the leader's next step (`missed`). Only two confirmations step the
- * leader immediately: the first, and the last before the peer stops confirming the group or falls silent.
+ * While a peer keeps confirming a group, its answers are deferred instead of stepping the group's leader. Each peer's newest answer is
+ * replayed with its arrival time before the leader's next step (`missed`).
+ *
+ * Only two confirmations trigger a step themselves:
+ * - the peer's first confirmation
+ * - its last, when it stops confirming the group or falls silent
  */
 export class HeartbeatSender {
   readonly #pairs = new Map<DirId, ReceiverState>()
@@ -268,7 +271,7 @@ export class HeartbeatSender {
 
   /**
    * Returns the peer's last round-trip time in ms, or the age of its oldest unanswered heartbeat if that is greater. Returns Infinity
-   * unless the peer has confirmed all its groups that this node leads.
+   * unless the peer has confirmed every group in which it follows this node.
    */
   latencyOf(peer: DirId): number {
     const pair = this.#pairs.get(peer)

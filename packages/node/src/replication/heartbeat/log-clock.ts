@@ -52,9 +52,10 @@ export class LogClock {
   }
 
   /**
-   * Holds the log clock at `end`, or at the latest value already read if that is slightly higher. A small excess comes from a leader whose
-   * fast clock extrapolates the agreed time too far between heartbeats, so that each correction moves `end` back. The log clock must then
-   * wait, or the excess would accumulate. A large excess means that clocks were wrong, and the log clock keeps running.
+   * Keeps the log clock from advancing past `end`, without moving it backwards. It may already have been read beyond `end`:
+   * - By a little, because this leader's clock runs fast and each heartbeat corrects `end` downwards. The log clock then pauses, so that
+   *   the error does not accumulate.
+   * - By a lot, because clocks were wrong. The log clock then keeps running.
    */
   #clamp(time: number, end: number): void {
     if (time <= end || this.#latest > end + limits.clockSkewMs) return
@@ -69,7 +70,8 @@ export class LogClock {
 }
 
 /**
- * Bounds on the time according to the wall clocks of a group's voters. With an odd number of voters, both are equal if all have reported.
+ * Lower and upper bounds on the time, according to the wall clocks of a group's voters. The bounds are equal if the number of voters is odd
+ * and all have reported.
  */
 export interface QuorumTime {
   /** The latest time that a majority has reached. A minority cannot advance it, no matter which other voters are silent. */

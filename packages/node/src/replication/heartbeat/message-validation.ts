@@ -44,9 +44,10 @@ export function validateSnapshot(raft: KnownRaft, { term, snapshot }: SnapshotCh
 }
 
 /**
- * Rejects a term too far ahead to result from real elections, because adopting it could exhaust the term range. The check compares eras
- * (fixed blocks of terms) rather than distances: if one replica accepts a term, replicas that lag by a few terms must accept it too, or
- * they would reject each other forever.
+ * Rejects a term too far ahead to result from real elections, because adopting it could exhaust the term range.
+ *
+ * The check compares eras (fixed blocks of terms). With a maximum distance instead, one replica could accept a term that a slightly lagging
+ * replica rejects, and the two would reject each other forever.
  */
 function validateTerm({ currentTerm }: KnownRaft, term: number): string | null {
   return eraOf(term) > eraOf(currentTerm) + 1 || term > limits.termMax ? `term ${term} is out of range` : null

@@ -38,9 +38,10 @@ export class PeerHealth {
   }
 
   /**
-   * Called for each heartbeat and answer. The peer read its clock some time after `readAfter` (local monotonic time in ms, or -Infinity if
-   * unknown). Samples that the network delayed are discarded, because two clocks that were wrong at different times could otherwise appear
-   * to agree.
+   * Records the peer's wall clock from a heartbeat or answer. `readAfter` is the earliest local monotonic time in ms at which the peer can
+   * have read its clock, or -Infinity if unknown.
+   *
+   * Delayed samples are discarded. Otherwise two clocks that were wrong at different times could appear to agree.
    */
   recordClock(peer: DirId, wallMs: number, readAfter: number): void {
     const member = this.#members.get(peer)
@@ -92,8 +93,8 @@ export class PeerHealth {
   }
 
   /**
-   * Returns how many ms this node's wall clock is ahead of (positive) or behind (negative) the range on which a majority of members can
-   * agree. Returns null if no majority has reported recently. A range is used because, of two clocks that differ, either could be wrong.
+   * Returns how many ms this node's wall clock is ahead of the majority's time (negative if behind), or null if no majority has reported
+   * recently. The majority's time is a range, because when two clocks differ, either could be wrong.
    */
   clockAheadMs(): number | null {
     const agreed = this.agreedTime([this.#self, ...this.#members.keys()])

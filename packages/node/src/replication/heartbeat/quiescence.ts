@@ -28,9 +28,13 @@ export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
 }
 
 /**
- * Invariant: whenever a replica is stepped, it behaves as if it had processed every heartbeat from its leader and every answer from its
- * followers on arrival. The newest deferred messages are therefore replayed before any other input. A message is not deferred if the
- * replica would act on it: if it carries a change, if reads are waiting, or if it may be the last.
+ * Invariant: a replica behaves as if it had processed every heartbeat and heartbeat answer on arrival. The newest deferred messages are
+ * therefore replayed before any other input.
+ *
+ * A message is not deferred if:
+ * - it carries a change
+ * - reads are waiting for it
+ * - it may be the peer's last message
  */
 export class Quiescence<Replica extends HeartbeatReplica> {
   readonly receiver: HeartbeatReceiver
@@ -159,8 +163,8 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   }
 
   /**
-   * Returns an upper bound in ms for the age of the state at `appliedIndex`; null if it is unknown. A follower knows it from its leader's
-   * heartbeats, a leader from its confirmations (docs/internals/time.md, "The age of a stale read").
+   * Returns an upper bound in ms on the age of the state at `appliedIndex`, or null if the age is unknown. A follower derives the bound
+   * from its leader's heartbeats, and a leader from its followers' confirmations (docs/internals/time.md, "The age of a stale read").
    */
   staleAge(replica: Replica, appliedIndex: number): number | null {
     this.#deps.idleness.recordActivity()

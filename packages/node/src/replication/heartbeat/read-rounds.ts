@@ -31,7 +31,7 @@ export class ReadRounds {
     if (this.due) this.#requestHeartbeat()
   }
 
-  /** True if reads wait for a round that has not begun and none is in flight. */
+  /** True if a new round should start: reads are waiting for the next round, and none are waiting for a round in flight. */
   get due(): boolean {
     return this.awaited === null && this.#waiting.has(this.#next)
   }

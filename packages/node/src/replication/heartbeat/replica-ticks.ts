@@ -12,7 +12,7 @@ export interface ReplicaTicksDeps<Replica extends Tickable> {
   readonly now: () => number
   /** True if this node still hosts the replica. */
   readonly hosts: (replica: Replica) => boolean
-  /** True while node-level heartbeats detect the loss of the replica's leader or quorum, so that the replica needs no timer for this. */
+  /** True if the replica needs no timer of its own, because node-level heartbeats would detect the loss of its leader or quorum. */
   readonly isQuiesced: (replica: Replica) => boolean
   /**
    * Returns the monotonic time in ms at which `peer` last confirmed the group's local leader, or -Infinity if it is not confirming that

@@ -2,7 +2,7 @@
 // of them.
 import { limits } from '@quorate/protocol'
 
-/** The first tick after this delay sends heartbeats, about one tick before the deadline that was announced to peers. */
+/** An idle node sends heartbeats on the first tick after this delay, which is about one tick before its peers expect them at the latest. */
 const DUE_MS = limits.idleHeartbeatMs - 1.5 * limits.heartbeatMs
 
 /** Invariant: heartbeats are skipped only after the longer idle interval has been announced to every peer. */

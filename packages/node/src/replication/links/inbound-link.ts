@@ -90,8 +90,9 @@ export class InboundLink {
     this.#arrived(channel, inbound, length)
     this.#deps.received(frame)
     if (channel === 'append') this.#awaitSync(inbound)
-    // Report progress unprompted, because the caller's probe may be stuck behind its earlier frames. No report is needed for an idle
-    // heartbeat, which gets its own answer, or for a `load` frame, which is followed by a heartbeat.
+    // Report progress without waiting for a probe, which may be queued behind the caller's earlier frames. Two frames need no report:
+    // - an idle heartbeat, which gets its own answer
+    // - a `load` frame, which is followed by a heartbeat
     const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.idle)
     if (!hasAnswer && this.#deps.now() - inbound.reportedAt >= PROGRESS_MS) this.#sendProgress(inbound)
   }

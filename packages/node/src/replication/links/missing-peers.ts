@@ -12,7 +12,7 @@ const MISSING_TICKS = 10
 const NOT_FOUND_TICKS = 100
 
 export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'event'> {
-  /** Peers may be at these addresses, besides those in the map. */
+  /** Additional addresses at which to search for peers, on top of the addresses in the shard map. */
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
   readonly addresses: { readonly peers: { readonly listens: string } }
   readonly handshake: Pick<PeerHandshake, 'hello'>

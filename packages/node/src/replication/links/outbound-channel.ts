@@ -106,8 +106,10 @@ export class OutboundChannel {
 
   /**
    * Checks the connection, and returns false if the peer has been silent for too long. Called every `PROBE_MS`. Silence is measured in
-   * calls rather than time, so that a local stall is not blamed on the peer. The peer acknowledges regular traffic unprompted, so probes
-   * are sent only when there is no traffic: on every call while an acknowledgement is outstanding, and occasionally otherwise.
+   * calls rather than time, so that a local stall is not blamed on the peer.
+   *
+   * The peer acknowledges regular traffic by itself, so only a connection without traffic is probed. That happens on every call while an
+   * acknowledgement is outstanding, and occasionally otherwise.
    */
   probe(now: number): boolean {
     const waiting = this.#sent - this.#received

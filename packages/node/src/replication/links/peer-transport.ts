@@ -102,9 +102,10 @@ export class PeerTransport {
   }
 
   /**
-   * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map). Replication frames are also
-   * dropped unless the peer has announced the required feature level, because an older version would skip unknown commands and treat them
-   * as applied.
+   * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map).
+   *
+   * Replication frames are also dropped if the peer lacks the required feature level, because an older version would skip unknown commands
+   * and treat them as applied.
    */
   send(peer: DirId | null, frame: PeerFrame): void {
     const known = peer === null ? undefined : this.#peers.get(peer)
@@ -151,8 +152,9 @@ export class PeerTransport {
   }
 
   /**
-   * Sends heartbeats now, which starts the next read round. With `forReads`, they are sent ahead of schedule and only to as many peers as
-   * the quorums need. That excludes a peer so slow that its answer would arrive after the heartbeat is no longer tracked.
+   * Sends heartbeats now, which starts the next read round. `forReads` marks an extra round for waiting reads, which only contacts the
+   * peers needed for a quorum. Such a round also skips peers with too many unanswered heartbeats, whose answers would arrive too late to be
+   * matched.
    */
   sendHeartbeats(forReads = false): void {
     if (this.#stopped) return

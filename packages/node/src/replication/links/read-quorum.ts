@@ -20,8 +20,8 @@ export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'time
 }
 
 /**
- * Contacting an extra peer costs each read two wake-ups, and a quarter more time when nodes share CPUs. It helps only if the other peers
- * are slow.
+ * Contacting only a quorum makes reads cheaper. An extra peer adds two process wake-ups per read, and about 25% to the read's time when
+ * nodes share CPUs. It only helps if the chosen peers are slow.
  */
 export class ReadQuorum {
   readonly #deps: ReadQuorumDeps

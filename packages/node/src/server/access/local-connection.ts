@@ -7,9 +7,10 @@ loopback.addSubnet('127.0.0.0', 8, 'ipv4')
 loopback.addAddress('::1', 'ipv6')
 
 /**
- * A connection is local if it comes from loopback, or from the one specific address that the port is bound to, which no other machine has.
- * If the port is bound to all addresses, only loopback qualifies, because port forwarders of rootless containers (RootlessKit) make remote
- * clients appear to come from the container's own address.
+ * A connection is local if it comes from loopback, or from the specific address to which the port is bound.
+ *
+ * If the port is bound to all addresses, only loopback qualifies. Port forwarders of rootless containers (RootlessKit) make remote clients
+ * appear to come from the container's own address.
  */
 export function isLocalConnection({ remote, listensAt }: Pick<Connection, 'remote' | 'listensAt'>): boolean {
   // `remote` is `host:port`, with an IPv6 address in brackets.

@@ -1,4 +1,5 @@
-// Lets clients without a token view the cluster from machines that may not change it. Such clients can already read every node's status.
+// Gives remote clients without a token a read-only view of the cluster. This is safe because such clients can already read every node's
+// status.
 import type { Operation, OperationAnswer } from '@quorate/protocol'
 
 /** Returns true if `json` is a read-only operation. Views that involve tokens are excluded, because they require admin rights. */

@@ -7,7 +7,7 @@ import { type PortQueue, Flow } from './flow.ts'
  * wait both copies would be queued and served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
-/** Once the node's queued requests reach this size (64 MiB), a connection may queue only up to its fair fraction of it. */
+/** While the node's queued requests total more than this (64 MiB), each connection may only queue its fair fraction of this amount. */
 export const BACKLOG_BYTES = 67_108_864
 
 /** A request that has to wait. Exactly one of its methods is called, once (rule 19). */

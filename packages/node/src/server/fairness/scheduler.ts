@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 /** Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. */
 export const CAPACITY = 4_096
 /**
- * Capacity when only one connection is active. It delays no other client, and may need more in flight to saturate a slow network. This
- * bound only keeps event loop turns short.
+ * The capacity while only one connection is active. That connection delays no other client, and may need more requests in flight to
+ * saturate a slow network. The only purpose of this limit is to keep event loop turns short.
  */
 export const CAPACITY_ALONE: number = 8 * CAPACITY
 /** Credit that a waiting connection gains per round, as in deficit round robin. */
@@ -36,8 +36,8 @@ export class FlowState {
 type ByToken = Map<string, Set<FlowState>>
 
 /**
- * A request uses capacity only during the period in which it begins and the next. After that it must be waiting for something other than
- * this node, such as a quorum, and must not block requests to other shards (rule 20).
+ * A request stops counting against the capacity at the end of the period after the one in which it began. A request that old is waiting for
+ * something outside this node, such as a quorum, and must not block requests to other shards (rule 20).
  */
 export class Scheduler {
   /** Connections that are waiting, or made a request in the current or previous period. Only these can have cost in flight. */

@@ -42,9 +42,11 @@ function headerOf(section: Uint8Array): SectionHeader | null {
 }
 
 /**
- * Returns false if the section's deadline is unacceptable. `notAfter` may be at most 60 s ahead, plus the tolerated clock skew. An expired
- * command is passed on, because only apply knows whether it is a retry. An expired `openSession` is refused, because it is never a retry: a
- * client that does not know the leader's time yet sends 0, and learns the time from the refusal.
+ * Returns false if the section's deadline (`notAfter`) is unacceptable:
+ * - It may be at most 60 s ahead, plus the tolerated clock skew.
+ * - An expired command is accepted, because only the state machine can determine whether it is a retry.
+ * - An expired `openSession` is refused, because it is never a retry. A client that does not know the leader's time yet sends 0, and learns
+ *   the time from the refusal.
  */
 function isDeadlineValid({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
   if (notAfterMax > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs) return false

@@ -9,8 +9,10 @@ export const answersFrameBytes = (answers: readonly Answer[]): number =>
 const fits = (answers: readonly Answer[]): boolean => answersFrameBytes(answers) <= limits.frameBytes
 
 /**
- * Shrinks command answers to fit a frame. They cannot be refused, because the commands were already executed. Starting with the last
- * answer, this omits the current value from failed conditional writes, as replayed answers over 1 KiB also do (docs/internals/sessions.md).
+ * Shrinks command answers to fit a frame. Refusing is not an option, because the commands were already executed.
+ *
+ * Failed conditional writes lose the key's current value, starting with the last answer. Replayed answers over 1 KiB omit that value too
+ * (docs/internals/sessions.md).
  */
 export function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
   if (fits(answers)) return answers

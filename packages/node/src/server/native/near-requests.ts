@@ -24,7 +24,8 @@ export class NearRequests {
   }
 
   /**
-   * Keys are not tracked while any node is too old to support near caches, because that node would not wait for them if it became leader.
+   * Keys are only tracked if all nodes support near caches. If an older node became leader, it would accept writes without waiting for the
+   * near caches.
    */
   caller(wantsTracking: boolean): NearCaller {
     return {
@@ -50,9 +51,11 @@ export class NearRequests {
   }
 
   /**
-   * A renewal is a lease read of no keys. It proves that this node still led the holder's shard after the request arrived, and that every
-   * change committed by then was applied and its invalidation sent. Each shard responds separately, so a stuck shard delays no other (rule
-   * 20).
+   * Renews a near cache's lease on one shard, by a lease read of no keys. The read proves that:
+   * - this node still led the shard after the request arrived
+   * - every change committed by then was applied, and its invalidation was sent
+   *
+   * Each shard responds separately, so a stuck shard does not delay the others (rule 20).
    */
   #renew(holder: Holder, renewal: number): void {
     const shard = this.#deps.service.shard(holder.group)

@@ -49,8 +49,8 @@ export class OperatorRequests {
     }
     const message =
       caller.name === null ? localOnlyMessage(listensAt) : 'the token does not have the admin right'
-    // Only a caller without a token may view the cluster without the `admin` right. When tokens are used, the operator's choice of rights
-    // applies.
+    // A caller without a token may view the cluster. A caller with a token needs the `admin` right for that, because an operator has chosen
+    // the token's rights.
     if (caller.name === null && isReadOnlyView(json)) {
       void service.operate(json).then((text) => answer(redactView(text, message)))
       return

@@ -31,7 +31,7 @@ export class Outbox {
   readonly #connection: Connection
   readonly #owner: OutboxOwner
   readonly #clock: { now(): number }
-  /** Replies and notices are sent in queue order. Near caches rely on this. */
+  /** Replies and notices are sent in queue order, because near caches rely on that order. */
   readonly #replies: Outgoing[] = []
   /** Bytes that reads have added to `#replies`. */
   #readBytes = 0

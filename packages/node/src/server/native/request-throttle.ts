@@ -19,13 +19,13 @@ const WAITING_BYTES = 1_024
 /** Memory overhead charged per key of a queued read, because each key is a separate object. */
 const WAITING_KEY_BYTES = 128
 /**
- * Maximum number of misdirected requests refused immediately per turn. The rest pass through fair queuing, or a single frame of them could
- * block the node.
+ * Requests for shards that this node does not lead are refused immediately, up to this many per turn. The rest pass through fair queuing,
+ * because a frame full of such requests could otherwise block the node.
  */
 export const IMMEDIATE_REFUSALS_MAX = 1_024
 /**
- * Minimum unanswered cost for replying early: about 100 small reads. An early reply splits the client's next reads into two batches, and
- * smaller batches are not worth a read round each.
+ * Replies are only sent before the end of a turn if the reads still unanswered cost at least this much (about 100 small reads). Replying
+ * early splits the client's next reads into two batches, and small batches do not justify a read round each.
  */
 const EARLY_REPLY_COST_MIN = 192
 /**
@@ -72,8 +72,8 @@ export class RequestThrottle {
   #unansweredCost = 0
   #answeredCost = 0
   /**
-   * False for the rest of a turn in which replies were sent or a write was answered. Answers to writes have no bound on their size, so
-   * sending them could close the connection in the middle of a shard's work.
+   * Whether replies may be sent before the end of this turn. False after replies were sent or a write was answered. Write answers are
+   * unbounded in size, so sending them could exceed the send buffer limit and close the connection in the middle of a shard's work.
    */
   #maySendEarly = true
 

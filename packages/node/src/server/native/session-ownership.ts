@@ -1,6 +1,10 @@
-// Tracks the sessions that one connection may use. A session belongs to the token that opened it. Otherwise another client could read the
-// session's answers, or use up its sequence numbers so that the owner's writes were acknowledged but never executed. The node that opens a
-// session signs a grant, which the client presents to other nodes, so ownership is stored in neither the log nor the state.
+// Tracks the sessions that one connection may use.
+//
+// A session belongs to the token that opened it. Otherwise another client could read the session's answers, or use up its sequence numbers
+// so that the owner's writes were acknowledged but never executed.
+//
+// Ownership is not stored in the log or the state. Instead, the node that opens a session signs a grant, which the client presents to other
+// nodes.
 import { createHmac } from 'node:crypto'
 import { GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 import type { Caller } from '../access/caller.ts'

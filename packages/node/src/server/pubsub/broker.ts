@@ -22,8 +22,8 @@ import type { OverloadCounts } from '../../base/overloads.ts'
 /** Limit on a node's messages that are waiting for delivery or for a peer (64 MiB). Beyond it, publishers are refused. */
 const WAITING_BYTES_MAX = 67_108_864
 /**
- * Keyspace notifications may use half of the queue, which reserves the rest for publishers. They cannot be refused, so any excess is
- * dropped.
+ * Keyspace notifications may use only half of the queue, so that the rest stays available to publishers. Notifications beyond this limit
+ * are dropped, because they have no sender that could be refused.
  */
 const NOTIFICATION_BYTES_MAX = WAITING_BYTES_MAX / 2
 /**
@@ -150,7 +150,8 @@ export class Broker implements BusTargets {
       ...sent
     } = await this.run(this.#fanOut(message), bytesOf(message))
     const peers = await confirmed
-    // An unsynced peer sends its topics before its confirmation, so match again to include them.
+    // A peer whose subscriptions were unknown reports them before it confirms the message, so match the topics again to count its
+    // subscribers.
     const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }

@@ -43,8 +43,10 @@ interface CurrentHolder {
   readonly token: number
   readonly claim: LockAcquisitionInfo
   /**
-   * Monotonic time in ms. Invariant (rule 30): this is at least `ttl` after the arbiter first saw the entry, and after each renewal. Only
-   * an unaccepted offer may expire sooner, because no program believes that it holds the lock yet.
+   * When the lock expires, as monotonic time in ms.
+   *
+   * Invariant (rule 30): this is at least `ttl` after the arbiter first saw the lock, and at least `ttl` after the last renewal. Only an
+   * unaccepted offer may expire sooner, because no program believes that it holds the lock yet.
    */
   expiresAt: number
   isRenewed: boolean
@@ -142,8 +144,9 @@ export class LockArbiter {
   }
 
   /**
-   * Reads the key before answering a renewal, because the arbiter may not know the lock yet, and a report that the lock was lost must pass
-   * the invalidation barrier.
+   * Reads the key before answering a renewal, for two reasons:
+   * - The arbiter may not know the lock yet.
+   * - Near caches must be invalidated before a client learns that it lost the lock, and a read waits for that.
    */
   renewAfterRead(token: number, reply: LockReply): void {
     this.#read(reply.refuse, () => {
@@ -173,8 +176,8 @@ export class LockArbiter {
         const current = this.#queue.get(claim.id)
         if (current !== undefined) this.#remove(current)
         reply.answer({ type: 'held', token: version })
-        // If the client has sent a newer request, prompt it to retry. After a `queued` answer it listens only to that request, and a
-        // renewed lock is never offered.
+        // If the client has sent a newer request, prompt it to retry. Otherwise it would keep waiting: after a `queued` answer it ignores
+        // replies to older requests, and a lock that was renewed is never offered to it.
         if (current !== undefined && current.reply !== reply) current.reply.answer({ type: 'turn' })
       } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
     })

@@ -24,7 +24,10 @@ import type { Rejection } from '../../base/overloads.ts'
 const SHARD_LOCKS_MAX = 100_000
 /** After an election or a slot move, waiters have this long to reconnect before a lock passes to a new holder. */
 const GRACE_MS = 1_000
-/** A new leader starts the expiry timers of existing locks in batches of this size. A request for a lock starts its timer sooner. */
+/**
+ * A new leader starts the expiry timers of existing locks in batches of this size. If a client requests a lock before its batch is reached,
+ * that lock's timer starts immediately.
+ */
 const ADOPT_BATCH_SIZE = 256
 const ADOPT_MS = 20
 
@@ -97,8 +100,8 @@ export class LockTable implements ArbiterTable {
   }
 
   /**
-   * Renews locks after a single read of no keys. The read proves that this node was still leader after the requests were sent, so any later
-   * leader starts its expiry timers later than the holders started theirs (rule 30).
+   * Renews locks after confirming leadership with a single read of no keys. This node was therefore still leader after the holders sent
+   * their renewals, so a later leader's expiry timers cannot start before the holders' own timers (rule 30).
    */
   renew(renewals: readonly Renewal[], ended: () => void): void {
     const refused = (code: Rejection): void => {
@@ -200,8 +203,8 @@ export class LockTable implements ArbiterTable {
 
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
     const { host, shard } = this.#deps
-    // An older replica could not decode a lock section. A lock restored from a backup therefore remains until a client's first lock request
-    // raises the feature level.
+    // Lock commands may only enter the log when all nodes can decode them. A lock restored from a backup therefore does not expire until
+    // the first lock request raises the cluster's feature level.
     if (!host.mayLock()) return requester.refused('not_ready')
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)

@@ -82,8 +82,8 @@ export class ShardLocks {
     }
     this.roleChanged()
     for (const change of state.lockChanges) {
-      // Update the table before `names`. The table treats a lock missing from `names` as new, so it skips the grace period for an earlier
-      // leader's waiters.
+      // Update the table before `names`, because the table recognises a new lock by its absence from `names`. A new lock needs no grace
+      // period for an earlier leader's waiters.
       this.#table?.changed(change)
       if (change.lock === null) names.delete(keyName(change.key))
       else names.add(keyName(change.key))

@@ -57,7 +57,10 @@ export class HeldAnswers {
     for (const answer of held) answer.abandon()
   }
 
-  /** When the invalidation completes, attributes the first held answer's waiting time to the client that was invalidated. */
+  /**
+   * Records how long the invalidated client delayed answers, measured from the first answer that had to wait until the invalidation
+   * completes.
+   */
   #attributeDelay(invalidation: Invalidation, since: number): void {
     if (invalidation.isAwaited) return
     invalidation.isAwaited = true

@@ -36,7 +36,7 @@ export class Holder {
     return this.#lastInvalidation !== null
   }
 
-  /** True if the holder has ended and its client is known to no longer serve any of its keys. */
+  /** True if the holder has ended and its client has certainly stopped serving the holder's keys from its near cache. */
   get isGone(): boolean {
     return this.#lastInvalidation?.isOpen === false
   }

@@ -32,12 +32,15 @@ const TABLE_BYTES_MIN = 1_048_576
 /** Limit on the read answers held at one barrier (32 MiB). Beyond it, reads that would have to wait are refused as OVERLOADED. */
 const HELD_READ_BYTES = 33_554_432
 /**
- * A holder ends after this long without a renewal. The tracking flag is cleared once no holders remain and no read has requested tracking
- * for this long.
+ * The idle timeout for near caches. A holder ends if it is not renewed for this long. The tracking flag is cleared when no holders remain
+ * and no read has requested tracking for this long.
  */
 const IDLE_MS = 10_000
 const CLEANUP_MS = 1_000
-/** How long a leadership transfer waits for invalidations. A stopping node has 400 ms, and the other half is reserved for the election. */
+/**
+ * How long a leadership transfer waits for invalidations. This is half of the 400 ms that a stopping node has for the transfer, which
+ * leaves the rest for the election.
+ */
 const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
 export interface BarrierDeps {
@@ -65,8 +68,8 @@ export class InvalidationBarrier {
   /** The holders of this term. Finished holders remain in the set until the next cleanup. */
   readonly #holders = new Set<Holder>()
   /**
-   * A placeholder invalidation that waits out the holders of earlier leaders. Empty if the tracking flag was not set, or once those holders
-   * have expired.
+   * A placeholder invalidation that stays open until the keys cached under earlier leaders have expired. The list is empty after that, or
+   * if the tracking flag was not set.
    */
   #inherited: readonly Invalidation[] = []
   /** Number of leadership transfers and slot moves in progress. No keys are granted while it is above zero. */
@@ -98,7 +101,10 @@ export class InvalidationBarrier {
     return !this.#keys.isEmpty && this.#keys.isTracked(key)
   }
 
-  /** Ends the term. Cached keys would expire anyway without renewals, so the invalidations only inform clients sooner. */
+  /**
+   * Ends the term and invalidates the cached keys. They would expire anyway without renewals, so the invalidations only inform clients
+   * sooner.
+   */
   end(): void {
     this.#hasEnded = true
     this.#cleanupTimer?.cancel()
@@ -116,7 +122,8 @@ export class InvalidationBarrier {
     if (this.#trackingFlag.phase !== 'unknown' || state.appliedTerm !== this.term) return
     this.#trackingFlag.initialize(state.isTracked)
     if (!state.isTracked) return
-    // Earlier leaders confirmed their last grants and renewals before this election, so all of them expire within `nearWaitMs` of it.
+    // Earlier leaders confirmed their last grants and renewals before this node was elected, so those all expire within `nearWaitMs` after
+    // the election.
     const inherited = new Invalidation(null, this.#electedAt + limits.nearWaitMs)
     this.#inherited = [inherited]
     inherited.whenEnded(() => (this.#inherited = []))
@@ -211,8 +218,8 @@ export class InvalidationBarrier {
     if (this.#trackingFlag.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isRecent) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
-    // A scan page blocks its slots until the invalidations complete, but a moving slot would not stay blocked on its new shard, so refuse
-    // the scan.
+    // The scan page would have to block its slots until the invalidations complete. A slot may be moving, and its new shard would not keep
+    // it blocked, so refuse the scan.
     if (read.scan !== undefined && awaited.length > 0 && this.#grantSuspensions > 0)
       return read.refused('not_ready')
     const invalidations = ofOtherClients([...awaited, ...inherited], caller?.client ?? null)
@@ -224,8 +231,8 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Whether a near cache filled by an earlier leader may contradict this answer. A miss has no version to date it, so every miss is treated
-   * as recent.
+   * Whether a near cache filled by an earlier leader may contradict this answer. A miss has no version that would show its age, so every
+   * miss is treated as recent.
    */
   readonly #isRecent = (answer: Answer): boolean => {
     if (answer.type === 'refused') return false

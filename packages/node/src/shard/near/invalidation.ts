@@ -13,7 +13,8 @@ export interface InvalidationTarget {
  */
 export class Invalidation {
   /**
-   * Null if this represents the near caches filled by earlier leaders. This leader does not know them and can only wait for them to expire.
+   * Null if the invalidation stands in for the near caches filled by earlier leaders. This leader does not know those clients, so it can
+   * only wait for their cached keys to expire.
    */
   readonly client: InvalidationTarget | null
   /** Monotonic time in ms at which the client stops trusting the old value, even if it never receives the invalidation. */

@@ -1,5 +1,5 @@
-// Tracks when this node applied a shard's recent versions. A new leader can serve sufficiently old versions without waiting for the near
-// caches of its predecessors (docs/internals/near-cache.md, "A new leader").
+// Records when this node applied a shard's recent versions. If a version is old enough, a new leader can serve it without waiting for the
+// near caches filled by earlier leaders to expire (docs/internals/near-cache.md, "A new leader").
 import { limits } from '@quorate/protocol'
 
 /** Samples within this interval are merged, so that even a busy shard keeps only about a dozen. */
@@ -27,7 +27,10 @@ export class RecentChanges {
     while ((this.#samples[1]?.at ?? now) <= now - limits.nearWaitMs) this.#samples.shift()
   }
 
-  /** Returns the highest version applied so long ago that no near cache can still hold the value it replaced, or 0 if unknown. */
+  /**
+   * Returns the highest settled version, or 0 if none is known. A version is settled if it was applied so long ago that no near cache can
+   * still hold the previous value.
+   */
   settledVersion(now: number): number {
     return this.#samples.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
   }

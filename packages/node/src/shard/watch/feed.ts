@@ -33,7 +33,10 @@ export interface FeedDeps {
   readonly watches: Pick<Watches, 'moveOf' | 'throttle'>
 }
 
-/** A watcher that is about to start, with its start position and the shard's served slots as of the captured window head. */
+/**
+ * A watcher that is about to start. Holds its start position, and the slots that the shard served when the head of the history window was
+ * captured.
+ */
 interface PendingWatcher {
   readonly watcher: Watcher
   readonly from: WatchPosition | WatchEnd
@@ -77,8 +80,8 @@ export class Feed {
   }
 
   end(why: WatchEnd): void {
-    // Send a final progress update. The next leader's history may start only recently, after the last position that an idle stream
-    // received.
+    // Send a final progress update. Otherwise an idle stream's last position could be older than the next leader's history, and the stream
+    // could not resume there.
     if (why !== 'gap') {
       const batch = {
         bytes: encodeWatchBatch(this.#delivered, this.deps.replica.state.clock, []),

@@ -1,5 +1,5 @@
-// One entry change in a history window. Most changes are never sent, but all survive long enough to burden the garbage collector. Each is
-// therefore a single small object, whose key and bytes stay in a chunk until they are needed.
+// A change of one entry, as stored in a history window. Most changes are never sent, but all are retained long enough to burden the garbage
+// collector. Each change is therefore one small object, and its key and record stay encoded in a buffer (a chunk) until needed.
 import { changeBytes, ChangeChunk, type TaggedChange } from '@quorate/protocol'
 
 /** Small records share chunks of this size, and larger ones have a chunk of their own. */
@@ -11,7 +11,7 @@ const CHUNK_OVERHEAD_BYTES = 500
 
 /** The metadata that the history window stores alongside a change's encoded record. */
 export interface ChangeInfo {
-  /** The id of the newest slot move in which the shard had taken a step at the time of the change. */
+  /** The id of the newest slot move that the shard had taken part in when the change was applied. */
   readonly move: number
   /** Monotonic time in ms at which this replica applied the change. */
   readonly at: number

@@ -27,8 +27,8 @@ export class ShardWatch {
   #countedBytes = 0
   #feed: Feed | null = null
   /**
-   * Monotonic time in ms at which slots last began to move in. A window is kept for their watchers, which may follow even if this shard has
-   * no watchers yet.
+   * Monotonic time in ms at which slots last began to move into this shard. Their watchers may follow them here, so the shard keeps a
+   * history window even if it has no watchers yet.
    */
   #arrivingAt = -Infinity
   /** Monotonic time in ms at which the replica last had a watcher or was not the leader. */

@@ -4,8 +4,8 @@ import type { CpuLoad, Timer, Timers } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 
 /**
- * A node is busy if it worked for more than this fraction of the last sample. A sample covers at least `SAMPLE_MS` of time outside
- * fan-outs.
+ * A node is busy if it worked for more than this fraction of the last sampling period. A period lasts at least `SAMPLE_MS`, not counting
+ * time spent sending to watchers.
  */
 const BUSY_FRACTION = 1 / 3
 const SAMPLE_MS = 50
@@ -13,7 +13,9 @@ const SAMPLE_MS = 50
 const PAUSE_FACTOR_BUSY = 32
 const PAUSE_FACTOR_IDLE = 1
 const PAUSE_MS_MAX = 1_000
-/** Shorter pauses are accumulated rather than taken, so that a small number of watchers never waits for a timer. */
+/**
+ * The shortest pause that is taken. Shorter pauses add up until they reach it, so that a small number of watchers never waits for a timer.
+ */
 const PAUSE_MS_MIN = 2
 
 export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {

@@ -5,8 +5,8 @@ import type { WatchMeasures } from '../../status.ts'
 import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
 
 /**
- * A history window retains each change for five minutes, and outlives its last watcher by the same time, so that a program can restart and
- * resume.
+ * A history window keeps each change for five minutes. The window itself is also kept for five minutes after its last watcher disconnects,
+ * so that a program can restart and resume its watch.
  */
 export const WINDOW_MS = 300_000
 /** Memory limit for all history windows of a node (64 MiB). */
@@ -50,8 +50,8 @@ export class Watches {
   }
 
   /**
-   * Returns the memory quota for a window that currently uses `ownBytes`: all memory that other windows are not using, but at least an
-   * equal portion.
+   * Returns the memory quota for a window that currently uses `ownBytes`. The window may use whatever the other windows leave free, and is
+   * always entitled to an equal part of the node's budget.
    */
   quotaFor(ownBytes: number): number {
     return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)

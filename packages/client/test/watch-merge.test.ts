@@ -73,7 +73,7 @@ class Scene {
       events: this.#events,
       operations: { page: async (spec: ScanPageRequest) => this.#page(spec) },
     } as unknown as WatchRegistryDeps)
-    this.watch = watches.open(target, options, () => 'value') as Watch
+    this.watch = watches.open(target, options, { valueOf: () => 'value', isVisible: () => true }) as Watch
     this.watch.ready.then(
       () => (this.isReady = true),
       () => undefined,

@@ -1,9 +1,10 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { QuorateError } from '../src/errors.ts'
 
 test('instanceof recognizes the errors of another copy of the class, and nothing else', async () => {
-  vi.resetModules()
-  const { QuorateError: Copy } = await import('../src/errors.ts')
+  // The query makes this a second copy of the module, whether the tests run on the sources or on the compiled modules.
+  const url = new URL('../src/errors.ts?copy', import.meta.url)
+  const { QuorateError: Copy } = await import(url.href)
   expect(Copy).not.toBe(QuorateError)
   expect(new Copy('CLOSED', 'not-done', '') instanceof QuorateError).toBe(true)
   const others: unknown[] = [null, 'text', new Error('other'), { name: 'QuorateError', code: 'CLOSED' }]

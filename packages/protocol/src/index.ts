@@ -191,3 +191,7 @@ export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFea
 
 // Functions that copy decoded bytes, for callers that need to retain them.
 export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'
+export { PINNED_DATABASE_FRACTION, pinnedDatabaseOf, pinnedDatabases } from './pinned-database.ts'
+export type { PinnedDatabase } from './pinned-database.ts'
+export { programLimits, programStatuses } from './program.ts'
+export type { Effect, Program, ProgramEntry, ProgramResult, ProgramStatus } from './program.ts'

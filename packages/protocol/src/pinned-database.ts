@@ -1,0 +1,23 @@
+// The Redis databases 16 to 31. Each lies in one slot, and all its entries are pinned (docs/internals/programs.md).
+import { slotOf } from './slot.ts'
+
+export interface PinnedDatabase {
+  readonly number: number
+  /** The prefix of all its keys. The hash tag in it comes before any that a user's key has. */
+  readonly prefix: Uint8Array
+  readonly slot: number
+}
+
+export const pinnedDatabases: readonly PinnedDatabase[] = Array.from({ length: 16 }, (_, index) => {
+  const number = 16 + index
+  const prefix = new TextEncoder().encode(`\0db${number}\0{${number}}`)
+  return { number, prefix, slot: slotOf(prefix) }
+})
+
+/** The pinned bytes of a database's slot may reach this fraction of the cluster's size limit. */
+export const PINNED_DATABASE_FRACTION = 0.5
+
+export function pinnedDatabaseOf(key: Uint8Array): PinnedDatabase | undefined {
+  if (key[0] !== 0) return undefined
+  return pinnedDatabases.find(({ prefix }) => prefix.every((byte, at) => key[at] === byte))
+}

@@ -290,6 +290,9 @@ catalogs:
     vitest:
       specifier: 4.1.12
       version: 4.1.12
+    wasmoon-lua5.1:
+      specifier: 1.18.10
+      version: 1.18.10
     ws:
       specifier: 8.23.4
       version: 8.23.4
@@ -299,6 +302,8 @@ catalogs:
 
 overrides:
   rate-limit-redis>express-rate-limit: '-'
+  wasmoon-lua5.1>@types/emscripten: '-'
+  wasmoon-lua5.1>lodash: '-'
 
 importers:
 
@@ -362,6 +367,9 @@ importers:
       uplot:
         specifier: 1.6.32
         version: 1.6.32
+      wasmoon-lua5.1:
+        specifier: 1.18.10
+        version: 1.18.10
       ws:
         specifier: 8.23.4
         version: 8.23.4
@@ -655,6 +663,16 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/lua:
+    dependencies:
+      wasmoon-lua5.1:
+        specifier: 'catalog:'
+        version: 1.18.10
+    devDependencies:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -3540,6 +3558,10 @@ packages:
     resolution: {integrity: sha512-3hu+tD8YzSLGuFYtPRb48vdhKMi0KQV5sn+uWr8+7dMEq/2G/dtLrdDinkLjqq5TIbIBjYJ4Ax/n3YiaW7QM8A==}
     engines: {node: 20 || >=22}
 
+  wasmoon-lua5.1@1.18.10:
+    resolution: {integrity: sha512-7ZLYj7FQgqzJOTJOLXqnIYYIUSRgG/Dw+uDMKnTor5G1Q9ykzRRPBomC3XgS0If+dbj+a8/Hj3+lA2URwKF0BA==}
+    hasBin: true
+
   which@2.0.2:
     resolution: {integrity: sha512-BLI3Tl1TW3Pvl70l3yq3Y64i+awpwXqsGBYWkkqMtnbXgrMD+yj7rhW0kuEDxzJaYXGjEW5ogapKNMEKNMjibA==}
     engines: {node: '>= 8'}
@@ -5892,6 +5914,8 @@ snapshots:
       - msw
 
   walk-up-path@4.0.0: {}
+
+  wasmoon-lua5.1@1.18.10: {}
 
   which@2.0.2:
     dependencies:

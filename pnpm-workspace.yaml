@@ -26,6 +26,9 @@ allowBuilds:
 # It needs the type of its server alone.
 overrides:
   'rate-limit-redis>express-rate-limit': '-'
+  # Only its WebAssembly file is used.
+  'wasmoon-lua5.1>@types/emscripten': '-'
+  'wasmoon-lua5.1>lodash': '-'
 # commander, fast-check, keyv and vitest are the newest majors that run on Node 20; the next ones need 22.12.
 catalog:
   '@bomb.sh/tab': 0.0.22
@@ -67,5 +70,6 @@ catalog:
   unstorage: 1.17.6
   uplot: 1.6.32
   vitest: 4.1.12
+  wasmoon-lua5.1: 1.18.10
   ws: 8.23.4
   yaml: 2.9.1

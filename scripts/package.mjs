@@ -2,9 +2,10 @@
 // module is there once, whatever a program imports. npm runs this script as `prepack` for `npm pack`, and as `preprepare` where
 // somebody installs from git. `prepare` alone would do both, but npm counts that among the scripts that a user is warned of.
 import { copyFileSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { builtinModules } from 'node:module'
+import { builtinModules, createRequire } from 'node:module'
 import path from 'node:path'
 import process from 'node:process'
+import { deflateSync } from 'node:zlib'
 import { entries } from './entries.mjs'
 import { isPackageOld } from './package-age.mjs'
 import { stampCommit } from './stamp.mjs'
@@ -70,6 +71,21 @@ const pageFolder = {
     handler: (code) => replaced(code, '../../../../dist/page/', './page/'),
   },
 }
+/** Puts Lua's WebAssembly file into the code, as a user's bundler would leave a separate file behind. */
+const luaModule = {
+  name: 'lua-module',
+  load: {
+    filter: { id: /lua[\\/]src[\\/]wasm[\\/]module-file\.ts$/ },
+    handler() {
+      const file = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
+      included.set('wasmoon-lua5.1', path.join(file, '../..'))
+      included.set('Lua 5.1', path.join(root, 'packages/lua/notices'))
+      const packed = deflateSync(readFileSync(file)).toString('base64')
+      return `import { inflateSync } from 'node:zlib'
+        export const readModuleFile = () => inflateSync(Buffer.from('${packed}', 'base64'))`
+    },
+  },
+}
 /** Libraries that become a part of `dist`: ws, those of the page, and what reads CSV or makes certificates, which few people ever need. */
 const joined =
   /^(?:ws|csv-parse|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
@@ -81,11 +97,15 @@ const builtins = esmExternalRequirePlugin({ external: builtinModules, skipDuplic
 const types = dts({ oxc: true, emitDtsOnly: true, tsconfig: false })
 
 rmSync(dist, { recursive: true, force: true })
-await build({ ...inputs, cli: sourceOf('cli') }, [workspace, level, launcher, pageFolder, builtins], {
-  format: 'esm',
-})
+await build(
+  { ...inputs, cli: sourceOf('cli') },
+  [workspace, level, luaModule, launcher, pageFolder, builtins],
+  {
+    format: 'esm',
+  },
+)
 // Jest refuses `import()` in CommonJS, so it becomes `require`.
-await build(inputs, [workspace, level], {
+await build(inputs, [workspace, level, luaModule], {
   format: 'cjs',
   dynamicImportInCjs: false,
   exports: 'named',

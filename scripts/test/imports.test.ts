@@ -8,6 +8,7 @@ import { importsOf, packages } from './imports-of.ts'
 const allowed: Record<string, readonly string[]> = {
   runtime: [],
   raft: [],
+  lua: [],
   protocol: ['raft'],
   'state-machine': ['protocol'],
   cluster: ['protocol', 'raft', 'state-machine'],

@@ -1,0 +1,64 @@
+// Converts and prints numbers as the C code of Redis does on x86-64.
+
+const INT64_MIN = -(2n ** 63n)
+
+/** Casts to `long long`. The processor gives the smallest integer for every number that does not fit. */
+export function toInt64(value: number): bigint {
+  return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : INT64_MIN
+}
+
+/** Casts to `unsigned long long`. */
+export function toUint64(value: number): bigint {
+  if (value >= 2 ** 64) return 0n
+  return value >= 0 ? BigInt(Math.trunc(value)) : BigInt.asUintN(64, toInt64(value))
+}
+
+/** Casts to `long long` and then to `int`, like `luaL_checkint`. */
+export function toInt32(value: number): number {
+  return Math.abs(value) < 2 ** 63 ? value | 0 : 0
+}
+
+/** The estimated nanoseconds of `formatDouble`. */
+export function formatFuel(value: number): number {
+  return (value | 0) === value ? 40 : 500
+}
+
+/** Prints like `%.{precision}g`. */
+export function formatDouble(value: number, precision: number): string {
+  if (value !== 0 && Number.isSafeInteger(value) && Math.abs(value) < 10 ** precision) return String(value)
+  const sign = hasSignBit(value) ? '-' : ''
+  if (value === 0) return `${sign}0`
+  if (!Number.isFinite(value)) return sign + (Number.isNaN(value) ? 'nan' : 'inf')
+  const rounded = roundHalfToEven(Math.abs(value), precision)
+  const mark = rounded.indexOf('e')
+  const exponent = Number(rounded.slice(mark + 1))
+  const digits = rounded.charAt(0) + rounded.slice(2, mark).replace(/0+$/, '')
+  if (exponent < -4 || exponent >= precision)
+    return `${sign}${withPoint(digits, 1)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
+  return sign + (exponent < 0 ? `0.${'0'.repeat(-exponent - 1)}${digits}` : withPoint(digits, exponent + 1))
+}
+
+const bits = new DataView(new ArrayBuffer(8))
+
+function hasSignBit(value: number): boolean {
+  bits.setFloat64(0, value)
+  return bits.getInt8(0) < 0
+}
+
+function withPoint(digits: string, position: number): string {
+  return digits.length > position
+    ? `${digits.slice(0, position)}.${digits.slice(position)}`
+    : digits.padEnd(position, '0')
+}
+
+/** `toExponential` rounds an exact half up, but C rounds it to the even digit. */
+function roundHalfToEven(value: number, precision: number): string {
+  // Only a number with at most 18 significant digits can be an exact half, and it has few binary places.
+  if (value < 1e40 && Number.isInteger(value * 2 ** 30)) {
+    const exact = value.toExponential(45)
+    const kept = exact.slice(0, precision + 1)
+    const half = /^50*(e.*)/.exec(exact.slice(precision + 1))
+    if (half !== null && /[02468]\.?$/.test(kept)) return `${kept}${half[1]}`
+  }
+  return value.toExponential(precision - 1)
+}

@@ -1,0 +1,71 @@
+// Gives each run an interpreter, and decides whether that interpreter may be used again.
+import { LuaInterpreter } from './interpreter.ts'
+import { ScriptLimitError } from './limits.ts'
+import { CallerException } from './run-state.ts'
+import type { ScriptCall, ScriptResult } from './script-call.ts'
+import type { MemoryUse } from './wasm/instance.ts'
+import { WorkBudget } from './work-budget.ts'
+
+/** A suspended run keeps its interpreter, so a few spare ones save making a new one beside each long script. */
+const IDLE_MAX = 4
+/** The work of making an interpreter. The run that has spoiled the old one pays for it. */
+const REPLACEMENT_WORK = 3_000
+
+/** Runs Redis scripts. It loads nothing before the first script. */
+export class LuaEngine {
+  readonly #idle: LuaInterpreter[] = []
+  readonly #memoryUse: MemoryUse = { bytes: 0 }
+  #runs = 0
+
+  /** Compiles a script. Returns the error as Redis words it, or `null`. */
+  check(sha: string, source: Buffer): string | null {
+    const interpreter = this.#acquire()
+    const budget = new WorkBudget()
+    let isConsistent = true
+    try {
+      const loaded = interpreter.load(sha, source, budget)
+      return typeof loaded === 'string' ? loaded : null
+    } catch (error) {
+      isConsistent = false
+      return describeFailure(error)
+    } finally {
+      this.#release(interpreter, isConsistent, budget)
+    }
+  }
+
+  /**
+   * Runs a script, and yields after about every 5 ms of work. Several runs may be suspended at once. To abandon a run, call the
+   * generator's `return`: otherwise its memory counts towards the engine's limit for ever.
+   */
+  *run(script: ScriptCall): Generator<void, ScriptResult> {
+    const interpreter = this.#acquire()
+    let isConsistent = true
+    try {
+      return yield* interpreter.run(script, script.seed ?? this.#runs++)
+    } catch (error) {
+      if (error instanceof CallerException) throw error.cause
+      isConsistent = false
+      return { reply: { error: describeFailure(error) }, failed: true }
+    } finally {
+      this.#release(interpreter, isConsistent, script.budget)
+    }
+  }
+
+  #acquire(): LuaInterpreter {
+    return this.#idle.pop() ?? new LuaInterpreter(this.#memoryUse)
+  }
+
+  /** WebAssembly memory never shrinks, so an interpreter that has grown is dropped too. */
+  #release(interpreter: LuaInterpreter, isConsistent: boolean, budget: WorkBudget): void {
+    const { grownBytes } = interpreter.lua
+    this.#memoryUse.bytes -= grownBytes
+    if (!isConsistent || grownBytes > 0) budget.charge(REPLACEMENT_WORK)
+    else if (this.#idle.length < IDLE_MAX) this.#idle.push(interpreter)
+  }
+}
+
+/** Besides a limit, the cause can be a trap or an overflow of the native stack. Neither may stop the node. */
+function describeFailure(error: unknown): string {
+  const reason = error instanceof ScriptLimitError ? error.message : `Lua stopped with ${String(error)}`
+  return `ERR the script failed and nothing was done: ${reason}`
+}

@@ -1,0 +1,6 @@
+export { LuaEngine } from './engine.ts'
+export { scriptLimits } from './limits.ts'
+export type { LuaReply, ScriptCall, ScriptResult } from './script-call.ts'
+export { scriptFlags } from './shebang.ts'
+export { verifyLuaModule } from './wasm/module.ts'
+export { WorkBudget } from './work-budget.ts'

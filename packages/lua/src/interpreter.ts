@@ -1,0 +1,177 @@
+// One Lua state with its libraries and compiled scripts. It runs one script at a time.
+import { compile, installLoaders } from './compile.ts'
+import { openBit } from './libraries/bit.ts'
+import { openCjson } from './libraries/cjson.ts'
+import { openCmsgpack } from './libraries/cmsgpack.ts'
+import { installRandom } from './libraries/random.ts'
+import { openRedis } from './libraries/redis.ts'
+import { openStruct } from './libraries/struct.ts'
+import { widenIntegers } from './libraries/wide-integers.ts'
+import { pushList } from './push-reply.ts'
+import { ResultReader, errorLine } from './result-reader.ts'
+import type { RunState } from './run-state.ts'
+import { sealGlobals } from './sandbox.ts'
+import type { ScriptCall, ScriptResult } from './script-call.ts'
+import { parseShebang } from './shebang.ts'
+import { ThreadStack } from './thread-stack.ts'
+import { GLOBALS_INDEX, REGISTRY_INDEX, type Thread, debugLayout, luaStatus, luaType } from './wasm/c-api.ts'
+import { LuaInstance, type MemoryUse } from './wasm/instance.ts'
+import type { WorkBudget } from './work-budget.ts'
+import { WorkMeter } from './work-meter.ts'
+
+const RUN_FUEL = 1_000
+/** The values that stay at the bottom of the main thread's stack. */
+const slot = { realGlobals: 1, keysName: 2, argvName: 3, last: 3 }
+
+export class LuaInterpreter {
+  readonly lua: LuaInstance
+  readonly threads: ThreadStack
+  readonly meter: WorkMeter
+  readonly #main: Thread
+  readonly #stackPointer: number
+  readonly #debugRecord: number
+  /** The registry's references to compiled scripts, by SHA-1. They go with the interpreter, once they make its memory grow. */
+  readonly #compiled = new Map<string, number>()
+  #state: RunState | null = null
+
+  constructor(memoryUse: MemoryUse) {
+    this.lua = new LuaInstance(memoryUse)
+    this.threads = new ThreadStack(this.lua)
+    this.meter = new WorkMeter(this.lua, this.threads)
+    const { api } = this.lua
+    this.#stackPointer = api.stackSave()
+    this.#debugRecord = api.malloc(debugLayout.bytes)
+    this.#main = api.luaL_newstate()
+    this.#openLibraries(this.#main)
+    this.lua.pushString(this.#main, 'KEYS')
+    this.lua.pushString(this.#main, 'ARGV')
+  }
+
+  get state(): RunState {
+    if (this.#state === null) throw new Error('no script is running')
+    return this.#state
+  }
+
+  /** Drops what the last run has left, and compiles a script unless it is known. Returns its reference, or the error. */
+  load(sha: string, source: Buffer, budget: WorkBudget): number | string {
+    const { lua } = this
+    const main = this.#main
+    this.meter.beginSlice(budget)
+    lua.api.stackRestore(this.#stackPointer)
+    lua.api.lua_settop(main, slot.last)
+    const known = this.#compiled.get(sha)
+    if (known !== undefined) return known
+    const shebang = parseShebang(source)
+    if ('error' in shebang) return shebang.error
+    if (!compile(lua, main, shebang.body, '@user_script'))
+      return errorLine(lua, `ERR Error compiling script (new function): ${lua.cText(main, -1)}`)
+    const reference = lua.api.luaL_ref(main, REGISTRY_INDEX)
+    this.#compiled.set(sha, reference)
+    return reference
+  }
+
+  *run(script: ScriptCall, seed: number): Generator<void, ScriptResult> {
+    const { lua, meter, threads } = this
+    try {
+      const loaded = this.load(script.sha, script.source, script.budget)
+      if (typeof loaded === 'string') return { reply: { error: loaded }, failed: true }
+      this.#state = { script, seed, resp: 2, random: null, json: [null] }
+      const L = meter.exempt(() => this.#newThread(loaded, script))
+      threads.reset(L)
+      let status: number = luaStatus.yielded
+      while (status === luaStatus.yielded) {
+        if (!meter.isYieldDue) status = threads.resume()
+        meter.flush()
+        if (!meter.isYieldDue) continue
+        yield
+        meter.beginSlice(script.budget)
+      }
+      threads.reset()
+      if (status !== luaStatus.ok)
+        return { reply: { error: this.#describeError(L, script.sha) }, failed: true }
+      lua.api.lua_settop(L, 1)
+      return { reply: new ResultReader(lua, L, this.#state.resp).pop(), failed: false }
+    } finally {
+      meter.flush()
+      threads.reset()
+      this.#state = null
+    }
+  }
+
+  /** Leaves the real table of globals on the stack. */
+  #openLibraries(main: Thread): void {
+    const { lua } = this
+    const { api } = lua
+    api.luaopen_base(main)
+    api.luaopen_table(main)
+    api.luaopen_string(main)
+    api.luaopen_math(main)
+    installRandom(this, main)
+    api.lua_settop(main, 0)
+    api.lua_pushvalue(main, GLOBALS_INDEX)
+    const libraries = {
+      redis: openRedis,
+      cjson: openCjson,
+      cmsgpack: openCmsgpack,
+      struct: openStruct,
+      bit: openBit,
+    }
+    for (const [name, open] of Object.entries(libraries)) {
+      api.lua_createtable(main, 0, 0)
+      open(this, main)
+      lua.setField(main, name)
+    }
+    widenIntegers(lua, main)
+    installLoaders(lua, main)
+    this.threads.install(main)
+    api.lua_pushvalue(main, GLOBALS_INDEX)
+    sealGlobals(lua, main)
+  }
+
+  #newThread(reference: number, { keys, args }: ScriptCall): Thread {
+    const { api } = this.lua
+    this.lua.charge(RUN_FUEL)
+    this.#setGlobalList(slot.keysName, keys)
+    this.#setGlobalList(slot.argvName, args)
+    const L = api.lua_newthread(this.#main)
+    api.lua_rawgeti(L, REGISTRY_INDEX, reference)
+    // An earlier run may have changed the function's environment with `setfenv`.
+    api.lua_pushvalue(L, GLOBALS_INDEX)
+    api.lua_setfenv(L, -2)
+    return L
+  }
+
+  #setGlobalList(nameSlot: number, items: readonly Buffer[]): void {
+    this.lua.api.lua_pushvalue(this.#main, nameSlot)
+    pushList(this.lua, this.#main, items, 2)
+    this.lua.api.lua_rawset(this.#main, slot.realGlobals)
+  }
+
+  /** Words an uncaught error as Redis does. A thread that has failed keeps its call stack, which gives the line. */
+  #describeError(L: Thread, sha: string): string {
+    const { lua } = this
+    const record = this.#debugRecord
+    let position = ''
+    for (let level = 0; level < 2 && lua.api.lua_getstack(L, level, record) !== 0; level++) {
+      lua.api.lua_getinfo(L, lua.cString('Sl'), record)
+      const source = lua.cStringAt(lua.int32At(record + debugLayout.source))
+      position = ` script: ${sha}, on ${source}:${lua.int32At(record + debugLayout.currentline)}.`
+      if (lua.cStringAt(lua.int32At(record + debugLayout.what)) !== 'C') break
+    }
+    lua.api.lua_xmove(L, this.#main, 1)
+    return errorLine(lua, this.#errorMessage(this.#main) + position)
+  }
+
+  #errorMessage(main: Thread): string {
+    const { lua } = this
+    if (lua.api.lua_type(main, -1) === luaType.table) {
+      lua.getField(main, 'err')
+      return lua.api.lua_isstring(main, -1) === 0 ? 'ERR unknown error' : lua.cText(main, -1)
+    }
+    lua.pushString(main, 'tostring')
+    lua.api.lua_rawget(main, slot.realGlobals)
+    lua.api.lua_insert(main, -2)
+    lua.api.lua_call(main, 1, 1)
+    return `ERR ${lua.cText(main, -1)}`
+  }
+}

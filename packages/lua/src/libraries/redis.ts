@@ -1,0 +1,173 @@
+// The `redis` table of Redis 7.0.
+import { createHash } from 'node:crypto'
+import { formatDouble, formatFuel } from '../c-numbers.ts'
+import { ScriptLimitError, scriptLimits } from '../limits.ts'
+import { pushRecord, pushReply } from '../push-reply.ts'
+import { trimLineBreaksAtEnd } from '../result-reader.ts'
+import { CallerException, type RunState } from '../run-state.ts'
+import type { LuaReply } from '../script-call.ts'
+import type { ThreadStack } from '../thread-stack.ts'
+import { type Thread, luaType } from '../wasm/c-api.ts'
+import type { LuaInstance } from '../wasm/instance.ts'
+import type { WorkMeter } from '../work-meter.ts'
+
+const CONSTANTS = {
+  LOG_DEBUG: 0,
+  LOG_VERBOSE: 1,
+  LOG_NOTICE: 2,
+  LOG_WARNING: 3,
+  REPL_NONE: 0,
+  REPL_AOF: 1,
+  REPL_SLAVE: 2,
+  REPL_REPLICA: 2,
+  REPL_ALL: 3,
+  REDIS_VERSION: '7.0.15',
+  REDIS_VERSION_NUM: 0x07_00_0f,
+}
+const COMMAND_FUEL = 300
+const HASH_FUEL = 2_000
+const BYTE_FUEL = 2
+
+interface RedisLibraryDeps {
+  readonly lua: LuaInstance
+  readonly meter: WorkMeter
+  readonly threads: ThreadStack
+  readonly state: RunState
+}
+
+/** Fills the table on top. */
+export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
+  const { lua } = deps
+  const { api } = lua
+  const answer = (L: Thread, value: boolean): number => {
+    api.lua_pushboolean(L, Number(value))
+    return 1
+  }
+  lua.setFields(main, {
+    ...CONSTANTS,
+    call: (L) => (callCommand(deps, L) ? 1 : api.lua_error(L)),
+    pcall: (L) => {
+      callCommand(deps, L)
+      return 1
+    },
+    sha1hex: (L) => sha1hex(lua, L),
+    error_reply: (L) => makeReply(lua, L, 'err'),
+    status_reply: (L) => makeReply(lua, L, 'ok'),
+    log: (L) => checkLogArguments(lua, L),
+    setresp: (L) => {
+      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.setresp() requires one argument.')
+      const resp = Math.trunc(api.lua_tonumber(L, 1))
+      if (resp !== 2 && resp !== 3) raise(lua, L, 'ERR RESP version must be 2 or 3.')
+      deps.state.resp = resp
+      return 0
+    },
+    // Replicas must be equal, so every write is replicated whatever the script asks for.
+    set_repl: (L) => {
+      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.set_repl() requires one argument.')
+      if ((api.lua_tonumber(L, 1) & ~CONSTANTS.REPL_ALL) === 0) return 0
+      return raise(
+        lua,
+        L,
+        'ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.',
+      )
+    },
+    replicate_commands: (L) => answer(L, true),
+    acl_check_cmd: (L) => {
+      const argv = takeArguments(lua, L)
+      if (!Array.isArray(argv)) raise(lua, L, argv.error)
+      const isAllowed = deps.state.script.mayCall?.(argv)
+      if (isAllowed === null) raise(lua, L, 'ERR Invalid command passed to redis.acl_check_cmd()')
+      return answer(L, isAllowed ?? true)
+    },
+    // These two behave as they do in Redis outside its debugger.
+    breakpoint: (L) => answer(L, false),
+    debug: () => 0,
+  })
+}
+
+/** Pushes the reply of the command on the stack. Returns false if the reply is an error. */
+function callCommand({ lua, meter, threads, state }: RedisLibraryDeps, L: Thread): boolean {
+  const step = (): boolean => {
+    lua.charge(COMMAND_FUEL)
+    const argv = takeArguments(lua, L)
+    const reply = Array.isArray(argv) ? execute(state, argv) : argv
+    pushReply(lua, L, reply, state.resp)
+    meter.check()
+    return typeof reply !== 'object' || reply === null || !('error' in reply)
+  }
+  return threads.canYield(L) ? meter.exempt(step) : step()
+}
+
+function execute({ script }: RunState, argv: readonly Buffer[]): LuaReply {
+  try {
+    return script.call(argv)
+  } catch (cause) {
+    throw new CallerException('a command threw', { cause })
+  }
+}
+
+function takeArguments(lua: LuaInstance, L: Thread): Buffer[] | { error: string } {
+  const { api } = lua
+  const count = api.lua_gettop(L)
+  if (count === 0) return { error: 'ERR Please specify at least one argument for this redis lib call' }
+  const argv: Buffer[] = []
+  let bytes = 0
+  for (let index = 1; index <= count; index++) {
+    const type = api.lua_type(L, index)
+    if (type === luaType.number) {
+      // Lua's own conversion would keep only 14 digits.
+      const value = api.lua_tonumber(L, index)
+      lua.charge(formatFuel(value))
+      argv.push(Buffer.from(formatDouble(value, 17), 'latin1'))
+    } else if (type === luaType.string) {
+      bytes += api.lua_objlen(L, index)
+      if (bytes > scriptLimits.commandBytes)
+        throw new ScriptLimitError(`one of its commands has more than ${scriptLimits.commandBytes} bytes`)
+      argv.push(lua.bytes(L, index))
+    } else return { error: 'ERR Lua redis lib command arguments must be strings or integers' }
+  }
+  api.lua_settop(L, 0)
+  return argv
+}
+
+function sha1hex(lua: LuaInstance, L: Thread): number {
+  if (lua.api.lua_gettop(L) !== 1) raise(lua, L, 'ERR wrong number of arguments')
+  const bytes = lua.api.lua_isstring(L, 1) === 0 ? '' : lua.bytes(L, 1)
+  lua.charge(HASH_FUEL + bytes.length * BYTE_FUEL)
+  lua.pushString(L, createHash('sha1').update(bytes).digest('hex'))
+  return 1
+}
+
+function makeReply(lua: LuaInstance, L: Thread, field: 'ok' | 'err'): number {
+  if (lua.api.lua_gettop(L) !== 1 || lua.api.lua_type(L, 1) !== luaType.string) {
+    pushRecord(lua, L, 'err', 'ERR wrong number or type of arguments')
+    return 1
+  }
+  lua.charge(lua.api.lua_objlen(L, 1) * BYTE_FUEL)
+  pushRecord(lua, L, field, field === 'ok' ? lua.text(L, 1) : withErrorCode(lua.cText(L, 1)))
+  return 1
+}
+
+/** Takes the first of several words as the error's code, and gives a single word the code `ERR`. */
+function withErrorCode(text: string): string {
+  const line = text.replace(/^-/, '')
+  const space = line.indexOf(' ')
+  const message = trimLineBreaksAtEnd(line.slice(space + 1)).replace(/^[\r\n]+/, '')
+  return `${space < 0 ? 'ERR' : line.slice(0, space)} ${message}`
+}
+
+/** The message itself is dropped: a script may run several times before it commits, and a run must have no side effects. */
+function checkLogArguments(lua: LuaInstance, L: Thread): number {
+  const { api } = lua
+  if (api.lua_gettop(L) < 2) raise(lua, L, 'ERR redis.log() requires two arguments or more.')
+  if (api.lua_isnumber(L, 1) === 0) raise(lua, L, 'ERR First argument must be a number (log level).')
+  const level = Math.trunc(api.lua_tonumber(L, 1))
+  return level >= CONSTANTS.LOG_DEBUG && level <= CONSTANTS.LOG_WARNING
+    ? 0
+    : raise(lua, L, 'ERR Invalid debug level.')
+}
+
+function raise(lua: LuaInstance, L: Thread, error: string): never {
+  pushRecord(lua, L, 'err', error)
+  return lua.api.lua_error(L)
+}

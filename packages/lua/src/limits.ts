@@ -1,0 +1,19 @@
+// The limits of a script. Work is in estimated microseconds; `WorkBudget` limits its total.
+
+export const scriptLimits = {
+  /** A script yields at its next instruction after this much work. */
+  sliceWork: 5_000,
+  /** A script cannot yield inside a library function or a metamethod, and the whole node waits meanwhile. */
+  workWithoutYield: 60_000,
+  /** The memory that all running scripts of an engine may add. Joining a string of `replyBytes` takes over three times its size. */
+  memoryBytes: 268_435_456,
+  replyBytes: 67_108_864,
+  /** A reply is converted without yielding. */
+  replyValues: 100_000,
+  replyDepth: 1_000,
+  /** The arguments of one command are copied out of Lua's memory, where they can all be the same string. */
+  commandBytes: 134_217_728,
+} as const
+
+/** Ends a run at any point. Lua cannot catch it and may be left inconsistent, so the engine discards the instance. */
+export class ScriptLimitError extends Error {}

@@ -1,0 +1,17 @@
+// Everything that a script can set outside Lua's memory. Each run begins with a new state, so no setting reaches the next script.
+import type { JsonSettings } from './libraries/json-settings.ts'
+import type { RespVersion } from './push-reply.ts'
+import type { ScriptCall } from './script-call.ts'
+
+export interface RunState {
+  readonly script: ScriptCall
+  readonly seed: number
+  resp: RespVersion
+  /** The 48 bits of `math.random`, or `null` before its first use. */
+  random: bigint | null
+  /** The settings of `cjson` and of each table from `cjson.new`, or `null` before their first use. */
+  readonly json: (JsonSettings | null)[]
+}
+
+/** Carries an exception of `ScriptCall.call` through Lua. It leaves from a function's boundary, so the instance stays consistent. */
+export class CallerException extends Error {}

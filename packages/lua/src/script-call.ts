@@ -1,0 +1,48 @@
+// What goes into a run of a script, and what comes out.
+import type { WorkBudget } from './work-budget.ts'
+
+/** A reply of Redis. `number` and `bigint` are integers. Each character of a string stands for one byte (latin1). */
+export type LuaReply =
+  | Buffer
+  | number
+  | bigint
+  | null
+  /** A script returns a boolean only after `redis.setresp(3)`. RESP2 shows it as 1 or 0. */
+  | boolean
+  | readonly LuaReply[]
+  | { readonly status: string }
+  /** The whole line with its code, without the leading `-`. */
+  | { readonly error: string }
+  /** The number as Redis prints it, such as `1.5` or `inf`. RESP2 shows it as a string. */
+  | { readonly double: string }
+  /** RESP2 shows it as a string. */
+  | { readonly bigNumber: string }
+  /** `format` has three characters. RESP2 shows only the text. */
+  | { readonly verbatim: Buffer; readonly format: string }
+  /** Keys and values in turn. RESP2 shows an array. */
+  | { readonly map: readonly LuaReply[] }
+  | { readonly set: readonly LuaReply[] }
+
+export interface ScriptCall {
+  /** The SHA-1 of `source`, in lower case. The engine trusts it, and finds the compiled script by it. */
+  readonly sha: string
+  readonly source: Buffer
+  readonly keys: readonly Buffer[]
+  readonly args: readonly Buffer[]
+  readonly budget: WorkBudget
+  /** Seeds `math.random`, so that a repeated run draws the same numbers. The default is the number of the engine's runs. */
+  readonly seed?: number
+  /**
+   * Runs a command, and may keep the buffers. An `{ error }` reply is an error that the script can catch. Lua cannot catch an
+   * exception: it ends the run and leaves through the generator.
+   */
+  call(argv: readonly Buffer[]): LuaReply
+  /** Answers `redis.acl_check_cmd`, with `null` for an unknown command. Without this method, every command is allowed. */
+  mayCall?(argv: readonly Buffer[]): boolean | null
+}
+
+export interface ScriptResult {
+  readonly reply: LuaReply
+  /** The script did not compile, did not catch an error, or reached a limit. The caller undoes its writes. */
+  readonly failed: boolean
+}

@@ -32,6 +32,7 @@ export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 
 // Writes: commands, the sections that carry them on the wire and in the log, and their answers.
+export * from './collection.ts'
 export * from './command.ts'
 export { commandExpansionMax } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'

@@ -529,6 +529,19 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/commands:
+    dependencies:
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/express-session:
     dependencies:
       '@quorate/client':
@@ -682,6 +695,9 @@ importers:
       '@quorate/cluster':
         specifier: workspace:*
         version: link:../cluster
+      '@quorate/commands':
+        specifier: workspace:*
+        version: link:../commands
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -1,5 +1,5 @@
 // Converts a shard's response into the result that the user receives.
-import { isPlaceholder, isTaggedValue, type Value } from '@quorate/protocol'
+import { decodeCollectionHeader, isPlaceholder, isTaggedValue, type Value } from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
@@ -55,7 +55,7 @@ export class AnswerDecoder {
     const { result } = answer
     if (result.type === 'lost') {
       const { version, value, valueOmitted } = result
-      const seen = value === null ? undefined : this.#decoded(value)
+      const seen = value === null ? undefined : this.#decodedOrSummary(value)
       return { applied: false, version, value: seen, ...(valueOmitted ? { valueOmitted } : {}) }
     }
     if (result.type === 'deleted' && !result.existed) return { applied: false, version: 0, value: undefined }
@@ -65,9 +65,20 @@ export class AnswerDecoder {
   /** Decodes a value. A decoding error includes the key, because the caller of a scan would not otherwise know which entry failed. */
   valueOf(key: Uint8Array, value: Value): unknown {
     try {
-      return this.#decoded(value)
+      return this.#decodedOrSummary(value)
     } catch (error) {
       throw withKey(error, key)
+    }
+  }
+
+  /** Describes a Redis collection instead of throwing, because the caller did not ask for this value and must be able to go on. */
+  #decodedOrSummary(value: Value): unknown {
+    try {
+      return this.#decoded(value)
+    } catch (error) {
+      const collection = value.type === 'bytes' ? decodeCollectionHeader(value.bytes) : null
+      if (collection === null) throw error
+      return { quorateCollection: collection.type, length: collection.length }
     }
   }
 

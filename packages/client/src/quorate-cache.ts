@@ -3,6 +3,8 @@ import {
   type Change as WireChange,
   type CommandBody,
   type KeyCommandBody,
+  type Program,
+  type ProgramResult,
   type RawClient,
   QuorateError,
   type Result,
@@ -56,6 +58,7 @@ import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
+import { ProgramSender } from './dispatch/program-sender.ts'
 import { writeInOrder } from './dispatch/write-in-order.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
 import { healthOf } from './observe/health.ts'
@@ -89,6 +92,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   readonly #access: KeyAccess
   /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
+  #programs: ProgramSender | null = null
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
@@ -203,6 +207,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {
     return promiseTry(() => writeInOrder(this.#operations, key, commands))
+  }
+
+  runProgram(program: Program): Promise<ProgramResult | null> {
+    this.#programs ??= new ProgramSender(this.#operations, this.#options.runtime.timers)
+    return this.#programs.run(program)
   }
 
   async getMany<V = unknown, K extends Key = string>(
@@ -427,6 +436,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
 
   async #close(): Promise<void> {
     this.#options.watches.close()
+    this.#programs?.close()
     this.#operations.close()
     this.#options.scopes.close()
     await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])

@@ -34,6 +34,10 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
     levelRefusal: (level) => levelCheck.refusal(level),
+    hasLevel: (level) => deps.plan.record.plan.level >= level,
+    *countReceivers(message) {
+      return deps.broker.subscribersOf(yield* deps.broker.topics.matching(message), 'cluster')
+    },
     operate: async (json) => JSON.stringify(await deps.router.operateJson(json)),
     copyShard: (group, slots) => deps.shardCopies.open(group, slots),
     raiseVersions: async (group, ahead) => {

@@ -4,6 +4,7 @@ import { ByteReader } from './bytes/byte-reader.ts'
 import { ByteWriter } from './bytes/byte-writer.ts'
 import type { Answer, Position, RefusalCode, Result } from './command.ts'
 import { pageBytesMax, readPage, writePage } from './scan-codec.ts'
+import { readProgramResult, writeProgramResult } from './section/effects-section.ts'
 import {
   readDigest,
   readSlots,
@@ -33,6 +34,7 @@ const UNCHANGED = 15
 const WITHIN_LIMIT = 32
 const OVER_LIMIT = 33
 const WRONG_TYPE = 34
+const PROGRAM = 35
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
@@ -99,6 +101,8 @@ export function answerBytesMax(answer: Answer): number {
     case 'sessionOpened':
     case 'done':
       return fixed
+    case 'program':
+      return fixed + result.reply.length
     case 'page':
       return fixed + pageBytesMax(result.entries)
     case 'slots':
@@ -171,6 +175,8 @@ function resultCodeOf(result: Result) {
       return ABSENT
     case 'touched':
       return TOUCHED
+    case 'program':
+      return PROGRAM
     case 'page':
       return PAGE
     case 'slots':
@@ -217,6 +223,9 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.natural(result.version, 'version')
       writer.natural(result.expiresAt, 'expiresAt')
       writeLengthAndValue(writer, result.value)
+      return
+    case 'program':
+      writeProgramResult(writer, result)
       return
     case 'page':
       writePage(writer, result)
@@ -283,6 +292,8 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
       return { type: 'touched', version: reader.natural() }
     case UNCHANGED:
       return { type: 'unchanged', version: reader.natural() }
+    case PROGRAM:
+      return readProgramResult(reader)
     case PAGE:
       return { type: 'page', ...readPage(reader) }
     case SLOTS:

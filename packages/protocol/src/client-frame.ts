@@ -1,9 +1,10 @@
-import type { Answer, ReadSection, SessionId } from './command.ts'
+import type { Answer, ReadSection } from './command.ts'
 import type { CopyAnswer, ShardCopyRequest } from './copy.ts'
 import type { ErrorCode } from './errors.ts'
-import type { ClusterId, GroupId } from './identity.ts'
+import type { ClusterId, GroupId, SessionId } from './identity.ts'
 import type { LockAnswersFrame, LockRequestsFrame } from './lock.ts'
 import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
+import type { ProgramSection } from './program.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { WatchNotice, WatchRequest } from './watch.ts'
@@ -95,6 +96,8 @@ export type ClientRequest =
     }
   /** Requires a node with `FEATURE_SCANS`. Answered by one `page`. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
+  /** Requires a node with `FEATURE_PROGRAMS`. Gets one answer. */
+  | { readonly type: 'program'; readonly requestId: number; readonly section: ProgramSection }
 
 /**
  * - `lease` is linearizable, but skips the heartbeat round while the leader has a lease.

@@ -66,12 +66,16 @@ export function decodeCollectionHeader(bytes: Uint8Array): CollectionHeader | nu
   const type = collectionTypes[view.readUInt8(HEAD_MARK.length)]
   const length = view.readDoubleLE(idAt + COLLECTION_ID_BYTES)
   const pageBytes = view.readDoubleLE(idAt + COLLECTION_ID_BYTES + 8)
-  if (type === undefined || ![length, pageBytes].every((one) => Number.isSafeInteger(one) && one >= 0)) return null
+  if (type === undefined || ![length, pageBytes].every((one) => Number.isSafeInteger(one) && one >= 0))
+    return null
   return { type, id: bytes.subarray(idAt, idAt + COLLECTION_ID_BYTES), length, pageBytes }
 }
 
 /** Overwrites the first `COLLECTION_HEADER_BYTES` of `head`. */
-export function writeCollectionHeader(head: Uint8Array, { type, id, length, pageBytes }: CollectionHeader): void {
+export function writeCollectionHeader(
+  head: Uint8Array,
+  { type, id, length, pageBytes }: CollectionHeader,
+): void {
   const view = viewOf(head)
   const idAt = HEAD_MARK.length + 1
   view.set(HEAD_MARK)
@@ -106,7 +110,8 @@ function internalKey(mark: Uint8Array, length: number, slot: number, id: Uint8Ar
   return key
 }
 
-export const ownerKey = (slot: number, id: Uint8Array): Buffer => internalKey(OWNER_MARK, OWNER_KEY_BYTES, slot, id)
+export const ownerKey = (slot: number, id: Uint8Array): Buffer =>
+  internalKey(OWNER_MARK, OWNER_KEY_BYTES, slot, id)
 
 /** Returns the prefix of the keys of all pages of a collection. */
 export const pagePrefix = (slot: number, id: Uint8Array): Buffer =>
@@ -125,6 +130,12 @@ export const isOwnerKey = (bytes: Uint8Array, at = 0, length: number = bytes.len
 /** Returns true for the key of a page or of an owner record. Clients never see such keys. */
 export const isCollectionKey = (bytes: Uint8Array, at = 0, length: number = bytes.length): boolean =>
   (length === PAGE_KEY_BYTES && hasMark(bytes, at, PAGE_MARK)) || isOwnerKey(bytes, at, length)
+
+/** For the key of a page, returns the largest possible page key in its slot, so that a search can skip all pages. */
+export function lastPageKey(key: Uint8Array): Uint8Array | undefined {
+  if (key.length !== PAGE_KEY_BYTES || !hasMark(key, 0, PAGE_MARK)) return undefined
+  return Uint8Array.from(key).fill(0xff, PAGE_MARK.length + TAG_BYTES)
+}
 
 /** Returns a view of the id in the key of a page or of an owner record. */
 export function collectionIdOf(key: Uint8Array): Uint8Array {

@@ -1,6 +1,7 @@
-import type { GroupId } from './identity.ts'
+import type { GroupId, SessionId } from './identity.ts'
 import { type Level, levels } from './levels.ts'
 import type { LockAcquisitionInfo } from './lock.ts'
+import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from './rate-limit.ts'
 import type { Page } from './scan.ts'
 import { INTEGER_LENGTH, type Value } from './value.ts'
@@ -146,6 +147,7 @@ export type Section =
   | TrackingMarkSection
   | LockSection
   | WatchedSection
+  | EffectsSection
 
 export interface CommandSection {
   readonly kind: 'commands'
@@ -154,11 +156,6 @@ export interface CommandSection {
   readonly session: SessionId
   readonly ackedUpTo: number
   readonly commands: readonly Command[]
-}
-
-export interface SessionId {
-  readonly group: GroupId
-  readonly version: number
 }
 
 /** Opens a session. The shard's next version number becomes the id of the new session. */
@@ -400,6 +397,7 @@ export type Result =
     }
   /** `limit` found a value that is not a rate limit. */
   | { readonly type: 'wrongType' }
+  | ProgramResult
   | { readonly type: 'sessionOpened'; readonly session: SessionId }
   | { readonly type: 'done' }
   /**

@@ -228,6 +228,12 @@ export const errorCodes = [
    * @do Use separate names for locks, or delete the key.
    */
   'NOT_A_LOCK',
+  /**
+   * The key holds a Redis hash, set, sorted set, list or stream.
+   * @outcome not-done
+   * @do Read it with a Redis client, or use another key.
+   */
+  'WRONG_TYPE',
 ] as const
 
 /** The stable code of a `QuorateError`. docs/guide/errors.md explains each code. */

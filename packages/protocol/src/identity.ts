@@ -7,3 +7,8 @@ export type GroupId = number
 
 /** The Raft group that replicates the node list, the shard map and the epochs. */
 export const META_GROUP: GroupId = 0
+
+export interface SessionId {
+  readonly group: GroupId
+  readonly version: number
+}

@@ -7,7 +7,7 @@
  */
 
 // Ids, limits and errors, which all other modules use.
-export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
+export { type ClusterId, type DirId, type GroupId, META_GROUP, type SessionId } from './identity.ts'
 export { limits } from './limits.ts'
 export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
 export {
@@ -168,6 +168,7 @@ export {
   FEATURE_PACKED_MAPS,
   FEATURE_OVERLOAD_REASONS,
   FEATURE_PINNED_IN_PAGES,
+  FEATURE_PROGRAMS,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
@@ -192,7 +193,25 @@ export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFea
 
 // Functions that copy decoded bytes, for callers that need to retain them.
 export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'
-export { PINNED_DATABASE_FRACTION, pinnedDatabaseOf, pinnedDatabases } from './pinned-database.ts'
+export {
+  isPinnedDatabaseSlot,
+  keyAfterDatabase,
+  PINNED_DATABASE_FRACTION,
+  pinnedDatabaseOf,
+  pinnedDatabases,
+} from './pinned-database.ts'
 export type { PinnedDatabase } from './pinned-database.ts'
 export { programLimits, programStatuses } from './program.ts'
-export type { Effect, Program, ProgramEntry, ProgramResult, ProgramStatus } from './program.ts'
+export type {
+  Effect,
+  EffectsSection,
+  LoggedEffect,
+  LoggedProgram,
+  Program,
+  ProgramAttempt,
+  ProgramEntry,
+  ProgramResult,
+  ProgramSection,
+  ProgramStatus,
+} from './program.ts'
+export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'

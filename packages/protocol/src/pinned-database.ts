@@ -21,3 +21,12 @@ export function pinnedDatabaseOf(key: Uint8Array): PinnedDatabase | undefined {
   if (key[0] !== 0) return undefined
   return pinnedDatabases.find(({ prefix }) => prefix.every((byte, at) => key[at] === byte))
 }
+
+const slots = new Set(pinnedDatabases.map(({ slot }) => slot))
+
+export const isPinnedDatabaseSlot = (slot: number): boolean => slots.has(slot)
+
+/** If the key is in a pinned database, returns the smallest key above all keys of that database, so that a search can skip them. */
+export function keyAfterDatabase(key: Uint8Array): Uint8Array | undefined {
+  return pinnedDatabaseOf(key)?.prefix.map((byte, at, { length }) => (at === length - 1 ? byte + 1 : byte))
+}

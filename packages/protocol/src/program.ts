@@ -1,21 +1,26 @@
 // A program is a Redis command, transaction or script that runs at its shard's leader, which logs only its effects
 // (docs/internals/programs.md). Its body and its reply are opaque to everything but the package `commands`.
+import type { GroupId, SessionId } from './identity.ts'
 import type { Value } from './value.ts'
 
 export interface Program {
-  /** Any key of the slot in which the program runs. The caller's token must be allowed to read it. */
+  /** Any key of the slot in which the program runs. Rights are checked only for the keys that the program uses. */
   readonly key: Uint8Array
   /** At most `programLimits.bodyBytes`. */
   readonly body: Uint8Array
   /** A read-only program needs no session and no log entry. */
   readonly isReadOnly: boolean
+  /** If true, a writing program raises the cluster's level if necessary. Set it for a program that has no fallback. */
+  readonly raisesLevel?: boolean
 }
 
 export const programLimits = {
   /** 2 MiB. */
   bodyBytes: 2_097_152,
-  /** The largest value and 64 KiB, so that GETSET of any string fits. */
-  replyBytes: 1_114_112,
+  /** 3 MiB. */
+  replyBytes: 3_145_728,
+  /** The reply of a writing program is stored in its session, whose 2 MiB must have space for other answers too. */
+  storedReplyBytes: 2_000_000,
   /** The keys that one program may read or change. */
   keys: 16_384,
 } as const
@@ -23,7 +28,7 @@ export const programLimits = {
 /**
  * How a program ended. With any status but `replied`, the program changed nothing and its reply is empty. Only append to this list, because
  * the indexes are persisted.
- * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and ran long enough to yield.
+ * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and yielded.
  * - `pinnedFull`: the shard's quota for pinned entries is used up.
  * - `databaseFull`: the program would grow a pinned database beyond its quota.
  */
@@ -54,3 +59,52 @@ export type Effect = { readonly key: Uint8Array } & (
   | { readonly op: 'expire'; readonly expiresAt: number }
   | { readonly op: 'delete' }
 )
+
+/** The fields with which an attempt of a writing program passes the checks of a session. They mean the same as for a command. */
+export interface ProgramAttempt {
+  readonly session: SessionId
+  readonly sequence: number
+  readonly ackedUpTo: number
+  readonly notAfter: number
+  readonly settles: boolean
+}
+
+/** A program as a client sends it. It never enters a log. */
+export interface ProgramSection extends Required<Pick<Program, 'key' | 'body' | 'raisesLevel'>> {
+  readonly group: GroupId
+  /** Null for a read-only program. */
+  readonly attempt: ProgramAttempt | null
+}
+
+export type LoggedEffect =
+  | Effect
+  /** A put whose value is the entry's bytes with `removed` bytes at `offset` replaced by `inserted`. */
+  | {
+      readonly op: 'splice'
+      readonly key: Uint8Array
+      readonly expiresAt: number
+      readonly pinned: boolean
+      readonly offset: number
+      readonly removed: number
+      readonly inserted: Uint8Array
+    }
+
+export interface LoggedProgram {
+  /** Null for a program of the leader itself, which has no session. */
+  readonly attempt: ProgramAttempt | null
+  readonly slot: number
+  /** Null if the leader did not run the program. Apply then finds its stored answer or the reason to refuse it. */
+  readonly result: ProgramResult | null
+  /** Invariant: the keys are distinct and in `slot`, and the list is empty unless the status is `replied`. */
+  readonly effects: readonly LoggedEffect[]
+}
+
+/** Proposed by the shard's leader for a batch of programs. It applies only as the first section of the log entry after `base`. */
+export interface EffectsSection {
+  readonly kind: 'effects'
+  readonly group: GroupId
+  /** The applied index of the state that the programs read. */
+  readonly base: number
+  /** 1 to `limits.sectionCommands`. Each gets an answer. */
+  readonly programs: readonly LoggedProgram[]
+}

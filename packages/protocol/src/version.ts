@@ -76,6 +76,11 @@ export const FEATURE_PINNED_IN_PAGES = 524_288
  * @sender client
  */
 export const FEATURE_OVERLOAD_REASONS = 1_048_576
+/**
+ * The node accepts `program` requests.
+ * @sender node
+ */
+export const FEATURE_PROGRAMS = 2_097_152
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -89,7 +94,8 @@ export const NODE_FEATURES: number =
   FEATURE_NEAR_CACHES |
   FEATURE_WATCHES |
   FEATURE_LOCKS |
-  FEATURE_PINNED_IN_PAGES
+  FEATURE_PINNED_IN_PAGES |
+  FEATURE_PROGRAMS
 
 /**
  * Returns the newest version that both sides support, given the other side's range. Returns null if there is none, and the caller then

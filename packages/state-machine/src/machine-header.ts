@@ -18,6 +18,7 @@ export interface MachineHeader {
   /** Whether near caches may hold keys of this shard (`ShardState.isTracked`). */
   readonly isTracked: boolean
   readonly isWatched: boolean
+  readonly hasHadPages: boolean
 }
 
 /**
@@ -26,17 +27,21 @@ export interface MachineHeader {
  * - 2: `isTracked`
  * - 4: `isWatched`
  * - 7: both
+ * - 8, 11, 13, 14: the same, and `hasHadPages`
  *
  * The numbers are chosen so that a single bit flip never yields another valid format.
  */
-const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7]
+const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7, 8, 11, 13, 14]
 const TRACKED = 1
 const WATCHED = 2
+const PAGES = 4
 const MACHINE_BYTES = 69
 
 export function encodeMachineHeader(head: MachineHeader): Uint8Array {
   const row = rowWriter(MACHINE_BYTES)
-  row.u8(MACHINE_FORMATS[(head.isTracked ? TRACKED : 0) + (head.isWatched ? WATCHED : 0)] ?? 0)
+  const bits =
+    (head.isTracked ? TRACKED : 0) + (head.isWatched ? WATCHED : 0) + (head.hasHadPages ? PAGES : 0)
+  row.u8(MACHINE_FORMATS[bits] ?? 0)
   row.u32(head.group)
   row.number(head.clock)
   row.number(head.lastVersion)
@@ -68,6 +73,7 @@ export function decodeMachineHeader(bytes: Uint8Array): MachineHeader {
     sessionHash: { low: row.u32(), high: row.u32() },
     isTracked: (bits & TRACKED) !== 0,
     isWatched: (bits & WATCHED) !== 0,
+    hasHadPages: (bits & PAGES) !== 0,
   }
   row.end()
   return head

@@ -176,7 +176,7 @@ class ShardScrub implements Scrub {
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion, isTracked, isWatched } = decodeMachineHeader(machine)
+    const { clock, lastVersion, isTracked, isWatched, hasHadPages } = decodeMachineHeader(machine)
     // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader({
       group: this.#group,
@@ -184,6 +184,7 @@ class ShardScrub implements Scrub {
       lastVersion,
       isTracked,
       isWatched,
+      hasHadPages,
       ...this.#totals,
     })
     if (rebuilt.some((byte, at) => byte !== machine[at]))

@@ -3,6 +3,7 @@ import type { Answer, ScanSection, SlotDigest, Victim } from '@quorate/protocol'
 import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
+import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
@@ -14,6 +15,8 @@ import { hashOf, hashToHex } from './hash.ts'
 import { InMemoryEntries } from './entries/in-memory-entries.ts'
 import { LookedUpKeys } from './entries/looked-up-keys.ts'
 import { decodeMachineHeader, encodeMachineHeader, type MachineHeader } from './machine-header.ts'
+import { ProgramRows } from './programs/program-rows.ts'
+import { ProgramSessions } from './programs/program-sessions.ts'
 import { PageReads } from './reads/page-reads.ts'
 import { PointReads } from './reads/point-reads.ts'
 import { fillMissing, missingRows, type PreparedEntry, prepareEntry } from './apply/prepared-entry.ts'
@@ -60,6 +63,9 @@ export class ShardMachine implements ShardState {
   readonly #reads: PointReads
   readonly #pages: PageReads
   readonly counts: ShardCounts = { ...zeroShardCounts }
+  garbageCandidates: readonly GarbageCandidate[] = []
+  hasHadPages = false
+  pageChanges: readonly EntryChange[] = noChanges
   #appliedIndex = 0
   #appliedTerm = 0
   #clock = 0
@@ -189,6 +195,10 @@ export class ShardMachine implements ShardState {
     return this.#slots.steps
   }
 
+  pinnedBytesIn(slot: number): number {
+    return this.#slots.servedPinnedBytes(slot)
+  }
+
   pinnedSlots(): readonly number[] {
     return this.#slots.pinnedSlots()
   }
@@ -271,6 +281,8 @@ export class ShardMachine implements ShardState {
       deadlines: this.#deadlines,
       removals,
       lockChanges: [],
+      pageChanges: [],
+      garbageCandidates: [],
       changes: reportsChanges ? [] : null,
       needsAnswers,
       returnedValueBytes: 0,
@@ -286,6 +298,9 @@ export class ShardMachine implements ShardState {
     this.#broken = false
     this.#removals = removals
     this.#lockChanges = context.lockChanges
+    this.garbageCandidates = context.garbageCandidates
+    this.hasHadPages ||= context.garbageCandidates.length > 0
+    this.pageChanges = context.pageChanges
     this.#changes = context.changes ?? noChanges
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
     this.#deadlines.trim()
@@ -334,6 +349,14 @@ export class ShardMachine implements ShardState {
 
   completeRead(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep {
     return this.#reads.complete(ticket, rows)
+  }
+
+  programRows(): ProgramRows {
+    return new ProgramRows(this, this.#known)
+  }
+
+  programSessions(stamp: number): ProgramSessions {
+    return new ProgramSessions(this.#sessions, this.#slots, stamp, Math.max(stamp, this.#clock))
   }
 
   beginScan(section: ScanSection, t: number): ScanStep {
@@ -423,6 +446,7 @@ export class ShardMachine implements ShardState {
       sessionHash: this.#sessions.hash(),
       isTracked: this.#isTracked,
       isWatched: this.#isWatched,
+      hasHadPages: this.hasHadPages,
     }
   }
 
@@ -447,6 +471,7 @@ export class ShardMachine implements ShardState {
     this.#lastVersion = head.lastVersion
     this.#isTracked = head.isTracked
     this.#isWatched = head.isWatched
+    this.hasHadPages = head.hasHadPages
     // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {

@@ -1,8 +1,11 @@
 // The replicated state of a shard, as its host sees it.
 import type { ScanSection, SlotDigest, Victim } from '@quorate/protocol'
+import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import type { ColdScan } from './eviction/cold-cursor.ts'
 import type { KeySeed } from './entries/key-hash.ts'
+import type { ProgramRows } from './programs/program-rows.ts'
+import type { ProgramSessions } from './programs/program-sessions.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
@@ -29,12 +32,20 @@ export interface ShardState extends ReplicatedState {
   readonly removals: readonly Removal[]
   /** The locks that the latest `apply` created, changed or removed, in order. Includes locks in slots that are not served. */
   readonly lockChanges: readonly LockChange[]
+  /** The collections whose pages may have become garbage in the latest `apply`. */
+  readonly garbageCandidates: readonly GarbageCandidate[]
+  /** True from the first paged collection on. The leaders of other shards need not search for garbage. */
+  readonly hasHadPages: boolean
   /** Increases whenever this shard starts or stops serving slots. Not part of the replicated state. */
   readonly slotSteps: number
+  /** Returns the part of `stats.pinnedBytes` that is in this slot. */
+  pinnedBytesIn(slot: number): number
   /** Returns the slots that hold pinned entries, in ascending order, whether or not they are served. */
   pinnedSlots(): readonly number[]
   /** All changes made by the latest `apply`, in version order, if `reportsChanges` was set. Copy any keys or values that you keep. */
   readonly changes: readonly EntryChange[]
+  /** The changes of collections' pages and owner records, which `changes` leaves out. */
+  readonly pageChanges: readonly EntryChange[]
   /** The change of slot ownership made by the latest `apply`, or null if there was no such change. */
   readonly slotChange: SlotChange | null
   /** Counters of read hits, read misses, evictions and expiries since this object was created. Not part of the replicated state. */
@@ -77,6 +88,10 @@ export interface ShardState extends ReplicatedState {
   beginScan(section: ScanSection, t: number): ScanStep
   /** Returns the page, or requests the rows again if they may have become stale (rule 27). Throws `BadStateError` on an invalid row. */
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep
+  /** Starts the reads of one read-only program, or of one batch of programs. */
+  programRows(): ProgramRows
+  /** Starts checking the attempts of programs for the next log entry, which will have this stamp. */
+  programSessions(stamp: number): ProgramSessions
   /** Returns the slot's ownership state according to this shard's log, as of `appliedIndex`. */
   slotOwner(slot: number): SlotOwner
   /** Returns the digest and size of a slot's entries, whether or not the slot is served. `bytes` is computed as in `stats`. */

@@ -44,8 +44,8 @@ export interface NearReadOptions {
  * object, and completion is handled by subclass methods instead of callbacks.
  */
 export abstract class Call implements DraftOwner {
-  readonly op: OperationBody['op'] | 'scan' | 'open'
-  /** Null unless the call is a write. */
+  readonly op: OperationBody['op'] | 'scan' | 'open' | 'program'
+  /** Null unless the call is a command of the log. */
   readonly form: CommandForm | null
   /** The deadline in monotonic ms. It is extended if a blocked event loop delays the first attempt. */
   deadlineAt: number
@@ -114,7 +114,7 @@ export abstract class Call implements DraftOwner {
    */
   constructor(op: Call['op'], now: number, timeoutMs: number) {
     this.op = op
-    this.form = op === 'get' || op === 'scan' || op === 'open' ? null : commandForms[op]
+    this.form = op === 'get' || op === 'scan' || op === 'open' || op === 'program' ? null : commandForms[op]
     this.deadlineAt = now + timeoutMs
     this.timeoutMs = timeoutMs
   }

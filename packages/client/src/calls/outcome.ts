@@ -1,5 +1,5 @@
 // The two possible results of a call: an answer or a failure.
-import type { Answer, ErrorCode, OverloadReason } from '@quorate/protocol'
+import type { Answer, ErrorCode, OverloadReason, GroupId, Outcome } from '@quorate/protocol'
 
 /** The answer of a shard that executed the operation. */
 export type AppliedAnswer = Extract<Answer, { type: 'applied' }>
@@ -16,3 +16,7 @@ export interface Failure {
   /** The message of a later, less informative failure at another node. */
   readonly elsewhere?: string
 }
+
+export type CallResult =
+  | { readonly answer: AppliedAnswer; readonly group: GroupId }
+  | { readonly failure: Failure; readonly outcome: Outcome }

@@ -1,7 +1,8 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
-import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX } from '../limits.ts'
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX, THROTTLED_MS_MIN } from '../limits.ts'
 import type { Call, Request } from './call.ts'
+import type { Failure } from './outcome.ts'
 
 /**
  * - `elsewhere`: retry immediately at the hinted leader or the next replica.
@@ -56,6 +57,7 @@ export function retryActionFor(code: ErrorCode): RetryAction {
     case 'LOCK_HELD':
     case 'LOCK_LOST':
     case 'NOT_A_LOCK':
+    case 'WRONG_TYPE':
       return 'end'
   }
 }
@@ -89,4 +91,13 @@ export function backoffMs(
 export function mayConcernAnotherCall(code: ErrorCode, call: Call, request: Request): boolean {
   if (code === 'NOT_ALLOWED') return request.commands > call.commands
   return (code === 'BAD_FRAME' || code === 'MIXED_VERSIONS') && request.needsLevel && !call.needsLevel
+}
+
+/**
+ * Whether an `OVERLOADED` refusal may be due to the response size. Older nodes give no reason, but their fair queuing refusals are
+ * recognizable: they arrive late and have no leader hint.
+ */
+export function mayBeTooLarge({ reason }: Failure, leader: string | null, elapsedMs: number): boolean {
+  if (reason === undefined) return leader !== null || elapsedMs < THROTTLED_MS_MIN
+  return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
 }

@@ -15,6 +15,7 @@ import type { Age, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
   isFinal,
+  mayBeTooLarge,
   mayConcernAnotherCall,
   retriesImmediately,
   type RetryAction,
@@ -30,7 +31,6 @@ import { Session } from '../calls/session.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import {
   ARRIVING_BACKOFF,
-  THROTTLED_MS_MIN,
   OUTAGE_PAUSE_MS,
   IMMEDIATE_RETRIES_MAX,
   SESSION_POLL_MS,
@@ -308,6 +308,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void {
     const message = `${request.destination.address}: ${reason}`
+    if (code === 'MIXED_VERSIONS' && call.openAttempts === 0) return this.fail(call, { code, message })
     const known = call.lastFailure
     // Prefer an earlier "no leader" refusal to a connection error. It is more informative, for example when the majority is down.
     call.lastFailure =
@@ -379,7 +380,11 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (reaction === 'rename' && !this.#resetSequence(call, request, failure)) return
     // Retry the read in its own request if the batch's answers may have exceeded the frame size, since a single value always fits. Keep
     // batching after other overloads, because the node's fair queuing charges five times as much for a separate request.
-    if (call.kind === 'read' && code === 'OVERLOADED' && this.#mayBeTooLarge(request, failure, leader))
+    if (
+      call.kind === 'read' &&
+      code === 'OVERLOADED' &&
+      mayBeTooLarge(failure, leader, this.now - request.sentAt)
+    )
       call.isUnbatched = true
     const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
     if (call.openAttempts === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
@@ -391,15 +396,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const isImmediate =
       reaction === 'remap' ? this.#remap(call, request, isRepeated) : retriesImmediately(reaction)
     this.#retry(call, request, isImmediate)
-  }
-
-  /**
-   * Whether an `OVERLOADED` refusal may be due to the response size. Older nodes give no reason, but their fair queuing refusals are
-   * recognizable: they arrive late and have no leader hint.
-   */
-  #mayBeTooLarge({ sentAt }: Request, { reason }: Failure, leader: string | null): boolean {
-    if (reason === undefined) return leader !== null || this.now - sentAt < THROTTLED_MS_MIN
-    return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
   }
 
   /** Steers the next attempt to another node. A failed stale read reveals nothing about the leader, so it does not update the topology. */

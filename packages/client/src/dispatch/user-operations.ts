@@ -5,6 +5,7 @@ import {
   type ErrorCode,
   type GroupId,
   type Outcome,
+  type Program,
   keyOfDraft,
   slotOf,
 } from '@quorate/protocol'
@@ -13,14 +14,15 @@ import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
-import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
+import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import { isConditional, type ReadBody, type OperationBody, valueBytesOf } from '../calls/operation-body.ts'
+import { ProgramCall } from '../calls/program-call.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
 import { copyOf, nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { commandChannel, traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
-import { PageCall, type PageResult, type ScanPageRequest } from '../scan/page-call.ts'
+import { PageCall, type ScanPageRequest } from '../scan/page-call.ts'
 import { pageIn, type FetchedPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
@@ -360,7 +362,7 @@ export class UserOperations implements CallOwner {
     return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
-  async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<PageResult> {
+  async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<CallResult> {
     this.#count += 1
     const stop =
       signal === undefined ? undefined : onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
@@ -369,6 +371,24 @@ export class UserOperations implements CallOwner {
     stop?.()
     this.#operationEnded()
     return end
+  }
+
+  /** Sends a program within the client's limits. Observers and traces do not see it, because only the Redis port sends programs. */
+  program(program: Program): Promise<CallResult> {
+    const bytes = program.body.length
+    const refusal = this.#refusal(bytes, false)
+    if (refusal !== null) return Promise.resolve({ failure: refusal, outcome: 'not-done' })
+    this.#count += 1
+    this.#bytes += bytes
+    return new Promise((resolve) => {
+      const { now } = this.#calls
+      const call = new ProgramCall(program, now, this.#timeoutMs, (result) => {
+        this.#bytes -= bytes
+        this.#operationEnded()
+        resolve(result)
+      })
+      this.#calls.start(call, now)
+    })
   }
 
   /** Returns why an operation of this size cannot begin now; null if it can. */

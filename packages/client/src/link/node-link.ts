@@ -11,7 +11,6 @@ import {
   type ShardMap,
   FEATURE_NEAR_CACHES,
   FEATURE_RELAXED_READS,
-  FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
   QuorateError,
@@ -39,6 +38,7 @@ import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { frameOf, packFrames } from './pack.ts'
 import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
+import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
 
@@ -131,8 +131,8 @@ export class NodeLink implements Destination {
   #lastRequestId = 0
   /** Whether the node supports lease and stale reads. If not, they are sent as linearizable reads. */
   #relaxedReads = false
-  /** Whether the node supports scans. If not, scans are not sent to it. */
-  #scans = false
+  /** The feature bits that the node announced. */
+  #features = 0
   #lastContactAt = Number.NEGATIVE_INFINITY
   /** The send time of the first request since the last frame arrived from the node, in monotonic ms; null if there is none. */
   #waitingSince: number | null = null
@@ -295,7 +295,7 @@ export class NodeLink implements Destination {
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
         this.#relaxedReads = (frame.features & FEATURE_RELAXED_READS) !== 0
-        this.#scans = (frame.features & FEATURE_SCANS) !== 0
+        this.#features = frame.features
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#supportsTokens = (frame.features & FEATURE_TOKENS) !== 0
         this.#supportsNearCache = (frame.features & FEATURE_NEAR_CACHES) !== 0
@@ -389,7 +389,7 @@ export class NodeLink implements Destination {
   #flush(): void {
     const mapEpoch = this.#topology.epoch
     const wanted = this.#batcher.take()
-    for (const requests of packFrames(this.#scans ? wanted : this.#withoutScans(wanted))) {
+    for (const requests of packFrames(this.#supported(wanted))) {
       const sentAt = this.#runtime.clock.monotonicMs()
       this.#waitingSince ??= sentAt
       for (const request of requests) {
@@ -405,12 +405,13 @@ export class NodeLink implements Destination {
     }
   }
 
-  /** Reports scans as unsent, because this node is too old for them but another node may be newer. Returns the remaining requests. */
-  #withoutScans(wanted: readonly Request[]): Request[] {
+  /** Ends the requests that this node is too old for, and returns the others. */
+  #supported(wanted: readonly Request[]): Request[] {
     return wanted.filter((request) => {
-      if (request.calls[0]?.op !== 'scan') return true
+      const unsupported = unsupportedBy(this.#features, request)
+      if (unsupported === null) return true
       for (const call of this.end(request))
-        this.#calls.unsent(call, request, 'UNKNOWN_COMMAND', 'the node is too old for scans')
+        this.#calls.unsent(call, request, unsupported.code, unsupported.message)
       return false
     })
   }

@@ -8,6 +8,7 @@ import {
   limits,
 } from '@quorate/protocol'
 import type { Request } from '../calls/call.ts'
+import { ProgramCall } from '../calls/program-call.ts'
 import { FRAME_OVERHEAD_BYTES } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import { PageCall } from '../scan/page-call.ts'
@@ -43,6 +44,7 @@ export function frameOf(requests: readonly Request[], mapEpoch: number, topology
 
 function bytesMaxOf({ calls, draftBytes, near }: Request): number {
   if (calls[0]?.op === 'scan') return SCAN_REQUEST_BYTES_MAX
+  if (calls[0] instanceof ProgramCall) return REQUEST_HEAD_BYTES_MAX + calls[0].bytes
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
@@ -53,7 +55,18 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   const notAfter = ({ deadlineAt }: { readonly deadlineAt: number }): number =>
     time === null ? 0 : notAfterOf(time, sentAt, deadlineAt)
   const [first] = calls
-  if (session !== null) {
+  if (first instanceof ProgramCall) {
+    const { sequence } = first
+    const { key, body, raisesLevel = false } = first.program
+    const attempt = session && {
+      session: session.id,
+      sequence,
+      ackedUpTo: session.ackedUpTo,
+      notAfter: notAfter(first),
+      settles: isMarked,
+    }
+    frame.program(requestId, { group, attempt, key, body, raisesLevel })
+  } else if (session !== null) {
     const { id, ackedUpTo } = session
     const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked }
     frame.commands(header, calls, notAfter)

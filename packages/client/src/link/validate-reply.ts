@@ -37,6 +37,7 @@ function answers(
   if (form !== null) return type === 'lost' ? call.isConditional : form.results.some((one) => one === type)
   if (type === 'entry' || type === 'absent') return op === 'get'
   if (type === 'unchanged') return result.version === near?.known?.version
+  if (type === 'program') return op === 'program'
   if (type === 'page') return op === 'scan'
   return type === 'sessionOpened' && op === 'open' && result.session.group === group
 }

@@ -1,7 +1,7 @@
 // The call that fetches one page of a scan: an unbatched read, sent to the shard that owns the slot at which the scan resumes.
 import { type GroupId, type Outcome, quotedKey, type ScanSection } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
-import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
+import type { AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
 
 /** Specifies the page to fetch. */
@@ -13,15 +13,11 @@ export interface ScanPageRequest {
   readonly sectionFor: (group: GroupId) => ScanSection
 }
 
-export type PageResult =
-  | { readonly answer: AppliedAnswer; readonly group: GroupId }
-  | { readonly failure: Failure; readonly outcome: Outcome }
-
 export class PageCall extends Call {
-  readonly end: Promise<PageResult>
+  readonly end: Promise<CallResult>
   readonly #request: ScanPageRequest
   readonly #sections = new Map<GroupId, ScanSection>()
-  #settle: (end: PageResult) => void = () => undefined
+  #settle: (end: CallResult) => void = () => undefined
 
   constructor(request: ScanPageRequest, now: number, timeoutMs: number) {
     super('scan', now, timeoutMs)

@@ -3,6 +3,7 @@ import { messageOf } from '@quorate/runtime'
 import {
   isPlaceholder,
   limits,
+  decodeCollectionHeader,
   decodeLimitValue,
   decodeLockValue,
   QuorateError,
@@ -114,7 +115,7 @@ function encodedBy(codec: Codec, value: unknown): Uint8Array {
   throw new QuorateError('VALUE_INVALID', 'not-done', 'the codec did not return a Uint8Array')
 }
 
-/** Decodes a value. @throws QuorateError `VALUE_INVALID`, `not-done`, if the bytes were not written with this codec. */
+/** Decodes a value. @throws QuorateError `VALUE_INVALID` or `WRONG_TYPE`, `not-done`, if the bytes were not written with this codec. */
 export function decodeUserValue(value: Value, codec: Codec): unknown {
   if (value.type === 'integer') return value.integer
   try {
@@ -127,6 +128,11 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
     // The same applies to a rate limit.
     const buckets = decodeLimitValue(value.bytes)
     if (buckets !== null) return { quorateLimit: buckets }
+    const collection = decodeCollectionHeader(value.bytes)
+    if (collection !== null)
+      throw new QuorateError('WRONG_TYPE', 'not-done', `the key holds a Redis ${collection.type}`, {
+        hint: 'read it with a Redis client',
+      })
     throw new QuorateError(
       'VALUE_INVALID',
       'not-done',

@@ -1,5 +1,5 @@
 // Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
-import type { Answer, NearGrant, ScanSection } from '@quorate/protocol'
+import type { Answer, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
 
 /** Receives the outcome of a proposed write section. Exactly one of the methods is called, once. */
@@ -14,6 +14,8 @@ export interface ReadRequest {
   readonly keys: readonly Uint8Array[]
   /** If set, the request reads one page of a scan instead of `keys`. */
   readonly scan?: ScanSection | undefined
+  /** If set, the request runs this read-only program, and `keys` only selects the slot. */
+  readonly program?: ProgramRequest | undefined
   /**
    * Delivers the results.
    * - `age` is set for stale reads: the data's age in ms, or null if unknown.
@@ -21,4 +23,23 @@ export interface ReadRequest {
    */
   readonly answers: (answers: readonly Answer[], age?: number | null, grant?: NearGrant) => void
   readonly refused: (code: Rejection) => void
+}
+
+export interface ProgramRequest {
+  /** The key by which the client chose the shard, and its slot. */
+  readonly key: Uint8Array
+  readonly slot: number
+  readonly body: Uint8Array
+  readonly caller: ProgramCaller
+  /** The keys that a read-only program has read. They are set just before its answer, which must wait for their invalidations. */
+  usedKeys: readonly Uint8Array[]
+  /** For a read-only program that has waited for a change, the monotonic time in ms at which it stops waiting. */
+  blockedUntil: number | null
+}
+
+/** The rights of the token that sent a program. */
+export interface ProgramCaller {
+  may(access: 'read' | 'write', key: Uint8Array): boolean
+  /** Counts the subscribers that would receive the message. Returns null if the token may not publish it. */
+  receivers(message: ChannelMessage): number | null | 'tooSlow'
 }

@@ -31,6 +31,8 @@ export interface NodeSettings {
   readonly shardBytesMin: number
   /** A removed shard is retired this long after losing its last slot. Until then, clients can settle in-flight writes. */
   readonly retireMs: number
+  /** The size at which a page of a collection splits. */
+  readonly pageBytes: number
 }
 
 /** The values that a node uses unless `settings` overrides them. */
@@ -49,6 +51,7 @@ export const defaultSettings: NodeSettings = {
   shardBytesMin: limits.shardBytesMin,
   /** Twice the maximum operation timeout. */
   retireMs: 2 * limits.operationTimeoutMsMax,
+  pageBytes: 2_048,
 }
 
 /** Constants that several files use and that tests do not override. */

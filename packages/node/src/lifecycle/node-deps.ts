@@ -51,6 +51,7 @@ import { Broker } from '../server/pubsub/broker.ts'
 import type { NodeSettings } from '../base/settings.ts'
 import { FairQueuing } from '../server/fairness/fair-queuing.ts'
 import type { Turn } from '../base/turn.ts'
+import { ProgramExecutor } from '../shard/programs/program-executor.ts'
 import { Watches } from '../shard/watch/watches.ts'
 import { IdleGc } from './idle-gc.ts'
 import { AddressAnnouncer } from './address-announcer.ts'
@@ -125,6 +126,7 @@ export class NodeDeps implements NodeContext {
   readonly flight: FlightRecorder
   readonly nearClients: NearClients
   readonly watches: Watches
+  readonly programs: ProgramExecutor
   readonly host: ReplicaHost
   readonly replicas: Replicas
   readonly scrubber: Scrubber
@@ -194,6 +196,7 @@ export class NodeDeps implements NodeContext {
     this.flight = new FlightRecorder(this)
     this.nearClients = new NearClients(this)
     this.watches = new Watches(this)
+    this.programs = new ProgramExecutor(this.turn)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)

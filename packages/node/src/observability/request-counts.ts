@@ -16,14 +16,14 @@ export class RequestCounts {
   }
   readonly #operations: Record<RequestKind, number> = { read: 0, write: 0 }
 
-  readonly #durations: Readonly<Record<ClientRequest['type'], DurationHistogram>> = {
+  readonly #durations: Readonly<Record<Exclude<ClientRequest['type'], 'program'>, DurationHistogram>> = {
     read: new DurationHistogram(),
     write: new DurationHistogram(),
     scan: new DurationHistogram(),
   }
 
   /** Records the time from a request's arrival to its reply. Not called for refused requests. */
-  recordDuration(type: ClientRequest['type'], durationMs: number): void {
+  recordDuration(type: Exclude<ClientRequest['type'], 'program'>, durationMs: number): void {
     this.#durations[type].add(durationMs)
   }
 

@@ -1,6 +1,8 @@
 // The interface between a node and its client-facing servers. Each server implements one protocol, while everything below this interface is
 // protocol-independent.
 import type {
+  ChannelMessage,
+  ProgramAttempt,
   StartedCopy,
   CopiedEntry,
   GroupId,
@@ -11,7 +13,7 @@ import type {
 import type { ShardLocks } from '../shard/locks/shard-locks.ts'
 import type { NearCaller } from '../shard/near/invalidation-barrier.ts'
 import type { NearClient } from '../shard/near/near-client.ts'
-import type { ReadRequest, Requester } from '../base/requests.ts'
+import type { ProgramRequest, ReadRequest, Requester } from '../base/requests.ts'
 import type { ShardWatch } from '../shard/watch/shard-watch.ts'
 import type { Rejection } from '../base/overloads.ts'
 
@@ -36,6 +38,10 @@ export interface Service {
   statusJson(withTokens: boolean): string
   /** Returns null if requests that need this feature level can be accepted now, otherwise the refusal code. */
   levelRefusal(level: number): Rejection | null
+  /** Returns true if the cluster has this feature level. Unlike `levelRefusal`, it never raises the level. */
+  hasLevel(level: number): boolean
+  /** Counts the subscribers in the cluster that would receive the message. Yields after each pattern. */
+  countReceivers(message: ChannelMessage): Generator<void, number, void>
   /** Executes a cluster operation, locally or on the meta group's leader. Takes and returns JSON strings, and never rejects. */
   operate(json: string): Promise<string>
   /**
@@ -77,6 +83,8 @@ export interface ServedShard {
   readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'delivered'>
   /** Proposes a validated section, with the header that validation returned. The shard takes ownership of the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
+  /** Runs a writing program, and proposes its effects. */
+  runProgram(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void
   /** Answers a linearizable read. */
   read(read: ReadRequest, nearCaller: NearCaller | null): void
   relaxedRead(read: ReadRequest, how: RelaxedRead, nearCaller: NearCaller | null): void

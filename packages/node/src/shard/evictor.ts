@@ -5,18 +5,21 @@
 import {
   commandExpansionMax,
   encodeSection,
+  isPinnedDatabaseSlot,
   limits,
   type OverloadReason,
   type SectionHeader,
   type Victim,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { ENTRY_OVERHEAD_BYTES, type ShardState } from '@quorate/state-machine'
+import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
+import { DatabaseQuotas, pinningSlots, statsWithoutDatabases } from './database-quotas.ts'
+import type { Rejection } from '../base/overloads.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
@@ -57,13 +60,38 @@ const PINNED_GROWTH_FRACTION = 0.2
  */
 const SKIPPED_MAX = 4_096
 
+/** The net change in size that a program's effects make. It may be negative. */
+export interface ProgramGrowth {
+  readonly slot: number
+  readonly bytes: number
+  /** The change in the size of pinned entries. */
+  readonly pinnedBytes: number
+  readonly removesFirst: boolean
+}
+
+/** The function that releases the reserved space, the status to store as the program's result, or a refusal that the client retries. */
+export type ProgramAdmission = (() => void) | 'pinnedFull' | 'databaseFull' | Rejection
+
+interface Reservation {
+  readonly growth: number
+  readonly pinned: number
+  readonly locks: number
+  /** The slots of pinned databases, each of which may grow by `databaseGrowth`. */
+  readonly databases: readonly number[]
+  readonly databaseGrowth: number
+}
+
+const noSlots: readonly number[] = []
+
 export class Evictor {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
   readonly #propose: () => void
   readonly #victims: VictimSource
+  readonly #databases: DatabaseQuotas
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
+  readonly #garbageBytes: () => number
   /** Number of consecutive victims skipped because near caches hold them. */
   #skipped = 0
   /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
@@ -88,13 +116,16 @@ export class Evictor {
     propose: () => void,
     barriers: Pick<ShardBarriers, 'current'>,
     lockCount: () => number,
+    garbageBytes: () => number,
   ) {
+    this.#garbageBytes = garbageBytes
     this.#lockCount = lockCount
     this.#barriers = barriers
     this.#host = host
     this.#replica = replica
     this.#propose = propose
     this.#victims = new VictimSource(host, replica)
+    this.#databases = new DatabaseQuotas(host.map, replica)
   }
 
   roleChanged(): void {
@@ -114,34 +145,28 @@ export class Evictor {
   admit(
     { kind, bytes, count, changes, pins, keeps, level }: SectionHeader,
     requester: Requester,
+    section: Uint8Array,
   ): Requester | OverloadReason {
     const limit = this.#limit
     if (limit === 0) return requester
     // The state's size may not yet include writes that an earlier leader admitted.
     if (!this.#hasAppliedEarlierTerms) return 'not_ready'
     const growth = bytes + count * commandGrowth(level) + changes * CHANGE_GROWTH
-    const { bytes: held, pinnedBytes } = this.#state.stats
+    const { pinnedBytes } = this.#stats
+    const slots = pins || keeps ? pinningSlots(section) : noSlots
+    const databases = slots.length === 0 ? noSlots : slots.filter(isPinnedDatabaseSlot)
+    const pinsInShard = databases.length < slots.length
     const locks = kind === 'lock' ? 1 : 0
     const isReserved = locks > 0 && this.#fitsLockReserve(this.#pendingLocks + locks)
     const pinnedFraction =
       pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
-    if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction) return 'protected_entries'
-    const ceiling = this.#shrinkThrottle.ceiling(limit, this.#state.stats)
-    if (held + this.#pending + growth > ceiling) {
-      // Do not evict for a write that would not fit even in an empty shard.
-      if (growth <= ceiling - limit * PINNED_FRACTION) this.#neededBytes = Math.max(this.#neededBytes, growth)
-      this.maybeEvict()
-      return 'eviction'
-    }
-    const pinned = pins || (keeps && pinnedBytes > 0) ? growth : 0
-    this.#pending += growth
-    this.#pendingPinned += pinned
-    this.#pendingLocks += locks
-    const ended = (): void => {
-      this.#pending -= growth
-      this.#pendingPinned -= pinned
-      this.#pendingLocks -= locks
-    }
+    if (pinsInShard && pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction)
+      return 'protected_entries'
+    for (const slot of databases)
+      if (!isReserved && !this.#databases.fits(slot, growth)) return 'protected_entries'
+    if (!this.#fitsOrEvicts(growth)) return 'eviction'
+    const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
+    const ended = this.#reserve({ growth, pinned, locks, databases, databaseGrowth: growth })
     return {
       answers: (answers) => (ended(), requester.answers(answers)),
       refused: (code) => (ended(), requester.refused(code)),
@@ -149,11 +174,51 @@ export class Evictor {
     }
   }
 
+  /** Admits a program after its run, because a short script can write megabytes. A program that grows nothing is always admitted. */
+  admitProgram({ slot, bytes, pinnedBytes, removesFirst }: ProgramGrowth): ProgramAdmission {
+    const limit = this.#limit
+    if (limit === 0) return () => {}
+    const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
+    const growth = Math.max(0, bytes - inDatabase)
+    const pinned = Math.max(0, pinnedBytes - inDatabase)
+    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst)) return 'databaseFull'
+    if (pinned > 0 && this.#stats.pinnedBytes + this.#pendingPinned + pinned > limit * PINNED_FRACTION)
+      return 'pinnedFull'
+    if (growth > 0 && !this.#fitsOrEvicts(growth)) return 'eviction'
+    const databases = inDatabase > 0 ? [slot] : noSlots
+    return this.#reserve({ growth, pinned, locks: 0, databases, databaseGrowth: inDatabase })
+  }
+
+  /** Returns false, and starts to evict, if the shard cannot grow by this much. */
+  #fitsOrEvicts(growth: number): boolean {
+    const limit = this.#limit
+    const stats = this.#stats
+    const ceiling = this.#shrinkThrottle.ceiling(limit, stats)
+    if (stats.bytes + this.#pending + growth <= ceiling) return true
+    // Do not evict for a write that would not fit even in an empty shard.
+    if (growth <= ceiling - limit * PINNED_FRACTION) this.#neededBytes = Math.max(this.#neededBytes, growth)
+    this.maybeEvict()
+    return false
+  }
+
+  /** Returns the function that releases the reservation. */
+  #reserve(reservation: Reservation): () => void {
+    this.#count(reservation, 1)
+    return () => this.#count(reservation, -1)
+  }
+
+  #count({ growth, pinned, locks, databases, databaseGrowth }: Reservation, sign: 1 | -1): void {
+    this.#pending += sign * growth
+    this.#pendingPinned += sign * pinned
+    this.#pendingLocks += sign * locks
+    for (const slot of databases) this.#databases.reserve(slot, sign * databaseGrowth)
+  }
+
   /** Returns false if a lock whose key and value total `bytes` cannot be admitted unless other pinned entries are removed first. */
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
     if (limit === 0 || this.#fitsLockReserve(1)) return true
-    return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
+    return this.#stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
   }
 
   /** Evicts entries if necessary. Called when log entries are applied, the role changes or a write is refused. */
@@ -183,6 +248,10 @@ export class Evictor {
     return this.#replica.state
   }
 
+  get #stats(): ShardStats {
+    return statsWithoutDatabases(this.#state)
+  }
+
   get #limit(): number {
     return byteLimitOf(this.#host, this.#state)
   }
@@ -202,8 +271,11 @@ export class Evictor {
   /** Returns how many bytes to evict. */
   #excess(): number {
     const limit = this.#limit
-    const { bytes, pinnedBytes } = this.#state.stats
-    const ceiling = this.#shrinkThrottle.ceiling(limit, this.#state.stats)
+    const stats = this.#stats
+    const { pinnedBytes } = stats
+    // Known garbage counts as freed. Otherwise the shard would be emptied while the collector works.
+    const bytes = Math.max(pinnedBytes, stats.bytes - this.#garbageBytes())
+    const ceiling = this.#shrinkThrottle.ceiling(limit, stats)
     const refused = this.#neededBytes === 0 ? 0 : bytes + this.#pending + this.#neededBytes - ceiling
     if (refused <= 0) this.#neededBytes = 0
     const above = Math.max(bytes - limit, refused)
@@ -235,7 +307,7 @@ export class Evictor {
       bytes: encodeSection({ kind: 'evict', group, victims }),
       requester: {
         // Skip the shrink throttle's pause if refused writes are waiting for space.
-        answers: () => ended(this.#neededBytes === 0 ? this.#shrinkThrottle.pauseMs(this.#state.stats) : 0),
+        answers: () => ended(this.#neededBytes === 0 ? this.#shrinkThrottle.pauseMs(this.#stats) : 0),
         refused: () => ended(EVICT_IDLE_MS),
         open: () => ended(EVICT_IDLE_MS),
       },

@@ -7,6 +7,8 @@ export interface RowRange {
   readonly slots: readonly number[]
   /** An empty key starts at the beginning of the first slot. */
   readonly after: Uint8Array
+  /** If set, the range has only the keys that begin with it. */
+  readonly prefix?: Uint8Array
   readonly limit: number
 }
 

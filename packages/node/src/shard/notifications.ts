@@ -1,5 +1,5 @@
 // Turns the change of an entry into Redis's keyspace notifications.
-import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
+import { type ChannelMessage, isCollectionHead, keyspaceEvents } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
 /** Maps each event to the configuration bit that enables it. */
@@ -19,7 +19,10 @@ type KeyEvent = keyof typeof classes
 const DATABASE = /^\0db(\d{1,2})\0/
 
 /** `clock` is the log time of the change. A fill placeholder is treated as a missing key. */
-function eventsOf({ kind, before, after, deadline, deadlineBefore }: EntryChange, clock: number): KeyEvent[] {
+function eventsOf(
+  { kind, value, before, after, deadline, deadlineBefore }: EntryChange,
+  clock: number,
+): KeyEvent[] {
   // A write may replace an expired entry before a sweep has removed it.
   const hasExpired = before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
   const wasThere = before === 'value' && !hasExpired
@@ -27,7 +30,8 @@ function eventsOf({ kind, before, after, deadline, deadlineBefore }: EntryChange
   if (after !== 'value') return wasThere ? [kind === 'evicted' ? kind : 'del'] : events
   if (kind === 'redated') return [deadline === 0 ? 'persist' : 'expire']
   if (!wasThere) events.push('new')
-  events.push(kind === 'counted' ? 'incrby' : 'set')
+  // The log does not say which command changed a collection, so it has only the generic events.
+  if (value === null || !isCollectionHead(value, 1)) events.push(kind === 'counted' ? 'incrby' : 'set')
   if (deadline !== 0 && deadline !== deadlineBefore) events.push('expire')
   return events
 }

@@ -5,6 +5,7 @@ import {
   encodeSection,
   type LimitForecast,
   limits,
+  type ProgramAttempt,
   type RelaxedRead,
   type SectionHeader,
   type ShardMap,
@@ -13,19 +14,23 @@ import {
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
+import { statsWithoutDatabases } from './database-quotas.ts'
 import { Evictor } from './evictor.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
+import { holdsLease } from './leader-lease.ts'
 import { ShardLocks } from './locks/shard-locks.ts'
 import type { NearCaller } from './near/invalidation-barrier.ts'
 import { ShardBarriers } from './near/shard-barriers.ts'
 import type { NearClient } from './near/near-client.ts'
 import type { NearClients } from './near/near-clients.ts'
-import type { ReadRequest, Requester } from '../base/requests.ts'
+import type { ProgramRequest, ReadRequest, Requester } from '../base/requests.ts'
 import type { MovingShard } from './moving-shard.ts'
 import { KeyspaceNotifier } from './keyspace-notifier.ts'
 import { admitUnderBackpressure } from './answer-backpressure.ts'
+import type { ProgramExecutor } from './programs/program-executor.ts'
+import { ShardPrograms } from './programs/shard-programs.ts'
 import { ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../replication/group/replica-deps.ts'
@@ -73,6 +78,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #evictor: Evictor
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
+  readonly #programs: ShardPrograms
   #isBootstrapping = false
   /** True if the shard has ever had slots. */
   #isBootstrapped = false
@@ -83,6 +89,7 @@ export class Shard implements ReplicaBehaviour {
     hashes: StateHashes,
     nearClients: NearClients,
     watches: Watches,
+    executor: ProgramExecutor,
   ) {
     this.#host = host
     this.replica = replica
@@ -98,7 +105,17 @@ export class Shard implements ReplicaBehaviour {
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
     this.#sweeper = new ExpirySweeper(host, replica, this.#propose)
-    this.#evictor = new Evictor(host, replica, this.#propose, this.#barriers, () => this.locks.count)
+    const garbageBytes = (): number => this.#programs.garbageBytes()
+    this.#evictor = new Evictor(
+      host,
+      replica,
+      this.#propose,
+      this.#barriers,
+      () => this.locks.count,
+      garbageBytes,
+    )
+    const [barriers, evictor] = [this.#barriers, this.#evictor]
+    this.#programs = new ShardPrograms({ host, replica, executor, barriers, evictor, moving: this.moving })
   }
 
   get state(): ShardState {
@@ -120,7 +137,7 @@ export class Shard implements ReplicaBehaviour {
    */
   forecast(maxBytes: number): LimitForecast | null {
     if (!this.replica.isLeader) return null
-    return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
+    return forecast(statsWithoutDatabases(this.state), maxBytes, this.#host.settings.shardBytesMin)
   }
 
   hasCapacityForLock(bytes: number): boolean {
@@ -166,10 +183,21 @@ export class Shard implements ReplicaBehaviour {
       if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
     const behindBarrier = barrier.write(bytes, header, requester, client)
-    const admitted = deletesOnly ? behindBarrier : this.#evictor.admit(header, behindBarrier)
+    const admitted = deletesOnly ? behindBarrier : this.#evictor.admit(header, behindBarrier, bytes)
     if (typeof admitted === 'string') return behindBarrier.refused(admitted)
     replica.proposals.enqueue({ bytes, requester: admitted })
     this.#host.turn.at('propose', this.#propose)
+  }
+
+  runProgram(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
+    if (!this.replica.isLeader) return requester.refused('NOT_LEADER')
+    if (this.state.goneSlots > 0 && !attempt.settles && this.#haveMoved([request.key]))
+      return requester.refused('MOVED')
+    this.#programs.write(request, attempt, requester)
+  }
+
+  get holdsProposals(): boolean {
+    return this.#programs.holdsProposals
   }
 
   /** Answers a linearizable read exactly once, after leadership is confirmed by a heartbeat round that started after this call. */
@@ -243,7 +271,11 @@ export class Shard implements ReplicaBehaviour {
   prepareTransfer(transfer: () => void): void {
     const barrier = this.#barriers.current
     if (barrier === null) transfer()
-    else barrier.prepareTransfer(transfer)
+    else
+      barrier.prepareTransfer(() => {
+        this.#programs.prepareTransfer()
+        transfer()
+      })
   }
 
   roleChanged(): void {
@@ -251,6 +283,7 @@ export class Shard implements ReplicaBehaviour {
     this.locks.roleChanged()
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
+    if (!this.replica.isLeader) this.#programs.stop('NOT_LEADER')
     this.#isBootstrapping = false
     this.#sweeper.schedule()
     this.#evictor.roleChanged()
@@ -276,6 +309,7 @@ export class Shard implements ReplicaBehaviour {
     this.locks.applied(entry.index)
     this.#notifier.applied(this.state)
     this.watch.applied()
+    this.#programs.applied()
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)
@@ -286,14 +320,11 @@ export class Shard implements ReplicaBehaviour {
     this.#evaluate()
     this.#sweeper.schedule()
     this.#evictor.maybeEvict()
+    this.#programs.caughtUp()
   }
 
   ended(): void {
-    this.locks.stop()
-    this.#barriers.stop()
-    this.watch.stop()
-    this.#sweeper.stop()
-    this.#evictor.stop()
+    this.close()
     this.#refuseReads('REPLICA_STOPPED')
   }
 
@@ -304,6 +335,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
+    this.#programs.stop('REPLICA_STOPPED')
   }
 
   /**
@@ -370,7 +402,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   #begin(read: ReadRequest, t: number): void {
-    const { keys, scan, answers, refused } = read
+    const { keys, scan, program, answers, refused } = read
     const end: ReadCallbacks = {
       answers,
       refused,
@@ -381,6 +413,7 @@ export class Shard implements ReplicaBehaviour {
         this.#proposeTick()
       },
     }
+    if (program !== undefined) return this.#programs.read(program, t, end)
     if (scan === undefined) return executeRead(this.#host, this.replica, { keys, t }, end)
     this.#scans.enqueue(end, (callbacks) => {
       if (this.replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
@@ -418,21 +451,6 @@ export class Shard implements ReplicaBehaviour {
     this.#ticks.refuseAll(code)
     this.#leases.refuseAll(code)
   }
-}
-
-/**
- * Returns true if the leader may serve lease reads now (docs/correctness.md, rule 7; D5, D6). No other leader can have been elected during
- * the lease, so the commit index covers every acknowledged write. The Raft core checks terms, transfers and voters, and the node checks for
- * stalls and clock drift.
- */
-function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
-  // A quiesced leader has not processed the newest heartbeat confirmations yet (decision 12).
-  replica.catchUp()
-  if (!replica.isLeader) return false
-  const now = host.now()
-  const { raft } = replica
-  const sentAt = raft.confirmedSentAt(now)
-  return sentAt !== null && sentAt > host.quiet.leaseVoidedAt() && now < raft.leaseUntil(now)
 }
 
 /**

@@ -42,7 +42,7 @@ export class VictimSource {
     const fromStore =
       this.#yield >= YIELD_MIN || this.#isMemoryExhausted || this.#calls % STORE_RETRY_INTERVAL === 0
     if (fromStore) {
-      this.#fromStore(count)
+      this.#fromStore(bytes, count)
         .then(then)
         .catch((error: unknown) => this.#replica.failed(asError(error)))
       return
@@ -57,11 +57,12 @@ export class VictimSource {
     return this.#replica.state
   }
 
-  async #fromStore(count: number): Promise<readonly Victim[] | null> {
+  async #fromStore(bytes: number, count: number): Promise<readonly Victim[] | null> {
     const { group, state, generation } = this.#replica
     const victims: Victim[] = []
     let rowsSeen = 0
-    for (let scans = 0; scans < EVICT_SCANS && victims.length < count; scans++) {
+    let pageBytes = 0
+    for (let scans = 0; scans < EVICT_SCANS && victims.length < count && pageBytes < bytes; scans++) {
       const scan = this.#state.scanCold()
       if (scan === null) break
       // The scans must run sequentially, because each continues where the previous scan ended.
@@ -70,7 +71,12 @@ export class VictimSource {
       if (this.#replica.condition !== 'live' || this.#replica.state !== state) return []
       scan.complete(rows)
       rowsSeen += rows.length
-      victims.push(...scan.victims)
+      // `count` assumes entries of average size, but one head can free far more.
+      for (const victim of scan.victims) {
+        if (pageBytes >= bytes) break
+        victims.push(victim)
+        pageBytes += victim.pageBytes ?? 0
+      }
     }
     this.#yield = rowsSeen === 0 ? 0 : victims.length / rowsSeen
     const nothing = this.#isMemoryExhausted && victims.length === 0

@@ -71,6 +71,7 @@ export class BoundedShard {
       () => {},
       { current: null },
       () => this.#locks,
+      () => 0,
     )
     this.#append([
       { kind: 'openSession', group: 1, notAfter: never },
@@ -94,7 +95,7 @@ export class BoundedShard {
 
   #admit(bytes: Uint8Array, origin: 'client' | 'log'): void {
     const requester = { answers: () => {}, refused: () => {}, open: () => {} }
-    const admitted = this.evictor.admit(validateSection(bytes, { origin }), requester)
+    const admitted = this.evictor.admit(validateSection(bytes, { origin }), requester, bytes)
     if (typeof admitted === 'string') this.refused += 1
     else this.proposals.enqueue({ bytes, requester: admitted })
   }

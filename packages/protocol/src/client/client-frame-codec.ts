@@ -16,6 +16,7 @@ import { decodeCopy, encodeCopy } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeLockRequests, encodeLockRequests } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
+import { programSectionBytes, readProgramSection, writeProgramSection } from './program-codec.ts'
 import { unreachable } from '../unreachable.ts'
 import { decodeWatchRequest, encodeWatchRequest } from './watch-codec.ts'
 
@@ -27,13 +28,14 @@ export const READ = 2
 export const RELAXED_READ = 3
 export const SCAN = 4
 export const NEAR_READ = 5
+export const PROGRAM = 6
 /** The size of one version in a near cache's read request, which ends with the client's cached version of each key. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
 export const WRITE_BYTES = 17
 const READ_BYTES = 15
 /** `type u8 | requestId f64`. */
-export const SCAN_BYTES = 9
+export const TYPE_AND_ID_BYTES = 9
 const LINEARIZABLE = 0
 const LEASE = 1
 const STALE = 2
@@ -122,7 +124,8 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
 /** Returns the number of bytes that a request adds to a `requests` frame. */
 export function clientRequestBytes(request: ClientRequest): number {
   if (request.type === 'write') return WRITE_BYTES + request.section.length
-  if (request.type === 'scan') return SCAN_BYTES + scanSectionBytes(request.section)
+  if (request.type === 'scan') return TYPE_AND_ID_BYTES + scanSectionBytes(request.section)
+  if (request.type === 'program') return TYPE_AND_ID_BYTES + programSectionBytes(request.section)
   const { how, near } = request
   const nearBytes =
     near === undefined ? 0 : (how === undefined ? 2 : 1) + near.versions.length * KNOWN_VERSION_BYTES
@@ -159,6 +162,7 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
     return
   }
   if (request.type === 'scan') return writeScanSection(writer, request.section)
+  if (request.type === 'program') return writeProgramSection(writer, request.section)
   const { how = null, near } = request
   if (near !== undefined) writeNearHeader(writer, how, near.wantsTracking)
   else if (how !== null) writeConsistency(writer, how)
@@ -181,6 +185,7 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
 function typeOf(request: ClientRequest): number {
   if (request.type === 'write') return WRITE
   if (request.type === 'scan') return SCAN
+  if (request.type === 'program') return PROGRAM
   if (request.near !== undefined) return NEAR_READ
   return request.how === undefined ? READ : RELAXED_READ
 }
@@ -234,6 +239,8 @@ function readRequest(reader: ByteReader): ClientRequest {
     }
     case NEAR_READ:
       return readNearRead(reader, requestId)
+    case PROGRAM:
+      return { type: 'program', requestId, section: readProgramSection(reader) }
     case SCAN:
       return { type: 'scan', requestId, section: readScanSection(reader) }
     default:

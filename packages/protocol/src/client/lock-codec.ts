@@ -14,7 +14,7 @@ import {
   type LockRequestsFrame,
   type LockRequestBody,
 } from '../lock.ts'
-import { readLockKey, writeLockKey } from '../section/lock-section.ts'
+import { readKey, writeKey } from '../section/key-codec.ts'
 import { readCode, writeCode } from '../overload.ts'
 
 // A type is encoded as its 1-based position in these lists, so the order must not change.
@@ -30,7 +30,7 @@ export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array 
     writer.u8(requestTypes.indexOf(request.type) + 1, 'request type')
     writer.positive(request.number, 'number')
     writer.u32(request.group, 'group')
-    writeLockKey(writer, request.key)
+    writeKey(writer, request.key)
     if (request.type === 'renew') writer.positive(request.token, 'token')
     else writer.identity(request.id, 'claim')
     if (request.type !== 'acquire') continue
@@ -47,7 +47,7 @@ export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array 
 export function decodeLockRequests(bytes: Uint8Array): LockRequestsFrame {
   const requests = readList(bytes, (reader): LockRequest => {
     const type = requestTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
-    const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readLockKey(reader)) }
+    const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readKey(reader)) }
     return { ...head, ...readRequestBody(reader, type) }
   })
   return { type: 'locks', requests }

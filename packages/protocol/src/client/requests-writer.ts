@@ -2,13 +2,13 @@
 // `encodeClientFrame`.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { SessionId } from '../command.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { clientFrameTypes } from '../frame-types.ts'
-import type { GroupId } from '../identity.ts'
+import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import type { RelaxedRead } from '../client-frame.ts'
 import type { NearRead } from '../near.ts'
+import type { ProgramSection } from '../program.ts'
 import type { ScanSection } from '../scan.ts'
 import { writeScanSection } from '../scan-codec.ts'
 import { SETTLES } from '../section/command-flags.ts'
@@ -21,16 +21,18 @@ import {
 } from '../section/section-kind.ts'
 import {
   NEAR_READ,
+  PROGRAM,
   READ,
   RELAXED_READ,
   REQUESTS_HEADER_BYTES,
   SCAN,
-  SCAN_BYTES,
+  TYPE_AND_ID_BYTES,
   WRITE,
   WRITE_BYTES,
   writeConsistency,
   writeNearHeader,
 } from './client-frame-codec.ts'
+import { writeProgramSection } from './program-codec.ts'
 
 /**
  * The maximum size of a request, excluding its drafts (pre-encoded commands and keys). A request that opens a session has no drafts, and
@@ -38,7 +40,7 @@ import {
  */
 export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES
 /** The maximum size of an entire scan request. Scans do not use drafts. */
-export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
+export const SCAN_REQUEST_BYTES_MAX: number = TYPE_AND_ID_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
 
 /** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
 export interface SequencedDraft extends Draft {
@@ -159,6 +161,12 @@ export class RequestsWriter {
     this.#writer.u8(SCAN, 'request type')
     this.#writer.natural(requestId, 'requestId')
     writeScanSection(this.#writer, section)
+  }
+
+  program(requestId: number, section: ProgramSection): void {
+    this.#writer.u8(PROGRAM, 'request type')
+    this.#writer.natural(requestId, 'requestId')
+    writeProgramSection(this.#writer, section)
   }
 
   /** Returns the frame. The writer must not be used afterwards. Asserts that the frame is not above `limits.frameBytes`. */

@@ -5,8 +5,8 @@
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
-import type { Change, Command, Condition, NumericCommandBody, SessionId } from '../command.ts'
-import type { GroupId } from '../identity.ts'
+import type { Change, Command, Condition, NumericCommandBody } from '../command.ts'
+import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../value.ts'
 import {

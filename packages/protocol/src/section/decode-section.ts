@@ -1,9 +1,11 @@
 // Decodes the sections of a payload, or validates them without allocating an object per command. `CommandCursor` parses the commands.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import type { Command, CommandSection, Section, SessionId, Victim } from '../command.ts'
+import type { Command, CommandSection, Section, Victim } from '../command.ts'
+import type { SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
+import { readEffects } from './effects-section.ts'
 import { readLock } from './lock-section.ts'
 import {
   SECTION_HEADER_BYTES,
@@ -40,6 +42,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'mark',
   'lock',
   'watched',
+  'effects',
 ])
 
 /**
@@ -214,6 +217,7 @@ function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
   const { section, end } = decodeOther(payload, offset)
   const header = plainHeader(section.kind, section.group, 1, end - offset)
   if (section.kind === 'openSession') header.notAfterMax = section.notAfter
+  if (section.kind === 'effects') header.count = section.programs.length
   if (section.kind === 'lock') header.pins = section.version === 0
   if (section.kind === 'closeSession') header.session = section.session
   return header
@@ -256,6 +260,8 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
       return { kind, group, versions: reader.positive() }
     case 'lock':
       return { kind, group, ...readLock(reader) }
+    case 'effects':
+      return { kind, group, ...readEffects(reader) }
     case 'watched':
       return { kind, group, isWatched: reader.flag() }
     case 'mark':
@@ -291,6 +297,8 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
       return 'lock'
     case sectionKinds.watched:
       return 'watched'
+    case sectionKinds.effects:
+      return 'effects'
     case sectionKinds.mark:
       return 'mark'
     default:

@@ -4,6 +4,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandSection, EvictSection, Section } from '../command.ts'
 import { limits } from '../limits.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
+import { EFFECTS_HEADER_BYTES, loggedProgramBytes, writeEffects } from './effects-section.ts'
 import { lockBodyBytes, writeLock } from './lock-section.ts'
 import {
   COMMANDS_HEADER_BYTES,
@@ -38,6 +39,8 @@ export function sectionBytes(section: Section): number {
     case 'mark':
     case 'watched':
       return SECTION_HEADER_BYTES + 1
+    case 'effects':
+      return section.programs.reduce((length, one) => length + loggedProgramBytes(one), EFFECTS_HEADER_BYTES)
     case 'lock':
       return SECTION_HEADER_BYTES + lockBodyBytes(section)
     case 'closeSession':
@@ -116,6 +119,9 @@ function writeBody(writer: ByteWriter, section: Section): void {
       return
     case 'purge':
       writePurge(writer, section)
+      return
+    case 'effects':
+      writeEffects(writer, section)
       return
     case 'lock':
       writeLock(writer, section)

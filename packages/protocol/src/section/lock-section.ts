@@ -1,10 +1,9 @@
 // The body of a `lock` section.
-import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { LockSection } from '../command.ts'
-import { limits } from '../limits.ts'
 import { encodeLockValue, decodeLockValue } from '../lock.ts'
+import { readKey, writeKey } from './key-codec.ts'
 
 /** `epoch f64 | version f64 | hasExpired u8 | keyLength u16 | valueLength u16`. */
 const FIXED_BYTES = 21
@@ -20,7 +19,7 @@ export function writeLock(writer: ByteWriter, section: LockSection): void {
   writer.natural(section.epoch, 'epoch')
   writer.natural(section.version, 'version')
   writer.flag(section.hasExpired)
-  writeLockKey(writer, section.key)
+  writeKey(writer, section.key)
   writer.u16(value.length, 'value length')
   writer.raw(value)
 }
@@ -30,23 +29,9 @@ export function readLock(reader: ByteReader): Omit<LockSection, 'kind' | 'group'
     epoch: reader.natural(),
     version: reader.natural(),
     hasExpired: reader.flag(),
-    key: readLockKey(reader),
+    key: readKey(reader),
   }
   const value = reader.view(reader.u16())
   if (value.length === 0) return { ...head, claim: null }
   return { ...head, claim: decodeLockValue(value) ?? reader.fail('malformed lock value') }
-}
-
-export function writeLockKey(writer: ByteWriter, key: Uint8Array): void {
-  if (key.length === 0 || key.length > limits.keyBytes)
-    assert.fail(`key length out of range: ${key.length} bytes`)
-  writer.u16(key.length, 'key length')
-  writer.raw(key)
-}
-
-/** Returns a view of the reader's bytes, not a copy. */
-export function readLockKey(reader: ByteReader): Uint8Array {
-  const length = reader.u16()
-  if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
-  return reader.view(length)
 }

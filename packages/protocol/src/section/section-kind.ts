@@ -1,6 +1,6 @@
 // The header of a section.
-import type { Section, SessionId } from '../command.ts'
-import type { GroupId } from '../identity.ts'
+import type { Section } from '../command.ts'
+import type { GroupId, SessionId } from '../identity.ts'
 
 /** `kind u8 | version u8 | group u32 | byteLength u32 | count u16`. */
 export const SECTION_HEADER_BYTES = 12
@@ -30,13 +30,14 @@ export const sectionKinds = {
   mark: 12,
   lock: 13,
   watched: 14,
+  effects: 15,
 } as const
 
 /** A summary of a section for the leader, which validates and copies the body without decoding it. */
 export interface SectionHeader {
   readonly kind: Section['kind']
   readonly group: GroupId
-  /** The number of answers that applying the section produces: one per command, or 1 for other section kinds. */
+  /** The number of answers that applying the section produces: one per command or program, or 1 for other section kinds. */
   readonly count: number
   /** Length of the whole section. */
   readonly bytes: number

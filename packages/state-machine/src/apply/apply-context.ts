@@ -7,6 +7,7 @@ import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { type GarbageCandidate, garbageCandidateOf } from './collection-change.ts'
 import { type LockChange, reportLock } from './lock-change.ts'
 
 /** The state that a log entry modifies. While the log entry is being applied, `lastVersion` holds the shard's version counter. */
@@ -31,7 +32,10 @@ export interface ApplyContext {
   readonly removals: Removal[]
   /** The changes made so far, or null if the host did not request change reports. */
   readonly changes: EntryChange[] | null
+  /** The changes of pages and owner records, which clients must not see. */
+  readonly pageChanges: EntryChange[]
   readonly lockChanges: LockChange[]
+  readonly garbageCandidates: GarbageCandidate[]
   /** False if the host will discard the answers, in which case apply skips building the most common answers. */
   readonly needsAnswers: boolean
   /** The total size of the values in the answers so far. */
@@ -83,6 +87,8 @@ export function putEntry(
   const [wasPinned, pinnedValue] = [before?.pinned === true, after?.pinned === true ? after.value : null]
   if (wasPinned || pinnedValue !== null)
     reportLock(context.lockChanges, key, wasPinned, pinnedValue, after?.version ?? 0)
+  const garbage = garbageCandidateOf(key, slot, before, after)
+  if (garbage !== null) context.garbageCandidates.push(garbage)
   const [deadlineBefore, deadlineAfter] = [before?.deadline ?? 0, after?.deadline ?? 0]
   if (deadlineBefore !== deadlineAfter)
     context.deadlines.replace(keyName(key), deadlineBefore, deadlineAfter, context.slots.isServed(slot))

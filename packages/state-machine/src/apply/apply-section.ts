@@ -1,8 +1,10 @@
 // Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
-import type { Answer, CommandCursor, Position, RefusalCode, Result } from '@quorate/protocol'
+import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
 import { limits, slotAt } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { applyEffects } from './apply-effects.ts'
 import { applySet } from './apply-set.ts'
+import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { isExpired } from '../entries/entry.ts'
 import { reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
@@ -11,8 +13,7 @@ import { applyLock } from './lock.ts'
 import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
 import type { Session } from '../sessions/session.ts'
-import { isServed } from '../slots/slot-owner.ts'
-import type { AppliedAnswer, MovedAnswer, StoredResult } from '../sessions/stored-answer.ts'
+import type { AppliedAnswer, StoredResult } from '../sessions/stored-answer.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 
@@ -55,6 +56,12 @@ function applySection(
       return [done(context)]
     case 'purge':
       return [done(context, purgeRows(section, context))]
+    case 'effects':
+      return applyEffects(
+        section,
+        entry.index === section.base + 1 && entry.sections?.[0] === section,
+        context,
+      )
     case 'lock':
       return [applyLock(section, context)]
     case 'mark':
@@ -97,16 +104,10 @@ function applyCommand(
 ): Answer {
   const { sequence } = cursor
   const slot = slotAt(cursor.bytes, cursor.keyAt, cursor.keyLength)
-  const { epoch, state } = context.slots.ownerOf(slot)
-  if (sequence <= session.ackedUpTo) return refused(context, 'STALE', epoch)
-  const stored = session.answers.get(sequence)
-  if (stored !== undefined) return stored
-  if (!isServed(state))
-    return cursor.settles
-      ? storeMovedRefusal(sequence, epoch, session, context)
-      : refused(context, 'MOVED', epoch)
-  if (context.stamp > cursor.notAfter) return refused(context, 'LATE', epoch)
-  if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
+  const owner = context.slots.ownerOf(slot)
+  const instead = checkAttempt(cursor, owner, session, context)
+  if (instead !== null) return instead
+  const { epoch } = owner
   if (cursor.op === 'set' && applySet(cursor, hash, ref, slot, context)) {
     const version = context.lastVersion
     context.sessions.storeWritten(session, sequence, epoch, version, context.clock)
@@ -193,29 +194,4 @@ function done(context: ApplyContext, result: Result = { type: 'done' }): Answer 
 
 function refuseAll(count: number, context: ApplyContext, code: RefusalCode): readonly Answer[] {
   return Array.from({ length: count }, () => refused(context, code, 0))
-}
-
-/**
- * Refuses a command that has the `settles` flag, and stores the refusal in the session. No other attempt with this sequence number can then
- * execute, even if the slot moves back. A sequence number beyond the session's window is refused without being stored, so that the session
- * cannot grow without bound.
- */
-function storeMovedRefusal(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
-  if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
-  const answer: MovedAnswer = { type: 'refused', code: 'MOVED', position: positionOf(context, epoch) }
-  context.sessions.store(session, sequence, answer)
-  return answer
-}
-
-/** Refuses a command. Nothing changes or is stored, so the same operation may be tried again. */
-function refused(context: ApplyContext, code: RefusalCode, epoch: number): Answer {
-  return { type: 'refused', code, position: positionOf(context, epoch) }
-}
-
-/**
- * Returns the position for an answer. It has the new version if the command changed something, and otherwise the current version, as for a
- * read.
- */
-function positionOf(context: ApplyContext, epoch: number): Position {
-  return { epoch, version: context.lastVersion, t: context.clock }
 }

@@ -2,7 +2,7 @@
  * The fast path for the most common command, a `set` whose condition holds. It copies from the payload into the overlay without creating
  * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
-import { type CommandCursor, commandCondition } from '@quorate/protocol'
+import { type CommandCursor, commandCondition, isCollectionHead, isCollectionKey } from '@quorate/protocol'
 import { type ApplyContext, getEntry, storedEntry } from './apply-context.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
@@ -12,11 +12,20 @@ import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
 
 /** A scratch object that describes the key's entry before the current command. It is reused for every command. */
-const before = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
+const before = {
+  exists: false,
+  isHead: false,
+  version: 0,
+  deadline: 0,
+  pinned: false,
+  valueLength: 0,
+  low: 0,
+  high: 0,
+}
 
 /**
- * Applies a `set`, after which `context.lastVersion` is the new version. If the condition fails, returns false and changes nothing.
- * `prefetchedRef` is the key's record in the overlay's active table at prefetch time, or 0 if there was no record.
+ * Applies a `set`, after which `context.lastVersion` is the new version. If the condition fails or a collection is involved, returns false
+ * and changes nothing. `prefetchedRef` is the key's record in the overlay's active table at prefetch time, or 0 if there was no record.
  */
 export function applySet(
   cursor: CommandCursor,
@@ -38,6 +47,7 @@ export function applySet(
     if (table === active) activeRef = ref
   }
   if (!conditionHolds(cursor, clock)) return false
+  if (before.isHead || isCollectionKey(bytes, keyAt, keyLength)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
   const { exists, low, high } = before
@@ -110,6 +120,7 @@ function loadFromRecord({ records }: EntryTable, ref: number): void {
   before.deadline = records.deadline(ref)
   before.pinned = records.isPinned(ref)
   before.valueLength = records.valueLength(ref)
+  before.isHead = isCollectionHead(records.chunk(ref).bytes, records.valueAt(ref) + 1, before.valueLength - 1)
   before.low = records.low(ref)
   before.high = records.high(ref)
 }
@@ -125,6 +136,7 @@ function loadFromStore(
   before.deadline = entry?.deadline ?? 0
   before.pinned = entry?.pinned ?? false
   before.valueLength = entry?.value.length ?? 0
+  before.isHead = entry !== null && isCollectionHead(entry.value, 1)
   before.low = (entry?.low ?? 0) | 0
   before.high = (entry?.high ?? 0) | 0
 }

@@ -1,5 +1,5 @@
 // Reports the changes that a log entry made, for watchers and keyspace notifications. The report is built only if the host requests it.
-import { isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
+import { isCollectionKey, isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
 import type { MaybeEntry } from '../entries/entry.ts'
 import type { EntryChange, EntryContent } from '../replicated-state.ts'
 import type { ApplyContext, HashedKey } from './apply-context.ts'
@@ -11,16 +11,21 @@ export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
 export const contentOf = (value: Uint8Array): EntryContent =>
   value.length === TAGGED_PLACEHOLDER_BYTES && isPlaceholder(value.subarray(1)) ? 'placeholder' : 'value'
 
-/** Reports the change that was just made, whose version is `context.lastVersion`. */
+/**
+ * Reports the change that was just made, whose version is `context.lastVersion`. `firstVersion` is the version of the first change in the
+ * same transaction or program.
+ */
 export function reportChange(
   kind: EntryChange['kind'],
   { key, slot }: HashedKey,
   before: MaybeEntry,
   after: MaybeEntry,
   context: ApplyContext,
-  joinsPrevious = false,
+  firstVersion: number = context.lastVersion,
 ): void {
-  context.changes?.push({
+  if (context.changes === null) return
+  const changes = isCollectionKey(key) ? context.pageChanges : context.changes
+  changes.push({
     kind,
     key,
     slot,
@@ -30,6 +35,6 @@ export function reportChange(
     before: before === null ? 'nothing' : contentOf(before.value),
     after: after === null ? 'nothing' : contentOf(after.value),
     deadlineBefore: before?.deadline ?? 0,
-    joinsPrevious,
+    joinsPrevious: (changes.at(-1)?.version ?? 0) >= firstVersion,
   })
 }

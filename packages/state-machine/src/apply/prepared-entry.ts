@@ -1,5 +1,5 @@
 // A log entry that has been validated and had its keys looked up. `prefetch` creates it, and `apply` consumes it.
-import type { Section } from '@quorate/protocol'
+import type { EffectsSection, Section } from '@quorate/protocol'
 import {
   BadFrameError,
   type CommandCursor,
@@ -146,6 +146,7 @@ class PayloadScanner {
     if (section.kind === 'sweep') this.sweeps += section.limit
     else if (section.kind === 'evict') for (const { key } of section.victims) this.#lookUp(key)
     else if (section.kind === 'lock') this.#lookUp(section.key)
+    else if (section.kind === 'effects') for (const key of changedKeys(section)) this.#lookUp(key)
     else if (section.kind === 'purge') for (const key of section.keys) this.#lookUp(key)
     else if (section.kind === 'stage') {
       for (const key of section.absent) this.#lookUp(key)
@@ -198,6 +199,10 @@ class PayloadScanner {
   }
 }
 
+function* changedKeys({ programs }: EffectsSection): Iterable<Uint8Array> {
+  for (const { effects } of programs) for (const { key } of effects) yield key
+}
+
 const movesSlots = (kind: Section['kind']): boolean => kind === 'move' || kind === 'stage' || kind === 'purge'
 
 /**
@@ -216,6 +221,7 @@ function expiredFor(
     if (section.group !== group) continue
     if (section.kind === 'evict') for (const { key } of section.victims) touched.add(keyName(key))
     if (section.kind === 'lock') touched.add(keyName(section.key))
+    if (section.kind === 'effects') for (const key of changedKeys(section)) touched.add(keyName(key))
     if (section.kind !== 'commands') continue
     cursor.begin(section.at)
     while (cursor.next()) {

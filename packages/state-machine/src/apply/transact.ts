@@ -43,7 +43,7 @@ export function transact(
     const isKept = change.op === 'set' && change.keeps === true && entry !== null && seen !== null
     const after = isKept ? keepTtlAndPin(seen, hashedKey.key, entry) : entry
     putEntry(hashedKey, before, after, context)
-    reportChange(changeKinds[change.op], hashedKey, before, after, context, context.lastVersion > first)
+    reportChange(changeKinds[change.op], hashedKey, before, after, context, first)
   }
   return { type: 'written', version: context.lastVersion }
 }

@@ -1,6 +1,6 @@
 // A cache entry: its in-memory form, its row format (kind 4), and its size accounting.
-import type { Value } from '@quorate/protocol'
-import { decodeValue } from '@quorate/protocol'
+import type { CollectionHeader, Value } from '@quorate/protocol'
+import { decodeCollectionHeader, decodeValue, isCollectionHead } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { finishHash, hashBytesInto, hashNumberInto, type Lanes, laneSeeds } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
@@ -65,6 +65,11 @@ export function entryBytes(key: Uint8Array, entry: Entry): number {
 /** Returns the entry's size if it is pinned, and 0 otherwise. */
 export function pinnedBytes(key: Uint8Array, entry: MaybeEntry): number {
   return entry?.pinned === true ? entryBytes(key, entry) : 0
+}
+
+/** Returns the header if the tagged value is the head of a collection. */
+export function collectionOf(value: Uint8Array): CollectionHeader | null {
+  return isCollectionHead(value, 1) ? decodeCollectionHeader(value.subarray(1)) : null
 }
 
 export function entryValue(entry: Entry): Value {

@@ -2,8 +2,8 @@
  * Finds eviction victims among the entries that are only in the store. These entries were used less recently than any entry in memory, or
  * not at all since the process started. The cursor cycles through the store in (slot, key) order.
  */
-import type { Victim } from '@quorate/protocol'
-import { decodeEntryRow } from '../entries/entry.ts'
+import { isCollectionKey, keyAfterDatabase, lastPageKey, type Victim } from '@quorate/protocol'
+import { collectionOf, decodeEntryRow } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -13,9 +13,14 @@ import type { SlotTable } from '../slots/slot-table.ts'
 const SCAN_ROWS_MAX = 64
 const SCAN_BYTES = 262_144
 
+export interface ColdVictim extends Victim {
+  /** If the victim is a collection's head, the size of the pages that go with it. */
+  readonly pageBytes?: number
+}
+
 export interface ColdScan extends RowScan {
   /** Filled in by `complete` with the scanned entries that are evictable and still not in memory. */
-  readonly victims: readonly Victim[]
+  readonly victims: readonly ColdVictim[]
 }
 
 const noKey = new Uint8Array(0)
@@ -38,7 +43,7 @@ export class ColdCursor {
     if (filled.slot !== this.#slot) this.#key = noKey
     this.#slot = filled.slot
     const limit = Math.max(1, Math.min(SCAN_ROWS_MAX, Math.floor(SCAN_BYTES / filled.averageBytes)))
-    const victims: Victim[] = []
+    const victims: ColdVictim[] = []
     return {
       kind: rowKind.entry,
       slot: filled.slot,
@@ -48,6 +53,8 @@ export class ColdCursor {
       complete: (rows) => {
         for (const { key, value } of rows) this.#considerVictim(key, value, victims)
         this.#move(filled.slot, rows.length < limit ? undefined : rows.at(-1)?.key)
+        // A pinned database may be far larger than the rest of the shard, and has no victims.
+        if (victims.length === 0) this.#key = keyAfterDatabase(this.#key) ?? this.#key
       },
     }
   }
@@ -60,14 +67,17 @@ export class ColdCursor {
     return filled
   }
 
-  #considerVictim(key: Uint8Array, row: Uint8Array, victims: Victim[]): void {
+  #considerVictim(key: Uint8Array, row: Uint8Array, victims: ColdVictim[]): void {
+    if (isCollectionKey(key)) return
     const hash = this.#known.hash(key)
     const { ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
     // Skip entries that are in memory. `EvictionHand` chooses victims among those, and memory may hold a newer version than this row.
     if (ref !== 0) return
-    const { pinned, version } = decodeEntryRow(key, row)
-    if (!pinned) victims.push({ key: key.slice(), version })
+    const { pinned, version, value } = decodeEntryRow(key, row)
+    if (pinned) return
+    const collection = collectionOf(value)
+    victims.push({ key: key.slice(), version, ...(collection && { pageBytes: collection.pageBytes }) })
   }
 
   /** Moves the cursor past the key `last`, or to the next slot if `last` is undefined. */
@@ -77,6 +87,6 @@ export class ColdCursor {
     if (last === undefined) return
     // Appending a zero byte gives the smallest key greater than `last`.
     this.#key = new Uint8Array(last.length + 1)
-    this.#key.set(last)
+    this.#key.set(lastPageKey(last) ?? last)
   }
 }

@@ -6,9 +6,9 @@
  * The queue is simply the order of the records in their tables, hot tables before overlays, and the visited flag is a bit in each record.
  * SIEVE therefore needs no extra memory or object per key. A write after a checkpoint moves its key to the newest table.
  */
-import { slotOf, type Victim } from '@quorate/protocol'
+import { isCollectionKey, slotOf, type Victim } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
-import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
+import { collectionOf, ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
@@ -56,6 +56,12 @@ export class EvictionHand {
       const key = table.key(ref)
       // Skip slots that have moved away or are still arriving, because an eviction in such a slot would be ignored when applied.
       if (!this.#slots.isServed(slotOf(key))) continue
+      // A page goes only with its head, which weighs as much as the whole collection.
+      if (isCollectionKey(key)) continue
+      const valueAt = records.valueAt(ref)
+      found +=
+        collectionOf(records.chunk(ref).bytes.subarray(valueAt, valueAt + records.valueLength(ref)))
+          ?.pageBytes ?? 0
       victims.push({ key, version: records.version(ref) })
       found += records.keyLength(ref) + records.valueLength(ref) + ENTRY_OVERHEAD_BYTES
     }

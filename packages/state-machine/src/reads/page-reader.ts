@@ -1,5 +1,7 @@
 // Builds scan pages by merging rows from the store with newer entries in memory.
 import {
+  isCollectionKey,
+  lastPageKey,
   limits,
   type Page,
   type ScannedEntry,
@@ -78,6 +80,7 @@ export class PageReader {
     const entries: ScannedEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, end, { rows, isWhole })) {
+      if (isCollectionKey(key)) continue
       if (isExpired(entry.deadline, clock)) continue
       if (isExpired(entry.deadline, t)) return null
       const scanned = { key, version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
@@ -88,13 +91,18 @@ export class PageReader {
     }
     return {
       entries,
-      next: cursorAfter(rows, isWhole) ?? (end === limits.slots ? null : { slot: end, after: noKey }),
+      next:
+        skipPages(cursorAfter(rows, isWhole), section.prefix) ??
+        (end === limits.slots ? null : { slot: end, after: noKey }),
     }
   }
 
   /** Builds an unfiltered page for a copy. It includes expired entries and ignores the state of their slots. */
-  copy({ slots, after, limit, bytesMax, values }: CopyRequest, { rows, isWhole }: WalkedEntries): CopiedPage {
-    const section = { slots: bitmapOf(slots), after, prefix: noKey }
+  copy(
+    { slots, after, prefix = noKey, limit, bytesMax, values }: CopyRequest,
+    { rows, isWhole }: WalkedEntries,
+  ): CopiedPage {
+    const section = { slots: bitmapOf(slots), after, prefix }
     const entries: CopiedEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole })) {
@@ -112,11 +120,11 @@ export class PageReader {
   }
 
   /** Plans the next page of a copy; null if the store has no rows for it. */
-  planCopy({ slots, after, limit, bytesMax }: CopyRequest): EntryWalk | null {
+  planCopy({ slots, after, prefix = noKey, limit, bytesMax }: CopyRequest): EntryWalk | null {
     const filled = this.#slots.nonEmptyIn(bitmapOf(slots), limits.slots, limits.slots)
     if (filled.length === 0) return null
-    const key = after.length > 0 && filled[0] === slots[0] ? keyAfter(after) : noKey
-    return { kind: rowKind.entry, slots: filled, key, prefix: noKey, limit, bytesMax }
+    const key = after.length > 0 && filled[0] === slots[0] ? keyAfter(after) : prefix
+    return { kind: rowKind.entry, slots: filled, key, prefix, limit, bytesMax }
   }
 
   /**
@@ -192,6 +200,13 @@ const noKey = new Uint8Array(0)
 function cursorAfter(rows: WalkedEntries['rows'], isWhole: boolean): ScanCursor | null {
   const last = isWhole ? undefined : rows.at(-1)
   return last === undefined ? null : { slot: last.slot, after: new Uint8Array(last.key) }
+}
+
+/** Moves a cursor that lies among the pages of collections past all of them, because a scan shows none. */
+function skipPages(cursor: ScanCursor | null, prefix: Uint8Array): ScanCursor | null {
+  if (cursor === null) return null
+  const after = lastPageKey(cursor.after)
+  return after !== undefined && startsWith(after, prefix) ? { slot: cursor.slot, after } : cursor
 }
 
 function bitmapOf(slots: readonly number[]): Uint8Array {

@@ -15,6 +15,8 @@ export interface CopyRequest {
   readonly slots: readonly number[]
   /** The last key already copied from `slots[0]`, or empty to start at the beginning of that slot. */
   readonly after: Uint8Array
+  /** If set, only the keys that begin with it are copied. */
+  readonly prefix?: Uint8Array
   /** The maximum number of entries in the page. */
   readonly limit: number
   /** The page ends as soon as it reaches or exceeds this size. */

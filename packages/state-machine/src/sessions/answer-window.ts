@@ -38,6 +38,13 @@ export class AnswerWindow {
     return this.#inRing * WRITTEN_BYTES + this.#othersBytes
   }
 
+  /** Returns an upper bound of `bytes` once the answers up to `ackedUpTo` are forgotten. */
+  bytesAbove(ackedUpTo: number): number {
+    let { bytes } = this
+    for (const [sequence, stored] of this.#others) if (sequence <= ackedUpTo) bytes -= stored.bytes
+    return bytes
+  }
+
   get(sequence: number): AppliedAnswer | MovedAnswer | undefined {
     const at = this.#offsetOf(sequence)
     if (at >= 0) return this.#written(at)

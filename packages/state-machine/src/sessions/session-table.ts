@@ -55,6 +55,12 @@ export class SessionTable {
     return this.#sessions.records.has(sessionName(id))
   }
 
+  /** Returns the session if it will still exist at `clock`, without using it. The caller must not modify it. */
+  peek(id: SessionId, clock: number): Session | undefined {
+    const session = this.#sessions.records.get(this.#nameOf(id))
+    return session !== undefined && session.lastUse + limits.sessionIdleMs > clock ? session : undefined
+  }
+
   open(id: SessionId, clock: number): void {
     const name = sessionName(id)
     this.#sessions.add(name, { id, ackedUpTo: 0, lastUse: clock, answers: new AnswerWindow() })

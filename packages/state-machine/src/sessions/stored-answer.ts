@@ -1,7 +1,7 @@
 // The stored answer to an executed command, or to a refused command that has the `settles` flag. The session keeps the answer until the
 // client acknowledges it (docs/internals/sessions.md, "Sessions").
 import type { Answer, Result, Value } from '@quorate/protocol'
-import { decodeValue, encodeValue, limits } from '@quorate/protocol'
+import { decodeValue, encodeValue, limits, programStatuses } from '@quorate/protocol'
 import { assert, unreachable } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { type Hash, hashOf } from '../hash.ts'
@@ -43,6 +43,7 @@ const tag = {
   touched: 7,
   limited: 9,
   wrongType: 10,
+  program: 11,
 } as const
 type ResultTag = (typeof tag)[keyof typeof tag]
 /** The tag of a `MovedAnswer`. It occurs only in shards whose slots have moved. */
@@ -54,11 +55,12 @@ const HEAD_BYTES = 33
 /** Length of an encoded `written` answer. */
 export const WRITTEN_BYTES: number = HEAD_BYTES + 8
 
-/** Prepares an answer for storage. An answer larger than 1 KiB is stored without its value. */
+/** Prepares an answer for storage. An answer larger than 1 KiB is stored without its value, but a program's reply stays whole. */
 export function storedAnswer(answer: AppliedAnswer | MovedAnswer): StoredAnswer {
   if (answer.type === 'refused') return { answer, bytes: HEAD_BYTES, hash: null }
   const bytes = answerBytes(answer.result)
-  if (bytes <= limits.storedAnswerBytes) return { answer, bytes, hash: null }
+  if (bytes <= limits.storedAnswerBytes || answer.result.type === 'program')
+    return { answer, bytes, hash: null }
   const { result } = answer
   assert(result.type === 'lost', `result of type ${result.type} is too large to store: ${bytes} bytes`)
   const short: AppliedAnswer = { ...answer, result: { ...result, value: null, valueOmitted: true } }
@@ -124,6 +126,11 @@ function encodeResult(row: RowWriter, result: StoredResult): void {
       row.number(result.version)
       row.number(result.integer)
       break
+    case 'program':
+      row.u8(programStatuses.indexOf(result.status))
+      row.u32(result.reply.length)
+      row.bytes(result.reply)
+      break
     case 'limited':
       row.u8(result.allowed ? 1 : 0)
       row.number(result.remaining)
@@ -163,6 +170,11 @@ function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
       return { type: 'overflow' }
     case tag.limited:
       return { type: 'limited', allowed: row.u8() === 1, remaining: row.number(), resetMs: row.number() }
+    case tag.program: {
+      const status = programStatuses[row.u8()]
+      if (status === undefined) throw new BadStateError('stored answer: unknown program status')
+      return { type: 'program', status, reply: row.bytes(row.u32()) }
+    }
     case tag.wrongType:
       return { type: 'wrongType' }
     case tag.touched:
@@ -209,6 +221,8 @@ function answerBytes(result: StoredResult): number {
       return HEAD_BYTES + 1
     case 'counted':
       return HEAD_BYTES + 16
+    case 'program':
+      return HEAD_BYTES + 5 + result.reply.length
     case 'limited':
       return HEAD_BYTES + 17
     case 'wrongType':

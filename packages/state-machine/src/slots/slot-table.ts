@@ -89,6 +89,10 @@ export class SlotTable {
     return { holds, opened, closed }
   }
 
+  servedPinnedBytes(slot: number): number {
+    return this.#contents.has(slot) && this.isServed(slot) ? this.#contents.of(slot).pinnedBytes : 0
+  }
+
   pinnedSlots(): number[] {
     const slots: number[] = []
     for (let slot = 0; slot < limits.slots && this.#pinnedBytes > 0; slot += 1)

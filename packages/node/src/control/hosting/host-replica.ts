@@ -10,6 +10,7 @@ import type { ReplicaHost } from '../../replication/group/host.ts'
 import { Replica } from '../../replication/group/replica.ts'
 import { StateHashes } from '../../replication/group/state-hashes.ts'
 import type { NearClients } from '../../shard/near/near-clients.ts'
+import type { ProgramExecutor } from '../../shard/programs/program-executor.ts'
 import { Shard } from '../../shard/shard.ts'
 import type { Watches } from '../../shard/watch/watches.ts'
 import { restoreState } from './restore-state.ts'
@@ -29,6 +30,7 @@ export interface HostReplicaDeps {
   readonly checkpointer: Checkpointer
   readonly nearClients: NearClients
   readonly watches: Watches
+  readonly programs: ProgramExecutor
   readonly joining: { readonly clusterId: string | null }
   /** The monotonic time of the process start, in ms. */
   readonly startedAt: number
@@ -67,7 +69,7 @@ export async function hostReplica(
   const shard =
     group === META_GROUP
       ? null
-      : new Shard(host, replica as Replica<ShardState>, hashes, deps.nearClients, deps.watches)
+      : new Shard(host, replica as Replica<ShardState>, hashes, deps.nearClients, deps.watches, deps.programs)
   if (shard !== null) replica.behaviour = shard
   const sender = new SnapshotSender(host, replica, deps, newSnapshotId)
   const receiver = new SnapshotReceiver(host, replica, deps, (identity, fresh) =>

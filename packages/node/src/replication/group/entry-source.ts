@@ -88,12 +88,12 @@ export class EntrySource {
     const batch = bytes === 0 ? null : this.takeProposed()
     if (batch === null) return { index, term, type: 'noop', stamp, payload: new Uint8Array(0) }
     this.#deps.proposals.appended(index, term, batch)
-    const [only] = batch
+    const [first] = batch
     const payload =
-      batch.length === 1 && only !== undefined
-        ? only.bytes
+      batch.length === 1 && first !== undefined
+        ? first.bytes
         : Buffer.concat(batch.map((section) => section.bytes))
-    return { index, term, type: 'commands', stamp, payload }
+    return { index, term, type: 'commands', stamp: first?.stamp ?? stamp, payload }
   }
 
   #receivedEntry(meta: EntryMeta): LogEntry {

@@ -9,6 +9,8 @@ export interface QueuedSection {
   readonly requester: Requester
   /** True if the section needs its own log entry, because it changes the state that other sections in the batch would run against. */
   readonly needsOwnEntry?: boolean
+  /** The stamp that the log entry must have. Only the first section of an entry may have one. */
+  readonly stamp?: number
 }
 
 interface Appended {
@@ -50,6 +52,16 @@ export class Proposals {
 
   enqueue(section: QueuedSection): void {
     this.#queue.push(section)
+    this.#count(section)
+  }
+
+  /** Makes the section the first of the next log entry. */
+  prepend(section: QueuedSection): void {
+    this.#queue.unshift(section)
+    this.#count(section)
+  }
+
+  #count(section: QueuedSection): void {
     this.#queuedBytes += section.bytes.length
     if (section.needsOwnEntry === true) this.#queuedUnbatchable += 1
   }

@@ -15,6 +15,8 @@ export interface ReplicaBehaviour {
   appliedUpTo(index: number): void
   /** Whether apply must collect the next log entry's changes for the `applied` hook. */
   readonly wantsChanges?: boolean
+  /** While this is true, queued sections wait for `Replica.proposeAll`. */
+  readonly holdsProposals?: boolean
   /** Called after a committed entry is applied. */
   applied(entry: LogEntry): void
   /** Called when the replica stops serving. All pending requests must be refused. */

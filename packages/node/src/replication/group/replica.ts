@@ -122,6 +122,11 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     return this.#clock.read()
   }
 
+  /** Returns the stamp for the next log entry, for a section that depends on it. */
+  nextStamp(): number {
+    return this.#clock.stamp()
+  }
+
   /** Steps the Raft core with an input. Any follow-up inputs that the step triggers are handled before this returns. */
   step(input: ReplicaInput): void {
     if (this.condition === 'condemned' || this.#closed) return
@@ -211,9 +216,18 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
    * fixed cost on every replica. Large batches skip this wait, and so do slot moves, because clients are blocked on them.
    */
   readonly proposeQueued = (): void => {
+    if (this.behaviour?.holdsProposals !== true) this.#propose(PIPELINED_BYTES)
+  }
+
+  /** Proposes all queued sections that the Raft core has capacity for, even if proposals are held or an entry is in flight. */
+  proposeAll(): void {
+    this.#propose(0)
+  }
+
+  #propose(pipelinedBytes: number): void {
     while (this.proposals.queued) {
       const { lastIndex, commitIndex } = this.raft
-      const mayWait = this.proposals.queuedBytes < PIPELINED_BYTES && !this.proposals.hasUnbatchable
+      const mayWait = this.proposals.queuedBytes < pipelinedBytes && !this.proposals.hasUnbatchable
       if (lastIndex > commitIndex && mayWait && this.isLeader) return
       // If the batch does not fit, keep it queued, because the Raft core would drop all of it.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return

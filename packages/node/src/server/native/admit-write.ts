@@ -49,6 +49,9 @@ function headerOf(section: Uint8Array): SectionHeader | null {
  *   the time from the refusal.
  */
 function isDeadlineValid({ kind, notAfterMax }: SectionHeader, leaderTime: number): boolean {
-  if (notAfterMax > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs) return false
+  if (isTooFarAhead(notAfterMax, leaderTime)) return false
   return kind !== 'openSession' || notAfterMax >= leaderTime
 }
+
+export const isTooFarAhead = (notAfter: number, leaderTime: number): boolean =>
+  notAfter > leaderTime + limits.operationTimeoutMsMax + limits.clockSkewMs

@@ -42,6 +42,8 @@ import type { FairQueuing } from '../fairness/fair-queuing.ts'
 import type { Turn } from '../../base/turn.ts'
 import { localOnlyMessage, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
+import { beginProgram, type ProgramConnection } from './program-requests.ts'
+import type { Responder } from './responder.ts'
 import { SessionOwnership } from './session-ownership.ts'
 import { beginRead, cloneRead, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
@@ -60,13 +62,6 @@ import { Refusals } from './refusals.ts'
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
 type WriteRequest = Extract<ClientRequest, { type: 'write' }>
-
-/** Callbacks that complete a request. Exactly one of them is called, once. */
-interface Responder {
-  readonly reply: (reply: ClientReply) => void
-  readonly refused: (code: Rejection) => void
-  readonly denied: () => void
-}
 
 export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
   readonly service: Service
@@ -100,6 +95,8 @@ export class ClientConnection {
   readonly #sessions = new SessionOwnership()
   /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
+  /** Null until the client sends a program, as only a Redis port does. */
+  #programs: ProgramConnection | null = null
   /** Null until the client sends a lock request. */
   #locks: LockRequests | null = null
   /** Null until the client uses a near cache. */
@@ -349,8 +346,14 @@ export class ClientConnection {
     if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
   }
 
-  #overloaded({ type, requestId }: ClientRequest, reason: OverloadReason): void {
-    this.#reply(kindOf(type), { type: 'refused', requestId, ...this.#refusals.report(reason), leader: null })
+  #overloaded(request: ClientRequest, reason: OverloadReason): void {
+    const { requestId } = request
+    this.#reply(kindOf(request), {
+      type: 'refused',
+      requestId,
+      ...this.#refusals.report(reason),
+      leader: null,
+    })
   }
 
   /** Dispatches a request to its shard, using the token's current rights, which may have changed while the request was queued. */
@@ -359,12 +362,15 @@ export class ClientConnection {
     assert(caller !== null, 'a request started on a refused connection')
     const { requestId, type } = request
     const group = groupOf(request)
-    const kind = kindOf(type)
-    const reply = (given: ClientReply): void => {
+    const kind = kindOf(request)
+    const reply = (given: ClientReply, wasBlocked = false): void => {
       this.#budget.release(bytes)
       if (ticket !== null) this.#throttle.replied(ticket, type, given)
-      if (given.type !== 'refused')
-        this.#deps.counts.recordDuration(type, this.#deps.service.now() - arrivedAt)
+      if (given.type !== 'refused' && !wasBlocked)
+        this.#deps.counts.recordDuration(
+          type === 'program' ? kind : type,
+          this.#deps.service.now() - arrivedAt,
+        )
       this.#reply(kind, given)
       if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
@@ -387,7 +393,19 @@ export class ClientConnection {
     }
     const end: Responder = { reply, refused, denied }
     if (request.type === 'write') this.#write(request, caller, shard, end)
+    else if (request.type === 'program') beginProgram(request, caller, shard, end, this.#programConnection())
     else this.#read(request, caller, shard, end)
+  }
+
+  #programConnection(): ProgramConnection {
+    return (this.#programs ??= {
+      service: this.#deps.service,
+      hot: this.#deps.hot,
+      sessions: this.#sessions,
+      outbox: this.#outbox,
+      hints: this.#hints,
+      logDenial: (caller, right) => this.#denied(caller, right),
+    })
   }
 
   #write(
@@ -468,6 +486,9 @@ export class ClientConnection {
   }
 }
 
-const kindOf = (type: ClientRequest['type']): RequestKind => (type === 'write' ? 'write' : 'read')
+const kindOf = (request: ClientRequest): RequestKind =>
+  request.type === 'write' || (request.type === 'program' && request.section.attempt !== null)
+    ? 'write'
+    : 'read'
 
 const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

@@ -4,7 +4,7 @@ import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
-export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
+export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
 
 /**
  * Copies a scan's bytes, because the connection reuses the frame's buffer after this turn. A plain read's keys were already copied during

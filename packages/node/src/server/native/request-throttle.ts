@@ -107,10 +107,7 @@ export class RequestThrottle {
     const keys = request.type === 'read' ? request.section.keys.length : 0
     const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
-    // Copy the request, because the connection reuses the frame's buffer after this turn.
-    const own =
-      request.type === 'write' ? { ...request, section: transientCopy(request.section) } : cloneRead(request)
-    const kept = { request: own, bytes, arrivedAt }
+    const kept = { request: cloneRequest(request), bytes, arrivedAt }
     const begin = (): void => this.#begin(kept, cost)
     const refuse = (): void => this.#handler.overloaded(kept)
     this.#queue.add({ cost, bytes: memory, since: arrivedAt, begin, refuse })
@@ -119,7 +116,7 @@ export class RequestThrottle {
   /** Called with the reply to a request that has a ticket. */
   replied(ticket: Ticket, type: ClientRequest['type'], reply: ClientReply): void {
     this.#replied.push(ticket)
-    if (type === 'write') this.#maySendEarly = false
+    if (type === 'write' || type === 'program') this.#maySendEarly = false
     if (type !== 'read') return
     this.#unansweredCost -= ticket.cost
     this.#answeredCost += ticket.cost
@@ -160,6 +157,7 @@ export class RequestThrottle {
   #costOf({ request, bytes }: Arrival): number {
     if (request.type === 'write') return requestCost(declaredCommandCount(request.section), bytes)
     if (request.type === 'scan') return requestCost(request.section.limit, bytes)
+    if (request.type === 'program') return requestCost(1, bytes)
     const { length } = request.section.keys
     return requestCost(length, bytes + Math.min(limits.frameBytes, length * this.#answerBytes))
   }
@@ -172,6 +170,12 @@ export class RequestThrottle {
     const shard = this.#service.shard(groupOf(request))
     return shard === null || (shard.leaderTime === null && !isStaleRead(request))
   }
+}
+
+/** Copies the request, because the connection reuses the frame's buffer after this turn. */
+function cloneRequest(request: ClientRequest): ClientRequest {
+  if (request.type === 'write') return { ...request, section: transientCopy(request.section) }
+  return request.type === 'program' ? request : cloneRead(request)
 }
 
 const isStaleRead = (request: ClientRequest): boolean =>

@@ -84,6 +84,7 @@ const isMoved = (answer: Answer): boolean => answer.type === 'refused' && answer
 /** Returns the request's slots, in the order of its answers. For a scan, returns only the first slot, where the page would begin. */
 function slotsOf(request: ClientRequest): readonly number[] {
   if (request.type === 'read') return request.section.keys.map(slotOf)
+  if (request.type === 'program') return [slotOf(request.section.key)]
   if (request.type === 'scan') {
     const { slots } = request.section
     const byte = slots.findIndex((bits) => bits !== 0)

@@ -1,5 +1,5 @@
 // Lock support for a shard's replica. Every replica tracks which keys are locks, and the leader also keeps a lock table.
-import { decodeLockValue, type StagedEntry } from '@quorate/protocol'
+import { decodeLockValue, keyAfterDatabase, type StagedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../../status.ts'
@@ -138,7 +138,11 @@ export class ShardLocks {
     if (found.length > 0) this.table?.adopt(found)
     const { next } = page
     if (next === null) return
-    const rest = { slots: slots.filter((slot) => slot >= next.slot), after: next.after }
+    // A pinned database may have millions of rows, and none of them is a lock of this kind.
+    const rest = {
+      slots: slots.filter((slot) => slot >= next.slot),
+      after: keyAfterDatabase(next.after) ?? next.after,
+    }
     this.#searchPause = host.timers.after(SEARCH_PAUSE_MS, () => void this.#search(rest))
   }
 }

@@ -143,7 +143,32 @@ export class InvalidationBarrier {
     // If the tracking flag is clear, this write precedes any log entry that sets the flag, so it is applied before the first grant.
     if (this.#trackingFlag.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
       return requester
-    const commands = keysByCommand(bytes)
+    return this.#writeTo(keysByCommand(bytes), requester, client)
+  }
+
+  /**
+   * Like `write`, for a program whose effects become the next log entry. `keys` are all that it read or wrote, or null if it did not run. It
+   * may then get a stored answer, which must not overtake the first answer, so it waits for every invalidation.
+   */
+  program(keys: readonly Uint8Array[] | null, requester: Requester): Requester {
+    if (this.#trackingFlag.phase === 'clear') return requester
+    if (keys !== null) return this.#writeTo([keys], requester, null)
+    return {
+      answers: (answers) =>
+        this.passAll(
+          () => requester.answers(answers),
+          () => requester.open('LEADERSHIP_LOST'),
+        ),
+      refused: (code) => requester.refused(code),
+      open: (code) => requester.open(code),
+    }
+  }
+
+  #writeTo(
+    commands: readonly (readonly Uint8Array[])[],
+    requester: Requester,
+    client: NearClient | null,
+  ): Requester {
     const written = this.#keys.writeBegins(commands.flat())
     return {
       answers: (answers) => {
@@ -198,15 +223,15 @@ export class InvalidationBarrier {
 
   /** Wraps a read so that its answers pass through the barrier. */
   read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
-    const { keys, scan, refused } = read
+    const { keys, scan, program, refused } = read
     if (caller === null)
-      return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, null) }
+      return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, null) }
     const { client } = caller
     const { resetCount } = client
     // The client may lose its rights while the read waits for a heartbeat round or for rows. In that case it must get no grant.
     const current = (): NearCaller =>
       client.resetCount === resetCount ? caller : { client, wantsTracking: false }
-    return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
+    return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
   /** Called synchronously after the read is evaluated, so no log entry is applied in between. */
@@ -240,8 +265,9 @@ export class InvalidationBarrier {
     return answer.result.type !== 'entry' || answer.result.version > recent.settledVersion(host.now())
   }
 
-  #awaitedForRead({ keys, scan }: ReadRequest): Invalidation[] {
+  #awaitedForRead({ keys, scan, program }: ReadRequest): Invalidation[] {
     if (this.#keys.isEmpty) return []
+    if (program !== undefined) return this.#awaitedFor(program.usedKeys)
     if (scan === undefined) return this.#awaitedFor(keys)
     const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
     // A page observes many slots atomically. Block them all, so that a later write is not answered before the page.
@@ -292,13 +318,13 @@ export class InvalidationBarrier {
 
   // Watches.
 
-  /** Calls `release` once no near cache contradicts any change applied so far. It is never called if the term ends first. */
-  passAll(release: () => void): void {
-    if (this.#hasEnded) return
+  /** Calls `release` once no near cache contradicts any change applied so far. If the term ends first, calls `abandon` instead. */
+  passAll(release: () => void, abandon: () => void = () => {}): void {
+    if (this.#hasEnded) return abandon()
     const invalidations = this.#keys.isEmpty
       ? this.#inherited
       : [...this.#keys.awaitedForAll(), ...this.#inherited]
-    this.#held.hold(invalidations, { release, abandon: () => {} })
+    this.#held.hold(invalidations, { release, abandon })
   }
 
   // Slot moves and leadership transfers.

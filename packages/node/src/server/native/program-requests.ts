@@ -1,0 +1,109 @@
+// Checks one connection's programs, and passes them to their shards (docs/internals/programs.md).
+import { type Answer, type ChannelMessage, type ClientRequest, levels, slotOf } from '@quorate/protocol'
+import type { Rejection } from '../../base/overloads.ts'
+import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
+import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
+import { type Caller, mayRead, mayWrite } from '../access/caller.ts'
+import { mayPublish } from '../pubsub/channel-rights.ts'
+import type { ServedShard, Service } from '../service.ts'
+import { isTooFarAhead } from './admit-write.ts'
+import type { Outbox } from './outbox.ts'
+import { timeOf } from './read-request.ts'
+import type { Responder } from './responder.ts'
+import type { SessionOwnership } from './session-ownership.ts'
+import type { SlotHints } from './slot-hints.ts'
+
+/** Matching channels against patterns cannot yield, so one program may spend only this long on it. */
+const MATCHING_MS_MAX = 50
+
+export interface ProgramConnection {
+  readonly service: Service
+  readonly hot: Pick<HotKeySampler, 'counts'>
+  readonly sessions: SessionOwnership
+  readonly outbox: Outbox
+  readonly hints: SlotHints | null
+  readonly logDenial: (caller: Caller, right: 'read' | 'write') => void
+}
+
+export function beginProgram(
+  given: Extract<ClientRequest, { type: 'program' }>,
+  caller: Caller,
+  shard: ServedShard,
+  end: Responder,
+  { service, hot, sessions, outbox, hints, logDenial }: ProgramConnection,
+): void {
+  const { requestId } = given
+  const { group, raisesLevel, attempt, key, body } = given.section
+  const { leaderTime } = shard
+  if (!caller.rights.has(attempt === null ? 'read' : 'write')) return end.denied()
+  if (leaderTime === null) return end.refused('NOT_LEADER')
+  hot.counts?.read([key])
+  const program: ProgramRequest = {
+    key,
+    slot: slotOf(key),
+    body,
+    caller: new ProgramRights(caller, service, logDenial),
+    usedKeys: [],
+    blockedUntil: null,
+  }
+  const refused = (code: Rejection): void => {
+    if (code === 'MOVED') hints?.refused(group, given)
+    end.refused(code)
+  }
+  const answers = (all: readonly Answer[]): void => {
+    const overload = attempt === null ? outbox.reserve(all) : null
+    if (overload !== null) return refused(overload)
+    hints?.answered(group, given, all)
+    end.reply(
+      { type: 'answers', requestId, leaderTime: timeOf(shard), answers: all },
+      program.blockedUntil !== null,
+    )
+  }
+  if (attempt === null) return shard.read({ keys: [key], program, answers, refused }, null)
+  if (!service.hasLevel(levels.programs)) {
+    // A program that has a fallback must not end the way back to the previous release.
+    const mayRaise = raisesLevel && mayWrite(caller, key)
+    return refused((mayRaise ? service.levelRefusal(levels.programs) : null) ?? 'MIXED_VERSIONS')
+  }
+  if (isTooFarAhead(attempt.notAfter, leaderTime))
+    return end.reply({ type: 'refused', requestId, code: 'LATE', leader: null, leaderTime })
+  if (!sessions.mayUse(attempt.session, caller)) return refused('SESSION_EXPIRED')
+  shard.runProgram(program, attempt, {
+    answers,
+    refused,
+    open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
+  })
+}
+
+class ProgramRights implements ProgramCaller {
+  readonly #caller: Caller
+  readonly #service: Service
+  /** Null once a denial is logged, because a script can be denied a million times. */
+  #logDenial: ProgramConnection['logDenial'] | null
+  #matchingMs = 0
+
+  constructor(caller: Caller, service: Service, logDenial: ProgramConnection['logDenial']) {
+    this.#caller = caller
+    this.#service = service
+    this.#logDenial = logDenial
+  }
+
+  may(access: 'read' | 'write', key: Uint8Array): boolean {
+    if (access === 'read' ? mayRead(this.#caller, [key]) : mayWrite(this.#caller, key)) return true
+    this.#logDenial?.(this.#caller, access)
+    this.#logDenial = null
+    return false
+  }
+
+  receivers(message: ChannelMessage): number | null | 'tooSlow' {
+    if (!mayPublish(this.#caller, message.channel)) return null
+    const service = this.#service
+    const start = service.now() - this.#matchingMs
+    for (const counting = service.countReceivers(message); this.#matchingMs < MATCHING_MS_MAX;) {
+      const step = counting.next()
+      this.#matchingMs = service.now() - start
+      if (step.done === true) return step.value
+    }
+    return 'tooSlow'
+  }
+}

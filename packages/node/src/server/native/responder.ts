@@ -1,0 +1,11 @@
+// The end of a client's request.
+import type { ClientReply } from '@quorate/protocol'
+import type { Rejection } from '../../base/overloads.ts'
+
+/** Callbacks that complete a request. Exactly one of them is called, once. */
+export interface Responder {
+  /** Pass `wasBlocked` for a request that was meant to wait, to keep it out of the latency metrics. */
+  readonly reply: (reply: ClientReply, wasBlocked?: boolean) => void
+  readonly refused: (code: Rejection) => void
+  readonly denied: () => void
+}

@@ -1,0 +1,67 @@
+// The quotas of the pinned databases. The pinned bytes of such a database's slot count against the database, and not against its shard
+// (docs/internals/programs.md, "Pinned databases").
+import {
+  CommandCursor,
+  decodeSection,
+  isCommandSection,
+  PINNED_DATABASE_FRACTION,
+  pinnedDatabases,
+  slotAt,
+  slotOf,
+} from '@quorate/protocol'
+import type { ShardState, ShardStats } from '@quorate/state-machine'
+
+/** A program whose first write removes something may exceed the quota by this factor, so that workers can drain a full queue. */
+const REMOVAL_HEADROOM = 1.25
+
+type PinnedState = Pick<ShardState, 'stats' | 'pinnedBytesIn'>
+
+/** Returns the shard's statistics with the sizes that count against its own limit. */
+export function statsWithoutDatabases(state: PinnedState): ShardStats {
+  const { stats } = state
+  if (stats.pinnedBytes === 0) return stats
+  let bytes = 0
+  for (const { slot } of pinnedDatabases) bytes += state.pinnedBytesIn(slot)
+  return bytes === 0
+    ? stats
+    : { ...stats, bytes: stats.bytes - bytes, pinnedBytes: stats.pinnedBytes - bytes }
+}
+
+export class DatabaseQuotas {
+  readonly #map: { readonly bytesMax: number }
+  readonly #replica: { readonly state: PinnedState }
+  /** The growth that was admitted and is not yet applied, by slot. */
+  readonly #pending = new Map<number, number>()
+
+  constructor(map: { readonly bytesMax: number }, replica: { readonly state: PinnedState }) {
+    this.#map = map
+    this.#replica = replica
+  }
+
+  fits(slot: number, growth: number, removesFirst = false): boolean {
+    const quota = this.#map.bytesMax * PINNED_DATABASE_FRACTION * (removesFirst ? REMOVAL_HEADROOM : 1)
+    return this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth <= quota
+  }
+
+  /** A negative `growth` releases a reservation. */
+  reserve(slot: number, growth: number): void {
+    this.#pending.set(slot, (this.#pending.get(slot) ?? 0) + growth)
+  }
+}
+
+const cursor = new CommandCursor()
+
+/** Returns the slots in which a validated section may add pinned bytes. */
+export function pinningSlots(bytes: Uint8Array): number[] {
+  if (!isCommandSection(bytes, 0)) {
+    const { section } = decodeSection(bytes)
+    return section.kind === 'lock' ? [slotOf(section.key)] : []
+  }
+  const slots = new Set<number>()
+  cursor.attach(bytes)
+  cursor.begin(0)
+  while (cursor.next())
+    if (cursor.pins || cursor.changes !== null) slots.add(slotAt(bytes, cursor.keyAt, cursor.keyLength))
+  cursor.attach()
+  return [...slots]
+}

@@ -1,0 +1,218 @@
+// Frees the pages of collections that were deleted, overwritten, expired or evicted (docs/internals/collections.md, "Garbage collection").
+import {
+  collectionIdOf,
+  isCollectionKey,
+  isOwnerKey,
+  limits,
+  OWNER_PREFIX,
+  ownerKey,
+  pagePrefix,
+  slotOf,
+} from '@quorate/protocol'
+import { asError, type Timer } from '@quorate/runtime'
+import { type GarbageCandidate, isServed, keyName, type ShardState } from '@quorate/state-machine'
+import type { ReplicaHost } from '../../replication/group/host.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { MovingShard } from '../moving-shard.ts'
+import { type CollectorHost, type CollectorStep, deleteRows, markIfDead } from './collector-steps.ts'
+import type { ProgramQueue } from './program-queue.ts'
+
+/** The rows of one search step, and of one deletion. */
+const ROWS = 256
+const SEARCH_SLOTS = 256
+/** This many collections are handled at a time, so that they share log entries. */
+const WORKERS = 16
+/** The pause between two steps of a search or a deletion, which leaves the shard to its clients. */
+const PAUSE_MS = 5
+const RETRY_MS = 100
+/** Apply reports all garbage to the leader, so the regular search is only a safeguard. */
+const SEARCH_INTERVAL_MS = 600_000
+/** The estimated work of a step for each row, in microseconds. */
+const ROW_WORK = 10
+
+const noKey = new Uint8Array(0)
+
+export interface GarbageCollectorDeps {
+  readonly host: Pick<ReplicaHost, 'timers'>
+  readonly replica: Replica<ShardState>
+  readonly moving: Pick<MovingShard, 'versions'>
+  readonly queue: Pick<ProgramQueue, 'add'>
+  /** Called when `garbageBytes` has fallen although nothing was freed. */
+  readonly overestimated: () => void
+}
+
+interface Candidate {
+  readonly slot: number
+  readonly id: Uint8Array
+  /** The candidate's part of `garbageBytes`. */
+  bytes: number
+}
+
+/** A collector lives for one term of a leader. The next leader finds the unfinished work by a search. */
+export class GarbageCollector {
+  /** The size of the evictable pages that are about to be freed. */
+  garbageBytes = 0
+  readonly #deps: GarbageCollectorDeps
+  /** The candidates that no worker has taken yet, by the name of their owner record. */
+  readonly #candidates = new Map<string, Candidate>()
+  /** The slots that wait for a search. */
+  readonly #unsearched = new Set<number>()
+  readonly #timers = new Set<Timer>()
+  #workers = 0
+  #isSearching = false
+  #isStopped = false
+
+  constructor(deps: GarbageCollectorDeps) {
+    this.#deps = deps
+    this.#spawn(this.#searchRegularly())
+  }
+
+  add({ slot, id, evictableBytes }: GarbageCandidate): void {
+    // The rows of an arriving slot are found by a search once it is served.
+    if (!this.#serves(slot)) return
+    const name = keyName(ownerKey(slot, id))
+    const known = this.#candidates.get(name)?.bytes ?? 0
+    const bytes = Math.max(known, evictableBytes)
+    this.garbageBytes += bytes - known
+    this.#candidates.set(name, { slot, id, bytes })
+    if (this.#workers < WORKERS) this.#spawn(this.#work())
+  }
+
+  /** Examines every owner record in these slots. */
+  search(slots: Iterable<number>): void {
+    for (const slot of slots) this.#unsearched.add(slot)
+    if (!this.#isSearching && this.#unsearched.size > 0) this.#spawn(this.#searchAll())
+  }
+
+  /** Ends all tasks: a stopped collector's pauses never end. */
+  stop(): void {
+    this.#isStopped = true
+    for (const timer of this.#timers) timer.cancel()
+  }
+
+  async #searchRegularly(): Promise<void> {
+    for (;;) {
+      this.search(Array.from({ length: limits.slots }).keys())
+      await this.#pause(SEARCH_INTERVAL_MS)
+    }
+  }
+
+  async #searchAll(): Promise<void> {
+    this.#isSearching = true
+    while (this.#unsearched.size > 0) {
+      const { state } = this.#deps.replica
+      const slots = [...this.#unsearched]
+        .filter((slot) => this.#serves(slot) && state.slotContent(slot).count > 0)
+        .toSorted((left, right) => left - right)
+      this.#unsearched.clear()
+      for (let at = 0; at < slots.length; at += SEARCH_SLOTS)
+        await this.#searchIn(slots.slice(at, at + SEARCH_SLOTS))
+    }
+    this.#isSearching = false
+  }
+
+  async #searchIn(all: readonly number[]): Promise<void> {
+    for (
+      let range: { slots: readonly number[]; after: Uint8Array } | null = { slots: all, after: noKey };
+      range !== null;
+    ) {
+      do await this.#pause(PAUSE_MS)
+      while (this.#candidates.size > ROWS)
+      const page: Awaited<ReturnType<MovingShard['versions']>> = await this.#deps.moving.versions({
+        ...range,
+        prefix: OWNER_PREFIX,
+        limit: ROWS,
+      })
+      if (page === null) return
+      for (const { key } of page.entries)
+        if (isOwnerKey(key)) this.add({ slot: slotOf(key), id: collectionIdOf(key), evictableBytes: 0 })
+      const { next } = page
+      range = next && { slots: all.filter((slot) => slot >= next.slot), after: next.after }
+    }
+  }
+
+  async #work(): Promise<void> {
+    this.#workers += 1
+    await this.#pause(PAUSE_MS)
+    for (const [name, candidate] of this.#candidates) {
+      this.#candidates.delete(name)
+      while (this.#serves(candidate.slot) && !(await this.#collect(candidate))) await this.#pause(RETRY_MS)
+      this.garbageBytes -= candidate.bytes
+      if (candidate.bytes > 0) this.#deps.overestimated()
+    }
+    this.#workers -= 1
+  }
+
+  /** Resolves with false if it must be tried again. */
+  async #collect(candidate: Candidate): Promise<boolean> {
+    const { slot, id } = candidate
+    const verdict = await this.#run(candidate, (host) => markIfDead(host, id))
+    if (typeof verdict === 'number' && verdict < SEARCH_INTERVAL_MS)
+      this.#spawn(this.#pause(verdict).then(() => this.add({ slot, id, evictableBytes: 0 })))
+    if (verdict !== 'dead') return verdict !== null
+    const { moving, replica } = this.#deps
+    const { epoch } = replica.state.slotOwner(slot)
+    const prefix = pagePrefix(slot, id)
+    for (let after: Uint8Array = noKey; ;) {
+      const page = await moving.versions({ slots: [slot], after, prefix, limit: ROWS })
+      // If the slot has been away meanwhile, the search may have missed pages.
+      if (page === null || !this.#serves(slot) || replica.state.slotOwner(slot).epoch !== epoch) return false
+      const keys = page.entries.map(({ key }) => key).filter((key) => isCollectionKey(key))
+      // The owner record goes last, so that the next leader can still find the other pages.
+      if (page.next === null) keys.push(ownerKey(slot, id))
+      const freed = await this.#run(candidate, (host) => deleteRows(host, keys))
+      if (freed === null) return false
+      const counted = Math.min(freed, candidate.bytes)
+      candidate.bytes -= counted
+      this.garbageBytes -= counted
+      if (page.next === null) return true
+      after = page.next.after
+      await this.#pause(PAUSE_MS)
+    }
+  }
+
+  /** Resolves with the step's finding once its effects are applied, or with null if they may not be. */
+  #run<Finding>(
+    { slot }: Candidate,
+    step: (host: CollectorHost) => CollectorStep<Finding>,
+  ): Promise<Finding | null> {
+    if (this.#isStopped) return Promise.resolve(null)
+    return new Promise((resolve) => {
+      let last: Finding | null = null
+      const failed = (): void => resolve(null)
+      this.#deps.queue.add({
+        attempt: null,
+        slot,
+        run: (host) => {
+          const { effects, finding } = step(host)
+          last = finding
+          return { effects, reply: noKey, removesFirst: true, work: ROW_WORK * (2 + effects.length) }
+        },
+        requester: {
+          answers: ([answer]) => resolve(answer?.type === 'refused' ? null : last),
+          refused: failed,
+          open: failed,
+        },
+      })
+    })
+  }
+
+  #serves(slot: number): boolean {
+    return isServed(this.#deps.replica.state.slotOwner(slot).state)
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isStopped) return
+      const timer = this.#deps.host.timers.after(ms, () => {
+        this.#timers.delete(timer)
+        resolve()
+      })
+      this.#timers.add(timer)
+    })
+  }
+
+  #spawn(task: Promise<void>): void {
+    task.catch((error: unknown) => this.#deps.replica.failed(asError(error)))
+  }
+}

@@ -1,0 +1,260 @@
+// Runs waiting programs in order against the applied state and each other's effects, and decides what the next log entry holds. It does
+// no I/O and never changes the state (docs/internals/programs.md, "A batch").
+import assert from 'node:assert/strict'
+import type { ProgramHost, ProgramOutcome, ProgramRunner } from '@quorate/commands'
+import {
+  type Effect,
+  EFFECTS_HEADER_BYTES,
+  limits,
+  type LoggedProgram,
+  loggedProgramBytes,
+  type ProgramAttempt,
+  type ProgramEntry,
+  programLimits,
+  type ProgramResult,
+  valueLength,
+} from '@quorate/protocol'
+import {
+  ENTRY_OVERHEAD_BYTES,
+  isExpired,
+  isServed,
+  keyName,
+  type ProgramRows,
+  type ProgramSessions,
+  type ShardState,
+} from '@quorate/state-machine'
+import type { Rejection } from '../../base/overloads.ts'
+import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
+import type { ProgramAdmission, ProgramGrowth } from '../evictor.ts'
+import { SLICE_WORK } from './program-executor.ts'
+import {
+  type ProgramSettings,
+  ProgramView,
+  READ_BYTES_MAX,
+  type ViewSource,
+  withoutReply,
+} from './program-view.ts'
+import { spliced } from './splice.ts'
+
+/** The shard's writes wait during a batch, so a program that keeps guessing wrong is given up after this many fetches, or about 1.5 s. */
+const FETCHES_MAX = 64
+const WORK_MAX = 1_500_000
+/** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
+const REWRITTEN_BYTES = 4_194_304
+
+export type BatchedProgram = { readonly slot: number } & (
+  | { readonly attempt: ProgramAttempt; readonly request: ProgramRequest }
+  /** A program of the leader itself. It frees space, so it is always admitted. */
+  | { readonly attempt: null; readonly run: (host: ProgramHost) => ProgramOutcome }
+)
+
+const leaderRights: ProgramCaller = { may: () => true, receivers: () => null }
+
+export interface ProgramBatchDeps {
+  readonly state: ShardState
+  readonly runner: Pick<ProgramRunner, 'run'>
+  readonly settings: ProgramSettings
+  /** Called for each program that stores a value. */
+  readonly admit: (growth: ProgramGrowth) => ProgramAdmission
+}
+
+/** The batch's decision about one program. */
+export interface ProgramRun {
+  /** A refused program leaves no trace in the log. */
+  readonly logged: LoggedProgram | Rejection
+  /** The logged effects, with whole values instead of splices. */
+  readonly effects: readonly Effect[]
+  /** Null if the program did not run. */
+  readonly view: ProgramView | null
+  /** Frees the space that was reserved for the effects. It must be called once. */
+  readonly release: () => void
+}
+
+/** The batch continues after these keys are fetched into `rows`. An empty list means that a program yielded. */
+export type BatchSteps = Generator<readonly Uint8Array[], void, void>
+
+const nothingReserved = (): void => {}
+
+export class ProgramBatch {
+  /** Invariant: run i belongs to program i. The programs beyond the last run wait for the next batch. */
+  readonly runs: ProgramRun[] = []
+  readonly rows: ProgramRows
+  /** The work of all finished runs, including those that were undone. */
+  work = 0
+  readonly #deps: ProgramBatchDeps
+  readonly #programs: readonly BatchedProgram[]
+  readonly #stamp: number
+  readonly #source: ViewSource
+  // These four fields summarize `runs`.
+  readonly #pending = new Map<string, ProgramEntry | null>()
+  #sessions: ProgramSessions
+  #bytes = EFFECTS_HEADER_BYTES
+  #rewrittenBytes = 0
+
+  /** The state must not change until the batch has ended, and its log entry must have this stamp. */
+  constructor(deps: ProgramBatchDeps, programs: readonly BatchedProgram[], stamp: number) {
+    this.#deps = deps
+    this.#programs = programs
+    this.#stamp = stamp
+    this.rows = deps.state.programRows()
+    // A slot that arrives can raise the log clock above the leader's stamps.
+    const now = Math.max(stamp, deps.state.clock)
+    this.#source = { rows: this.rows, now, pending: this.#pending, settings: deps.settings }
+    this.#sessions = deps.state.programSessions(stamp)
+  }
+
+  /** Decides about at least the first program. */
+  *run(): BatchSteps {
+    for (let fetches = 1; ; fetches += 1) {
+      const confirmed = this.runs.length
+      yield* this.#runMore()
+      const guessed = new Map<string, Uint8Array>()
+      for (const { view } of this.runs.slice(confirmed))
+        for (const key of view?.guessed ?? []) guessed.set(keyName(key), key)
+      if (guessed.size === 0) return
+      yield [...guessed.values()]
+      const wrong = this.runs.findIndex(({ view }) => view?.guessedRight() === false)
+      if (wrong < 0) return
+      this.undoFrom(wrong)
+      if (fetches >= FETCHES_MAX || this.work > WORK_MAX || this.rows.fetchedBytes > READ_BYTES_MAX) break
+    }
+    const [first] = this.#programs
+    if (this.runs.length === 0 && first !== undefined)
+      this.#add(withoutEffects(first, withoutReply('tooLarge'), null))
+  }
+
+  /** Discards the runs from `index` on. */
+  undoFrom(index: number): void {
+    for (const { release } of this.runs.splice(index)) release()
+    this.#pending.clear()
+    this.#sessions = this.#deps.state.programSessions(this.#stamp)
+    this.#bytes = EFFECTS_HEADER_BYTES
+    this.#rewrittenBytes = 0
+    for (const run of this.runs.splice(0)) this.#add(run)
+  }
+
+  *#runMore(): BatchSteps {
+    for (const program of this.#programs.slice(this.runs.length)) {
+      if (this.runs.length > 0 && this.#isFull) return
+      if (!this.#mayRun(program)) {
+        this.#add(withoutEffects(program, null, null))
+        continue
+      }
+      const isOwn = program.attempt === null
+      const view = new ProgramView(this.#source, program.slot, isOwn ? leaderRights : program.request.caller)
+      const outcome = isOwn
+        ? program.run(view)
+        : yield* asSteps(this.#deps.runner.run(program.request.body, view))
+      this.work += outcome.work
+      const run = this.#decide(program, view, outcome)
+      if (run === null) return
+      this.#add(run)
+    }
+  }
+
+  get #isFull(): boolean {
+    return (
+      this.work >= SLICE_WORK || this.#bytes >= limits.entryBytes || this.#rewrittenBytes >= REWRITTEN_BYTES
+    )
+  }
+
+  #mayRun({ attempt, slot }: BatchedProgram): boolean {
+    return attempt === null
+      ? isServed(this.#deps.state.slotOwner(slot).state)
+      : this.#sessions.mayRun(attempt, slot)
+  }
+
+  /** Returns null if the program's effects do not fit beside the earlier ones. */
+  #decide(program: BatchedProgram, view: ProgramView, outcome: ProgramOutcome): ProgramRun | null {
+    const { attempt } = program
+    const { reply, effects } = outcome
+    const growth = growthOf(view, outcome)
+    const result = { type: 'program', status: 'replied', reply } as const
+    const shortened = effects.map((effect) => spliced(effect, view.stored(effect.key, keyName(effect.key))))
+    const logged = { attempt, slot: view.slot, result, effects: shortened }
+    const bytes = loggedProgramBytes(logged)
+    const isTooLarge =
+      view.isTooLarge ||
+      reply.length > programLimits.storedReplyBytes ||
+      EFFECTS_HEADER_BYTES + bytes > limits.sectionBytes
+    if (isTooLarge) return withoutEffects(program, withoutReply('tooLarge'), view)
+    if (this.#bytes + bytes > limits.sectionBytes) return null
+    if (attempt === null) return { logged, effects, view, release: nothingReserved }
+    // The client sends the program again, after it has acknowledged the replies that take the space.
+    if (!this.#sessions.mayStore(attempt, reply.length)) return withoutEffects(program, null, view)
+    const admission = effects.some(({ op }) => op === 'put') ? this.#deps.admit(growth) : nothingReserved
+    if (typeof admission === 'function') return { logged, effects, view, release: admission }
+    if (admission === 'pinnedFull' || admission === 'databaseFull')
+      return withoutEffects(program, withoutReply(admission), view)
+    return { logged: admission, effects: [], view, release: nothingReserved }
+  }
+
+  #add(run: ProgramRun): void {
+    this.runs.push(run)
+    const { logged, effects, view } = run
+    if (typeof logged === 'string') return
+    this.#sessions.add(logged)
+    this.#bytes += loggedProgramBytes(logged)
+    for (const effect of effects) {
+      if (effect.op === 'put') this.#rewrittenBytes += valueLength(effect.value)
+      // A sweep in the same log entry relies on this.
+      assert(
+        effect.op === 'delete' || !isExpired(effect.expiresAt, this.#source.now),
+        'an effect has already expired',
+      )
+      const name = keyName(effect.key)
+      this.#pending.set(name, pendingEntry(effect, view?.entries.get(name) ?? null))
+    }
+  }
+}
+
+function* asSteps(
+  run: Iterator<void, ProgramOutcome>,
+): Generator<readonly Uint8Array[], ProgramOutcome, void> {
+  try {
+    for (;;) {
+      const step = run.next()
+      if (step.done === true) return step.value
+      yield []
+    }
+  } finally {
+    // If the batch is abandoned, this frees the script's memory.
+    run.return?.()
+  }
+}
+
+/** A program of the leader has no session that could store the result, so it is refused instead. */
+const withoutEffects = (
+  { attempt, slot }: BatchedProgram,
+  result: ProgramResult | null,
+  view: ProgramView | null,
+): ProgramRun => ({
+  logged: attempt === null ? 'not_ready' : { attempt, slot, result, effects: [] },
+  effects: [],
+  view,
+  release: nothingReserved,
+})
+
+/** The version is negative, so that a WATCH in the same batch sees the change. */
+function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
+  const source = effect.op === 'put' ? effect : before
+  if (effect.op === 'delete' || source === null) return null
+  return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
+}
+
+/** This also looks up the keys that the program wrote without reading them, so that the view lists all its keys. */
+function growthOf(view: ProgramView, { effects, removesFirst }: ProgramOutcome): ProgramGrowth {
+  const growth = { slot: view.slot, bytes: 0, pinnedBytes: 0, removesFirst }
+  const count = (key: Uint8Array, entry: ProgramEntry | null, sign: 1 | -1): void => {
+    if (entry === null) return
+    const bytes = sign * (key.length + valueLength(entry.value) + ENTRY_OVERHEAD_BYTES)
+    growth.bytes += bytes
+    if (entry.pinned) growth.pinnedBytes += bytes
+  }
+  for (const effect of effects) {
+    const before = view.stored(effect.key, keyName(effect.key))
+    count(effect.key, before, -1)
+    count(effect.key, pendingEntry(effect, before), 1)
+  }
+  return growth
+}

@@ -1,0 +1,47 @@
+// Shares a node's thread among the programs of all its shards, so that they never delay heartbeats (docs/correctness.md, rule 20).
+import { ProgramRunner } from '@quorate/commands'
+import type { Turn } from '../../base/turn.ts'
+
+/** No further program begins in a turn or a batch after this much work, which is measured in estimated microseconds. */
+export const SLICE_WORK = 5_000
+
+/** Runs programs until they end or yield, and returns the work that they did. */
+export type ProgramTask = () => number
+
+export class ProgramExecutor {
+  readonly runner: Pick<ProgramRunner, 'run'>
+  readonly #turn: Pick<Turn, 'at'>
+  readonly #deferred = new Set<ProgramTask>()
+  /** The work done in this turn. */
+  #work = 0
+
+  constructor(turn: Pick<Turn, 'at'>, runner: Pick<ProgramRunner, 'run'> = new ProgramRunner()) {
+    this.#turn = turn
+    this.runner = runner
+  }
+
+  /** Runs the task now, or in a later turn if this turn's slice is used up. Tasks start in the order of their calls. */
+  schedule(task: ProgramTask): void {
+    if (this.#work < SLICE_WORK && this.#deferred.size === 0) this.#run(task)
+    else this.#deferred.add(task)
+  }
+
+  #run(task: ProgramTask): void {
+    this.#turn.at('clients', this.#endTurn)
+    const work = task()
+    this.#work += work
+  }
+
+  readonly #endTurn = (): void => {
+    this.#work = 0
+    if (this.#deferred.size > 0) this.#turn.at('admit', this.#runDeferred)
+  }
+
+  readonly #runDeferred = (): void => {
+    for (const task of this.#deferred) {
+      if (this.#work >= SLICE_WORK) return
+      this.#deferred.delete(task)
+      this.#run(task)
+    }
+  }
+}

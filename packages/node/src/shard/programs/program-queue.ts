@@ -1,0 +1,199 @@
+// Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
+import assert from 'node:assert/strict'
+import { encodeSection, limits, type LoggedProgram } from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { ShardState } from '@quorate/state-machine'
+import type { Rejection } from '../../base/overloads.ts'
+import type { Requester } from '../../base/requests.ts'
+import type { ReplicaHost } from '../../replication/group/host.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import type { Evictor, ProgramAdmission, ProgramGrowth } from '../evictor.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
+import type { BlockedReads } from './blocked-reads.ts'
+import { fetchRows } from './fetch-rows.ts'
+import { type BatchedProgram, type BatchSteps, ProgramBatch } from './program-batch.ts'
+import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
+import type { ProgramSettings } from './program-view.ts'
+
+/** 16 MiB of programs may wait in one shard, each counted with its overhead in memory. */
+const WAITING_BYTES_MAX = 16_777_216
+const OVERHEAD_BYTES = 1_024
+/** A script that yields continues after a timer, so that other shards get several turns in between. */
+const YIELD_MS = 1
+
+export interface ProgramQueueDeps {
+  readonly host: Pick<ReplicaHost, 'store' | 'turn' | 'timers' | 'memory' | 'eligibility'>
+  readonly replica: Replica<ShardState>
+  readonly executor: ProgramExecutor
+  readonly barriers: Pick<ShardBarriers, 'current'>
+  readonly evictor: Pick<Evictor, 'admitProgram'>
+  readonly blocked: BlockedReads
+  readonly settings: () => ProgramSettings
+}
+
+/** A program of the leader that has no effects may take no log entry, and then gets an empty list of answers. */
+type WaitingProgram = BatchedProgram & { readonly requester: Requester }
+
+interface RunningBatch {
+  readonly batch: ProgramBatch
+  readonly steps: BatchSteps
+  /** The last index of the log, all of which was applied when the batch began. */
+  readonly base: number
+  readonly stamp: number
+  wasSuspended: boolean
+}
+
+const bytesOf = (program: WaitingProgram): number =>
+  (program.attempt === null ? 0 : program.request.body.length) + OVERHEAD_BYTES
+
+export class ProgramQueue {
+  readonly #deps: ProgramQueueDeps
+  /** In the order of arrival. The programs of the running batch stay at the front until it ends. Empty unless the replica leads. */
+  readonly #waiting: WaitingProgram[] = []
+  #waitingBytes = 0
+  #running: RunningBatch | null = null
+
+  constructor(deps: ProgramQueueDeps) {
+    this.#deps = deps
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0
+  }
+
+  add(program: WaitingProgram): void {
+    const { host } = this.#deps
+    if (host.memory.admission === 'overloaded') return program.requester.refused('checkpoint_lag')
+    if (this.#waitingBytes + bytesOf(program) > WAITING_BYTES_MAX)
+      return program.requester.refused('write_queue')
+    this.#waiting.push(program)
+    this.#waitingBytes += bytesOf(program)
+    this.maybeStart()
+  }
+
+  /** Starts a batch at the end of this turn, if programs wait and the log is fully applied. */
+  maybeStart(): void {
+    if (this.#mayStart) this.#deps.host.turn.at('propose', this.#schedule)
+  }
+
+  /** Refuses the waiting programs, including those of the running batch. None of them is in the log. */
+  refuseAll(code: Rejection): void {
+    this.#abandon()
+    for (const { requester } of this.#take(this.#waiting.length)) requester.refused(code)
+  }
+
+  get #mayStart(): boolean {
+    const { state, raft, isLeader } = this.#deps.replica
+    return !this.isEmpty && this.#running === null && isLeader && state.appliedIndex === raft.lastIndex
+  }
+
+  readonly #schedule = (): void => this.#deps.executor.schedule(this.#start)
+
+  readonly #start = (): number => {
+    if (!this.#mayStart) return 0
+    const { replica, executor } = this.#deps
+    const { state } = replica
+    const stamp = replica.nextStamp()
+    const programs = this.#waiting.slice(0, limits.sectionCommands)
+    const deps = { state, runner: executor.runner, settings: this.#deps.settings(), admit: this.#admit }
+    const batch = new ProgramBatch(deps, programs, stamp)
+    this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
+    return this.#advance(this.#running)
+  }
+
+  readonly #admit = (growth: ProgramGrowth): ProgramAdmission => {
+    const { host, replica, evictor } = this.#deps
+    if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) return 'DISK_FULL'
+    return evictor.admitProgram(growth)
+  }
+
+  /** Runs the batch until it ends or is suspended, and returns the work done. */
+  #advance(running: RunningBatch): number {
+    const { host, replica, executor } = this.#deps
+    if (this.#running !== running) return 0
+    // A configuration entry bypasses the held proposals. The effects could not follow their base then, so the programs start over.
+    if (!replica.isLeader || replica.raft.lastIndex !== running.base) {
+      this.#abandon()
+      this.maybeStart()
+      return 0
+    }
+    const { batch, steps } = running
+    const before = batch.work
+    const step = steps.next()
+    if (step.done === true) {
+      this.#propose(running)
+      return batch.work - before
+    }
+    running.wasSuspended = true
+    const resume = (): void => executor.schedule(() => this.#advance(running))
+    if (step.value.length === 0) {
+      host.timers.after(YIELD_MS, resume)
+      return SLICE_WORK
+    }
+    fetchRows(host, replica, batch.rows, step.value).then(
+      () => host.turn.at('propose', resume),
+      (error: unknown) => replica.failed(asError(error)),
+    )
+    return batch.work - before
+  }
+
+  #abandon(): void {
+    this.#running?.steps.return()
+    this.#running?.batch.undoFrom(0)
+    this.#running = null
+  }
+
+  #take(count: number): WaitingProgram[] {
+    const taken = this.#waiting.splice(0, count)
+    for (const program of taken) this.#waitingBytes -= bytesOf(program)
+    return taken
+  }
+
+  #propose({ batch: { runs }, base, stamp, wasSuspended }: RunningBatch): void {
+    const { replica, barriers, blocked } = this.#deps
+    const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
+    this.#running = null
+    // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
+    const isEmpty = runs.every(
+      ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),
+    )
+    const programs: LoggedProgram[] = []
+    const requesters: Requester[] = []
+    for (const [at, { requester }] of this.#take(runs.length).entries()) {
+      const { logged, view } = runs[at] ?? assert.fail('a program has no run')
+      if (typeof logged === 'string') requester.refused(logged)
+      else if (isEmpty) requester.answers([])
+      else {
+        programs.push(logged)
+        requesters.push(barrier.program(view?.keys ?? null, requester))
+      }
+    }
+    if (programs.length > 0)
+      replica.proposals.prepend({
+        bytes: encodeSection({ kind: 'effects', group: replica.group, base, programs }),
+        requester: combine(requesters, [
+          ...runs.map(({ release }) => release),
+          () => blocked.applied(programs),
+        ]),
+        stamp,
+        // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.
+        needsOwnEntry: wasSuspended,
+      })
+    // All held proposals leave now, so that a stream of programs cannot starve them.
+    replica.proposeAll()
+    this.maybeStart()
+  }
+}
+
+/** Returns the requester of an `effects` section, which gives each program its own answer. `onEnd` runs first, whatever the outcome. */
+function combine(requesters: readonly Requester[], onEnd: readonly (() => void)[]): Requester {
+  const end = (notify: (requester: Requester, at: number) => void): void => {
+    for (const callback of onEnd) callback()
+    for (const [at, requester] of requesters.entries()) notify(requester, at)
+  }
+  return {
+    answers: (answers) => end((requester, at) => requester.answers(answers.slice(at, at + 1))),
+    refused: (code) => end((requester) => requester.refused(code)),
+    open: (code) => end((requester) => requester.open(code)),
+  }
+}

@@ -1,0 +1,104 @@
+// Program support for a shard's replica: writing programs, read-only programs, and the garbage collector of collections.
+import type { ProgramAttempt } from '@quorate/protocol'
+import type { ShardState } from '@quorate/state-machine'
+import type { ProgramRequest, Requester } from '../../base/requests.ts'
+import type { ReplicaHost } from '../../replication/group/host.ts'
+import type { Replica } from '../../replication/group/replica.ts'
+import { byteLimitOf } from '../byte-limit.ts'
+import type { Evictor } from '../evictor.ts'
+import type { ReadCallbacks } from '../execute-read.ts'
+import type { MovingShard } from '../moving-shard.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
+import { BlockedReads } from './blocked-reads.ts'
+import { GarbageCollector } from './garbage-collector.ts'
+import type { ProgramExecutor } from './program-executor.ts'
+import { ProgramQueue, type ProgramQueueDeps } from './program-queue.ts'
+import type { ProgramSettings } from './program-view.ts'
+import { ReadOnlyProgram } from './read-only-program.ts'
+
+/** An evictable collection may take this fraction of its shard. A larger one would evict everything else, and then itself. */
+const COLLECTION_FRACTION = 0.5
+
+export interface ShardProgramsDeps {
+  readonly host: ReplicaHost
+  readonly replica: Replica<ShardState>
+  readonly executor: ProgramExecutor
+  readonly barriers: Pick<ShardBarriers, 'current'>
+  readonly evictor: Pick<Evictor, 'admitProgram' | 'maybeEvict'>
+  readonly moving: Pick<MovingShard, 'versions' | 'leads'>
+}
+
+export class ShardPrograms {
+  readonly #deps: ShardProgramsDeps & ProgramQueueDeps
+  readonly #queue: ProgramQueue
+  /** Null unless the replica leads, and the shard has ever held a paged collection. */
+  #collector: GarbageCollector | null = null
+  /** The last log entry whose garbage the collector has received. */
+  #reportedIndex = 0
+
+  constructor(deps: ShardProgramsDeps) {
+    const { host, replica } = deps
+    const settings = (): ProgramSettings => ({
+      random: host.draw,
+      pageBytes: host.settings.pageBytes,
+      collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
+    })
+    this.#deps = { ...deps, settings, blocked: new BlockedReads(host) }
+    this.#queue = new ProgramQueue(this.#deps)
+  }
+
+  /** While programs wait, other proposals are held. Otherwise the log might never be fully applied. */
+  get holdsProposals(): boolean {
+    return !this.#queue.isEmpty
+  }
+
+  /** Returns the size of the evictable pages that are about to be freed. */
+  garbageBytes(): number {
+    // The evictor continues as soon as its eviction is answered, which is before the `applied` hook of that log entry.
+    this.applied()
+    return this.#collector?.garbageBytes ?? 0
+  }
+
+  write(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
+    this.#queue.add({ attempt, slot: request.slot, request, requester })
+  }
+
+  /** Evaluates a read-only program at log time `t`. */
+  read(request: ProgramRequest, t: number, callbacks: ReadCallbacks): void {
+    new ReadOnlyProgram(this.#deps, request, t, callbacks).start()
+  }
+
+  /** Called after each log entry is applied. */
+  applied(): void {
+    const { replica, moving, evictor } = this.#deps
+    const { state } = replica
+    if (!state.hasHadPages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
+    this.#reportedIndex = state.appliedIndex
+    this.#collector ??= new GarbageCollector({
+      ...this.#deps,
+      queue: this.#queue,
+      overestimated: () => evictor.maybeEvict(),
+    })
+    for (const candidate of state.garbageCandidates) this.#collector.add(candidate)
+    if (state.slotChange !== null) this.#collector.search(state.slotChange.opened)
+  }
+
+  caughtUp(): void {
+    this.#queue.maybeStart()
+  }
+
+  /** The entry that clears the tracking flag must be in the log before a leadership transfer begins, so it cannot wait for programs. */
+  prepareTransfer(): void {
+    if (this.#queue.isEmpty) return
+    this.#queue.refuseAll('not_ready')
+    this.#deps.replica.proposeAll()
+  }
+
+  /** Called when the replica stops leading. */
+  stop(code: 'NOT_LEADER' | 'REPLICA_STOPPED'): void {
+    this.#collector?.stop()
+    this.#collector = null
+    this.#queue.refuseAll(code)
+    this.#deps.blocked.wakeAll()
+  }
+}

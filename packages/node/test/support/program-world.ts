@@ -1,0 +1,157 @@
+// A cluster of real nodes whose programs are functions of the test, so that a test decides what a program reads, writes and when it yields.
+import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/commands'
+import { type ClientReply, type Effect, levels, type ProgramAttempt } from '@quorate/protocol'
+import { onTestFinished, vi } from 'vitest'
+import type { NodeOptions } from '../../src/index.ts'
+import { TestCluster } from './cluster.ts'
+import type { Machine } from './machine.ts'
+import { codeOf, type TestClient } from './test-client.ts'
+
+export type TestProgram = (host: ProgramHost) => Partial<Omit<ProgramOutcome, 'reply'>> & {
+  reply?: string
+  /** The program yields this often before it ends, for 1 ms each. */
+  yields?: number
+}
+
+export const bytes = (text: string | Uint8Array): Uint8Array => Buffer.from(text)
+
+export const put = (
+  key: string | Uint8Array,
+  value: string | Uint8Array,
+  { expiresAt = 0, pinned = false } = {},
+): Effect => ({
+  op: 'put',
+  key: bytes(key),
+  value: { type: 'bytes', bytes: bytes(value) },
+  expiresAt,
+  pinned,
+})
+
+export function read(host: ProgramHost, key: string): string {
+  const value = host.read(bytes(key))?.value
+  return value?.type === 'bytes' ? Buffer.from(value.bytes).toString() : ''
+}
+
+export const increment =
+  (key: string, yields = 0): TestProgram =>
+  (host) => {
+    const reply = String(Number(read(host, key)) + 1)
+    return { reply, effects: [put(key, reply)], yields }
+  }
+
+/** Returns the reply of a program, its status if it has none, or its refusal. */
+function outcomeOf(reply: ClientReply): string {
+  if (reply.type !== 'answers') return codeOf(reply)
+  const [answer] = reply.answers
+  if (answer.type === 'refused') return answer.code
+  return answer.result.status === 'replied'
+    ? Buffer.from(answer.result.reply).toString()
+    : answer.result.status
+}
+
+export class ProgramWorld {
+  readonly cluster = new TestCluster()
+  leader: Machine
+  client: TestClient
+  /** A second connection with its own session, for native commands. */
+  native: TestClient
+  /** The number of runs that have begun, and of those that have not ended. */
+  runs = 0
+  running = 0
+  readonly #programs: TestProgram[] = []
+  #options: Partial<NodeOptions> = {}
+  #sequence = 0
+
+  static async start(options: Partial<NodeOptions> = {}): Promise<ProgramWorld> {
+    const world = new ProgramWorld()
+    const spy = vi
+      .spyOn(ProgramRunner.prototype, 'run')
+      .mockImplementation((body, host) => world.#run(body, host))
+    onTestFinished(() => spy.mockRestore())
+    world.#options = options
+    await world.cluster.formed(options)
+    await world.connect()
+    await world.wait(world.leader.node.operate({ do: 'change', change: { level: levels.programs } }))
+    await world.cluster.run(200)
+    return world
+  }
+
+  /** Connects to the current leader. Programs keep their session. */
+  async connect(): Promise<void> {
+    const session = this.client?.session
+    this.leader = await this.cluster.served()
+    this.client = await this.cluster.client(this.leader.name)
+    this.native = await this.cluster.client(this.leader.name)
+    await this.wait(Promise.all([this.client.open(), this.native.open()]))
+    this.client.session = session ?? this.client.session
+  }
+
+  /** Restarts all nodes after a checkpoint, so that no entry is in memory. */
+  async restart(): Promise<void> {
+    await this.cluster.run(1_100)
+    for (const machine of this.cluster.machines) machine.crash({ powerLoss: false })
+    this.cluster.start(this.#options)
+    await this.connect()
+  }
+
+  wait<T>(promise: Promise<T>): Promise<T> {
+    return this.cluster.wait(promise)
+  }
+
+  get shard() {
+    return this.leader.shard(1)
+  }
+
+  /** Sends a writing program, by default under the next sequence number. `key` selects the slot. */
+  write(key: string, program: TestProgram, attempt: Partial<ProgramAttempt> = {}): Promise<string> {
+    const { client } = this
+    const sequence = attempt.sequence ?? (this.#sequence += 1)
+    const usual = {
+      session: client.session,
+      sequence,
+      ackedUpTo: 0,
+      notAfter: client.notAfter(),
+      settles: false,
+    }
+    return this.#send(key, program, { ...usual, ...attempt })
+  }
+
+  readOnly(key: string, program: TestProgram): Promise<string> {
+    return this.#send(key, program, null)
+  }
+
+  /** Puts the key into the near cache of a client that never confirms an invalidation. */
+  async cacheSilently(key: string): Promise<void> {
+    const reader = await this.cluster.client(this.leader.name)
+    const request = {
+      type: 'read',
+      how: { consistency: 'lease' },
+      near: { versions: [0], wantsTracking: true },
+    }
+    for (let tries = 0; tries < 20; tries += 1) {
+      const section = { group: 1, keys: [bytes(key)] }
+      const reply = await this.wait(reader.request((requestId) => ({ ...request, requestId, section })))
+      if (reply.grant?.keys[0] === true) return
+      await this.cluster.run(10)
+    }
+    throw new Error('the key was never granted')
+  }
+
+  async #send(key: string, program: TestProgram, attempt: ProgramAttempt | null): Promise<string> {
+    const body = bytes(String(this.#programs.push(program) - 1))
+    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body }
+    return outcomeOf(await this.client.request((requestId) => ({ type: 'program', requestId, section })))
+  }
+
+  *#run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {
+    this.runs += 1
+    this.running += 1
+    try {
+      const { reply = 'OK', yields = 0, ...rest } = this.#programs[Number(Buffer.from(body).toString())](host)
+      for (let left = yields; left > 0; left -= 1) yield
+      return { effects: [], removesFirst: false, work: 10 + 5_000 * yields, ...rest, reply: bytes(reply) }
+    } finally {
+      this.running -= 1
+    }
+  }
+}

@@ -1,0 +1,34 @@
+// The body of a `program` request: `group u32 | raisesLevel u8 | attempt | key | length u32 | body`.
+import assert from 'node:assert/strict'
+import type { ByteReader } from '../bytes/byte-reader.ts'
+import type { ByteWriter } from '../bytes/byte-writer.ts'
+import { programLimits, type ProgramSection } from '../program.ts'
+import { attemptBytes, readAttempt, writeAttempt } from '../section/effects-section.ts'
+import { readKey, writeKey } from '../section/key-codec.ts'
+
+export const programSectionBytes = ({ attempt, key, body }: ProgramSection): number =>
+  11 + attemptBytes(attempt) + key.length + body.length
+
+export function writeProgramSection(
+  writer: ByteWriter,
+  { group, raisesLevel, attempt, key, body }: ProgramSection,
+): void {
+  if (body.length > programLimits.bodyBytes) assert.fail(`program too large: ${body.length} bytes`)
+  writer.u32(group, 'group')
+  writer.flag(raisesLevel)
+  writeAttempt(writer, attempt)
+  writeKey(writer, key)
+  writer.u32(body.length, 'program length')
+  writer.raw(body)
+}
+
+/** The key and the body are copies, because a program always outlives its frame. */
+export function readProgramSection(reader: ByteReader): ProgramSection {
+  const group = reader.u32()
+  const raisesLevel = reader.flag()
+  const attempt = readAttempt(reader)
+  const key = readKey(reader).slice()
+  const length = reader.u32()
+  if (length > programLimits.bodyBytes) reader.fail('program too large')
+  return { group, raisesLevel, attempt, key, body: reader.pooledCopy(length) }
+}

@@ -1,0 +1,139 @@
+// The body of an `effects` section, and the parts that it shares with a program's request and answer.
+import assert from 'node:assert/strict'
+import type { ByteReader } from '../bytes/byte-reader.ts'
+import type { ByteWriter } from '../bytes/byte-writer.ts'
+import { limits } from '../limits.ts'
+import {
+  type LoggedEffect,
+  type EffectsSection,
+  type LoggedProgram,
+  type ProgramAttempt,
+  programLimits,
+  type ProgramResult,
+  programStatuses,
+} from '../program.ts'
+import { readValue, valueLength, writeValue } from '../value.ts'
+import { readKey, writeKey } from './key-codec.ts'
+import { SECTION_HEADER_BYTES } from './section-kind.ts'
+
+/** The section's header, then `base f64 | programs u16`. */
+export const EFFECTS_HEADER_BYTES: number = SECTION_HEADER_BYTES + 10
+/** Returns the size of `hasAttempt u8 | [session group u32 | session version f64 | sequence f64 | ackedUpTo f64 | notAfter f64 | settles u8]`. */
+export const attemptBytes = (attempt: ProgramAttempt | null): number => (attempt === null ? 1 : 38)
+
+const effectCodes = { put: 1, expire: 2, delete: 3, splice: 4 } as const
+
+/** Returns the number of bytes that a program adds to an `effects` section. */
+export function loggedProgramBytes({ attempt, result, effects }: LoggedProgram): number {
+  const head = attemptBytes(attempt) + 3
+  if (result === null) return head
+  return effects.reduce((sum, effect) => sum + effectBytes(effect), head + 7 + result.reply.length)
+}
+
+function effectBytes(effect: LoggedEffect): number {
+  const head = 3 + effect.key.length
+  if (effect.op === 'put') return head + 13 + valueLength(effect.value)
+  if (effect.op === 'splice') return head + 21 + effect.inserted.length
+  return effect.op === 'expire' ? head + 8 : head
+}
+
+export function writeEffects(writer: ByteWriter, { base, programs }: EffectsSection): void {
+  assert.ok(programs.length > 0 && programs.length <= limits.sectionCommands, 'program count out of range')
+  writer.natural(base, 'base')
+  writer.u16(programs.length, 'programs')
+  for (const { attempt, slot, result, effects } of programs) {
+    writeAttempt(writer, attempt)
+    writer.u16(slot, 'slot')
+    writer.flag(result !== null)
+    if (result === null) continue
+    writeProgramResult(writer, result)
+    writer.u16(effects.length, 'effects')
+    for (const effect of effects) writeEffect(writer, effect)
+  }
+}
+
+/** Keys and values are views of the reader's bytes. Replies are copies, because sessions retain them. */
+export function readEffects(reader: ByteReader): Omit<EffectsSection, 'kind' | 'group'> {
+  const base = reader.natural()
+  const count = reader.u16()
+  if (count === 0 || count > limits.sectionCommands) reader.fail('program count out of range')
+  const programs: LoggedProgram[] = []
+  while (programs.length < count) {
+    const attempt = readAttempt(reader)
+    const slot = reader.u16()
+    if (slot >= limits.slots) reader.fail('slot out of range')
+    const result = reader.flag() ? readProgramResult(reader) : null
+    const effects: LoggedEffect[] = []
+    for (let left = result === null ? 0 : reader.u16(); left > 0; left -= 1) effects.push(readEffect(reader))
+    programs.push({ attempt, slot, result, effects })
+  }
+  return { base, programs }
+}
+
+function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
+  writer.u8(effectCodes[effect.op], 'effect')
+  writeKey(writer, effect.key)
+  if (effect.op === 'delete') return
+  writer.natural(effect.expiresAt, 'expiresAt')
+  if (effect.op === 'expire') return
+  writer.flag(effect.pinned)
+  if (effect.op === 'put') {
+    writer.u32(valueLength(effect.value), 'value length')
+    return writeValue(writer, effect.value)
+  }
+  writer.u32(effect.offset, 'offset')
+  writer.u32(effect.removed, 'removed')
+  writer.u32(effect.inserted.length, 'inserted')
+  writer.raw(effect.inserted)
+}
+
+function readEffect(reader: ByteReader): LoggedEffect {
+  const code = reader.u8()
+  const key = readKey(reader)
+  if (code === effectCodes.delete) return { op: 'delete', key }
+  const expiresAt = reader.natural()
+  if (code === effectCodes.expire) return { op: 'expire', key, expiresAt }
+  const pinned = reader.flag()
+  if (code === effectCodes.splice) {
+    const [offset, removed] = [reader.u32(), reader.u32()]
+    return { op: 'splice', key, expiresAt, pinned, offset, removed, inserted: reader.view(reader.u32()) }
+  }
+  if (code !== effectCodes.put) reader.fail('unknown effect')
+  return { op: 'put', key, expiresAt, pinned, value: readValue(reader, reader.u32(), 'view') }
+}
+
+export function writeAttempt(writer: ByteWriter, attempt: ProgramAttempt | null): void {
+  writer.flag(attempt !== null)
+  if (attempt === null) return
+  writer.u32(attempt.session.group, 'session group')
+  writer.natural(attempt.session.version, 'session version')
+  writer.natural(attempt.sequence, 'sequence')
+  writer.natural(attempt.ackedUpTo, 'ackedUpTo')
+  writer.natural(attempt.notAfter, 'notAfter')
+  writer.flag(attempt.settles)
+}
+
+export function readAttempt(reader: ByteReader): ProgramAttempt | null {
+  if (!reader.flag()) return null
+  return {
+    session: { group: reader.u32(), version: reader.natural() },
+    sequence: reader.natural(),
+    ackedUpTo: reader.natural(),
+    notAfter: reader.natural(),
+    settles: reader.flag(),
+  }
+}
+
+export function writeProgramResult(writer: ByteWriter, { status, reply }: ProgramResult): void {
+  if (reply.length > programLimits.replyBytes) assert.fail(`reply too large: ${reply.length} bytes`)
+  writer.u8(programStatuses.indexOf(status), 'program status')
+  writer.u32(reply.length, 'reply length')
+  writer.raw(reply)
+}
+
+export function readProgramResult(reader: ByteReader): ProgramResult {
+  const status = programStatuses[reader.u8()] ?? reader.fail('unknown program status')
+  const length = reader.u32()
+  if (length > programLimits.replyBytes) reader.fail('reply too large')
+  return { type: 'program', status, reply: reader.slice(length) }
+}

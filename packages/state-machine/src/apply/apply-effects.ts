@@ -1,0 +1,81 @@
+// Applies the effects of the programs that a leader has run, and stores their results (docs/internals/programs.md).
+import {
+  type Answer,
+  type LoggedEffect,
+  type EffectsSection,
+  encodeValue,
+  type LoggedProgram,
+  TAG_BYTES,
+} from '@quorate/protocol'
+import { assert } from '../assert.ts'
+import { type MaybeEntry, makeEntry } from '../entries/entry.ts'
+import type { AppliedAnswer } from '../sessions/stored-answer.ts'
+import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { checkAttempt, positionOf, refused } from './check-attempt.ts'
+import { reportChange } from './entry-change.ts'
+
+const effectKinds = { put: 'set', splice: 'set', expire: 'redated', delete: 'deleted' } as const
+
+/**
+ * Returns one answer for each program. The section applies whole or not at all, because each program may have read the effects of the
+ * earlier ones. `followsBase` is true if nothing has changed the state since the programs read it.
+ */
+export function applyEffects(
+  { programs }: EffectsSection,
+  followsBase: boolean,
+  context: ApplyContext,
+): readonly Answer[] {
+  return programs.map((program) =>
+    followsBase ? applyProgram(program, context) : refused(context, 'LATE', 0),
+  )
+}
+
+function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context: ApplyContext): Answer {
+  const owner = context.slots.ownerOf(slot)
+  if (attempt === null) {
+    assert(context.slots.isServed(slot), 'the leader ran its own program in a slot that is not served')
+    applyAll(effects, slot, context)
+    return { type: 'applied', position: positionOf(context, owner.epoch), result: { type: 'done' } }
+  }
+  const session = context.sessions.use(attempt.session, attempt.ackedUpTo, context.clock)
+  const instead =
+    session === undefined
+      ? refused(context, 'SESSION_EXPIRED', 0)
+      : checkAttempt(attempt, owner, session, context)
+  // If the leader skipped an attempt that could have run, SESSION_WINDOW makes the client send it again.
+  if (result === null) return instead ?? refused(context, 'SESSION_WINDOW', owner.epoch)
+  assert(session !== undefined && instead === null, 'the leader ran a program that apply refuses')
+  applyAll(effects, slot, context)
+  const answer: AppliedAnswer = { type: 'applied', position: positionOf(context, owner.epoch), result }
+  context.sessions.store(session, attempt.sequence, answer)
+  return answer
+}
+
+function applyAll(effects: readonly LoggedEffect[], slot: number, context: ApplyContext): void {
+  const first = context.lastVersion + 1
+  for (const effect of effects) {
+    const hashedKey = { key: effect.key, hash: context.known.hash(effect.key), slot }
+    const before = getEntry(hashedKey, context)
+    const after = entryAfter(effect, before, context.lastVersion + 1)
+    if (before === null && after === null) continue
+    context.lastVersion += 1
+    putEntry(hashedKey, before, after, context)
+    reportChange(effectKinds[effect.op], hashedKey, before, after, context, first)
+  }
+}
+
+function entryAfter(effect: LoggedEffect, before: MaybeEntry, version: number): MaybeEntry {
+  const { key } = effect
+  if (effect.op === 'put')
+    return makeEntry(key, encodeValue(effect.value), version, effect.expiresAt, effect.pinned)
+  if (effect.op === 'splice') {
+    // The offset does not count the value's tag.
+    const from = 1 + effect.offset
+    const to = from + effect.removed
+    assert(before?.value[0] === TAG_BYTES && to <= before.value.length, 'a splice does not fit its entry')
+    const value = Buffer.concat([before.value.subarray(0, from), effect.inserted, before.value.subarray(to)])
+    return makeEntry(key, value, version, effect.expiresAt, effect.pinned)
+  }
+  if (effect.op === 'delete' || before === null) return null
+  return makeEntry(key, before.value, version, effect.expiresAt, before.pinned)
+}

@@ -1,0 +1,30 @@
+// Reports the collections whose pages may have become garbage (docs/internals/collections.md, "Garbage collection").
+import { collectionIdOf, isOwnerKey } from '@quorate/protocol'
+import { collectionOf, type MaybeEntry } from '../entries/entry.ts'
+
+/** A collection that has lost a head or gained an owner record. It may still be alive, for example after RENAME. */
+export interface GarbageCandidate {
+  readonly slot: number
+  /** A copy. */
+  readonly id: Uint8Array
+  /** The size of its pages if they are known to count against the shard's limit, and otherwise 0. */
+  readonly evictableBytes: number
+}
+
+export function garbageCandidateOf(
+  key: Uint8Array,
+  slot: number,
+  before: MaybeEntry,
+  after: MaybeEntry,
+): GarbageCandidate | null {
+  // A script can create a paged collection and delete it again, so that its head never reaches the log.
+  if (before === null)
+    return after !== null && isOwnerKey(key)
+      ? { slot, id: Uint8Array.from(collectionIdOf(key)), evictableBytes: 0 }
+      : null
+  const lost = collectionOf(before.value)
+  if (lost === null || lost.pageBytes === 0) return null
+  const kept = after === null ? null : collectionOf(after.value)
+  if (kept !== null && Buffer.compare(kept.id, lost.id) === 0) return null
+  return { slot, id: Uint8Array.from(lost.id), evictableBytes: before.pinned ? 0 : lost.pageBytes }
+}

@@ -1,0 +1,88 @@
+// Synchronous reads of the applied state for programs, whose keys are not known in advance (docs/internals/programs.md, "Rows on disk").
+import { type ProgramEntry, slotOf } from '@quorate/protocol'
+import { assert } from '../assert.ts'
+import { decodeEntryRow, entryValue, type MaybeEntry } from '../entries/entry.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
+import { keyName } from '../entries/key-name.ts'
+import type { RowKey } from '../replicated-state.ts'
+import { rowKind } from '../rows/row-kind.ts'
+import type { ShardCounts } from '../shard-counts.ts'
+
+interface Progress {
+  readonly appliedIndex: number
+  /** The number of finished checkpoints. */
+  readonly releases: number
+  readonly counts: ShardCounts
+}
+
+export class ProgramRows {
+  /** The size of the rows that were fetched. */
+  fetchedBytes = 0
+  readonly #state: Progress
+  readonly #known: InMemoryEntries
+  readonly #appliedIndex: number
+  readonly #releases: number
+  /** Fetched entries by key name. They are kept here because the cache of clean entries may drop them before the program runs again. */
+  readonly #fetched = new Map<string, MaybeEntry>()
+
+  constructor(state: Progress, known: InMemoryEntries) {
+    this.#state = state
+    this.#known = known
+    this.#appliedIndex = state.appliedIndex
+    this.#releases = state.releases
+  }
+
+  /**
+   * False once a fetched row may be outdated (rule 27). That takes both a log entry that changes the key, and a checkpoint that removes the
+   * change from memory.
+   */
+  get isCurrent(): boolean {
+    return this.#state.appliedIndex === this.#appliedIndex || this.#state.releases === this.#releases
+  }
+
+  /** Returns the entry, even if it has expired, or undefined if its row must be fetched. A read protects the entry from the next eviction. */
+  read(key: Uint8Array, name: string): ProgramEntry | null | undefined {
+    assert(this.isCurrent, 'a program reads outdated rows')
+    const known = this.#known
+    const { table, ref } = known.locate(key, 0, key.length, known.hash(key))
+    known.clearLastResult()
+    if (ref !== 0) table.records.setVisited(ref, true)
+    const entry = ref !== 0 ? table.known(ref) : known.hot.holdsAll ? null : this.#fetched.get(name)
+    if (entry === null || entry === undefined) return entry
+    return {
+      value: entryValue(entry),
+      version: entry.version,
+      expiresAt: entry.deadline,
+      pinned: entry.pinned,
+    }
+  }
+
+  /** Returns true if the key was fetched and has no row. */
+  isAbsent(name: string): boolean {
+    return this.#fetched.get(name) === null
+  }
+
+  rowKeys(keys: readonly Uint8Array[]): RowKey[] {
+    return keys.map((key) => ({ kind: rowKind.entry, slot: slotOf(key), key }))
+  }
+
+  /** Adds the store's rows for `keys`. Throws `BadStateError` on an invalid row. */
+  fill(keys: readonly Uint8Array[], rows: readonly (Uint8Array | undefined)[]): void {
+    if (!this.isCurrent) return
+    for (const [at, key] of keys.entries()) {
+      const hash = this.#known.hash(key)
+      if (this.#known.isDirty(key, hash)) continue
+      const row = rows[at]
+      const entry = row === undefined ? null : decodeEntryRow(key, row)
+      this.fetchedBytes += row?.length ?? 0
+      this.#fetched.set(keyName(key), entry)
+      this.#known.hot.insert(key, hash, entry)
+    }
+  }
+
+  /** Adds the keys of an answered read-only program to the shard's counters. */
+  count(hits: number, misses: number): void {
+    this.#state.counts.hits += hits
+    this.#state.counts.misses += misses
+  }
+}

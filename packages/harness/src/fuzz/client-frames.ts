@@ -88,8 +88,9 @@ export class FrameGenerator {
         ? request.section.length
         : request.type === 'scan'
           ? 4_200
-  if (request.type === 'program') return request.section.key.length + request.section.body.length
-          : request.section.keys.reduce((sum, key) => sum + key.length + 10, 0))
+          : request.type === 'program'
+            ? request.section.key.length + request.section.body.length
+            : request.section.keys.reduce((sum, key) => sum + key.length + 10, 0))
     const requests = this.#some(Math.max(1, Math.floor(LIST_BYTES_MAX / bytes)), bytes, () => ({
       ...request,
       requestId: (this.#requestId += 1),

@@ -496,13 +496,13 @@ importers:
       '@quorate/transport':
         specifier: workspace:*
         version: link:../transport
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.3
     devDependencies:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.3
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -531,6 +531,9 @@ importers:
 
   packages/commands:
     dependencies:
+      '@quorate/lua':
+        specifier: workspace:*
+        version: link:../lua
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol

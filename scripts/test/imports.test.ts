@@ -9,6 +9,7 @@ const allowed: Record<string, readonly string[]> = {
   runtime: [],
   raft: [],
   lua: [],
+  commands: ['lua', 'protocol'],
   protocol: ['raft'],
   'state-machine': ['protocol'],
   cluster: ['protocol', 'raft', 'state-machine'],

@@ -1,30 +1,27 @@
-// The interface between programs and the hosts that run them.
-import type { ChannelMessage, Effect, ProgramEntry } from '@quorate/protocol'
-
-export interface ProgramHost {
-  readonly now: number
-  readonly slot: number
-  readonly isReadOnly: boolean
-  readonly pageBytes: number
-  readonly collectionBytesMax: number
-  random(): number
-  read(key: Uint8Array): ProgramEntry | null
-  may(access: 'read' | 'write', key: Uint8Array): boolean
-  receivers(message: ChannelMessage): number | null
-}
-
-export interface ProgramOutcome {
-  readonly reply: Uint8Array
-  readonly effects: readonly Effect[]
-  readonly removesFirst: boolean
-  readonly work: number
-  readonly blocks?: true
-}
-
-/** No format of programs is defined yet, so every program does nothing. */
-export class ProgramRunner {
-  *run(_body: Uint8Array, _host: ProgramHost): Generator<void, ProgramOutcome> {
-    yield* []
-    return { reply: new Uint8Array(0), effects: [], removesFirst: false, work: 1 }
-  }
-}
+// The package's entry point. A node needs only `ProgramRunner` and the host's types; the rest serves the Redis port.
+export * from './arguments.ts'
+export { acceptsCount, type CommandSpec, keysIn } from './command.ts'
+export * from './databases.ts'
+export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
+export * from './errors.ts'
+export type { ProgramHost, ProgramOutcome } from './host.ts'
+export { timeReply } from './keyless.ts'
+export { belongsToNativeLock } from './keys/native-locks.ts'
+export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
+export {
+  decodeProgram,
+  encodeProgram,
+  type ProgramBody,
+  programBytes,
+  type ProgramCommand,
+} from './program/body.ts'
+export { decodeProgramReply, type ProgramReply, type PublishedMessage } from './program/program-reply.ts'
+export { ProgramRunner } from './program/runner.ts'
+export * from './reply.ts'
+export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Script } from './scripts/eval.ts'
+export { ScriptLru, shaOf } from './scripts/script-lru.ts'
+export { isString } from './strings/access.ts'
+export { isLockSized } from './strings/locks.ts'
+export { parseSetArguments } from './strings/strings.ts'
+export { keyCommands } from './table.ts'
+export * from './values.ts'

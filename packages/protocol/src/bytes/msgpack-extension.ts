@@ -2,7 +2,6 @@
 // array and `-0` as 0.
 import { types } from 'node:util'
 import { addExtension } from 'msgpackr'
-import { isBytes } from './realm.ts'
 
 /**
  * The extension type of a `Map` or `Set`. All users of msgpackr in a process share its extensions, so the number lies outside the range
@@ -30,15 +29,21 @@ class Prepacked {
   }
 }
 
-// msgpackr's types omit the further arguments of `pack`, which its own extensions use.
-addExtension({ Class: Prepacked, type: COLLECTION, pack: writePrepacked as never, read: readCollection })
+let isRegistered = false
+
+export function registerExtension(): void {
+  if (isRegistered) return
+  isRegistered = true
+  // msgpackr's types omit the further arguments of `pack`, which its own extensions use.
+  addExtension({ Class: Prepacked, type: COLLECTION, pack: writePrepacked as never, read: readCollection })
+}
 
 /** Copies a checked value of any realm into a form that msgpackr encodes without loss. */
 export function toPackable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null)
     return Object.is(value, -0) ? new Prepacked(NEGATIVE_ZERO) : value
   if (Array.isArray(value)) return Array.from(value, toPackable)
-  if (isBytes(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+  if (types.isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   if (types.isDate(value)) return new Prepacked(timestampOf(value.getTime()))
   if (types.isMap(value)) return new Prepacked(COLLECTION_HEADER, [MAP, ...value].flat().map(toPackable))
   if (types.isSet(value)) return new Prepacked(COLLECTION_HEADER, [SET, ...value].map(toPackable))

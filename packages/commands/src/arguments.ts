@@ -1,0 +1,57 @@
+// Parses command arguments as Redis does, with the same error messages.
+import { CommandError } from './errors.ts'
+import { UnsupportedReply } from './reply.ts'
+import { parseInteger } from './values.ts'
+
+/** The default for an argument that the check of the argument count has already guaranteed. */
+export const EMPTY_BUFFER: Buffer = Buffer.alloc(0)
+
+export const notInteger = (): never => {
+  throw new CommandError('ERR value is not an integer or out of range')
+}
+
+export const syntaxError = (): never => {
+  throw new CommandError('ERR syntax error')
+}
+
+/** Rejects a command or subcommand that Redis supports but this server does not. */
+export const unsupported = (reason: string): never => {
+  throw new CommandError(new UnsupportedReply(reason))
+}
+
+/** Upper-cases an option or subcommand name, since these are case-insensitive. */
+export const keywordOf = (given: Buffer | undefined): string => (given ?? '').toString('latin1').toUpperCase()
+
+export const integerOf = (text: Buffer | undefined): number =>
+  text === undefined ? syntaxError() : (parseInteger(text) ?? notInteger())
+
+export function parseInt64(given: Buffer | undefined): bigint {
+  const text = (given ?? '').toString('latin1')
+  const integer = /^(?:0|-?[1-9]\d{0,18})$/.test(text) ? BigInt(text) : notInteger()
+  return BigInt.asIntN(64, integer) === integer ? integer : notInteger()
+}
+
+/** Parses case-insensitive options. An option of kind `value` consumes the next argument. */
+export function parseOptions(
+  args: readonly Buffer[],
+  known: Readonly<Record<string, 'flag' | 'value'>>,
+  refuse: (option: string) => never = syntaxError,
+): Map<string, Buffer | true> {
+  const options = new Map<string, Buffer | true>()
+  for (let at = 0; at < args.length; at += 1) {
+    const name = keywordOf(args[at])
+    const kind = Object.hasOwn(known, name) ? known[name] : undefined
+    if (kind === undefined) return refuse((args[at] ?? '').toString())
+    // Like Redis, allow flags to be repeated.
+    if (kind === 'value' && options.has(name)) return syntaxError()
+    if (kind === 'value') at += 1
+    options.set(name, kind === 'flag' ? true : (args[at] ?? syntaxError()))
+  }
+  return options
+}
+
+/** Returns which of the mutually exclusive options `names` was given, or null. Throws a syntax error if there are several. */
+export function oneOf(options: ReadonlyMap<string, unknown>, ...names: readonly string[]): string | null {
+  const given = names.filter((name) => options.has(name))
+  return given.length > 1 ? syntaxError() : (given[0] ?? null)
+}

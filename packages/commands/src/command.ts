@@ -1,0 +1,64 @@
+// The definition of a command, and the context in which it runs.
+import type { WorkBudget } from '@quorate/lua'
+import { storedKey } from './databases.ts'
+import type { Draft } from './draft.ts'
+import type { ProgramHost } from './host.ts'
+import type { Reply } from './reply.ts'
+
+export interface CommandContext {
+  readonly draft: Draft
+  readonly host: Pick<ProgramHost, 'now' | 'slot' | 'random' | 'pageBytes' | 'collectionBytesMax'>
+  /** A command charges any work beyond its arguments, its reply and its calls of the draft. */
+  readonly budget: WorkBudget
+  /** A script's SELECT changes it for the rest of that script. */
+  database: number
+  /** The ARGV of the calling script, or null outside a script. */
+  readonly scriptArgs: readonly Buffer[] | null
+}
+
+/** What is known about a command without running it. Arguments never include the command's name. */
+export interface CommandSpec {
+  readonly arguments: readonly [min: number, max: number]
+  /** For a single-key command, the index of the key. */
+  readonly keyAt?: number
+  /** For a multi-key command, which arguments are keys. A function must accept any arguments. */
+  readonly keys?:
+    | 'all'
+    | 'all but the first'
+    | 'all but the last'
+    | 'every second'
+    | 'first two'
+    | ((args: readonly Buffer[]) => readonly Buffer[])
+  readonly isReadOnly?: true
+}
+
+export interface KeyCommand extends CommandSpec {
+  /** @throws CommandError, upon which the caller undoes the command's writes. */
+  readonly run: (args: readonly Buffer[], context: CommandContext) => Reply
+}
+
+export type KeyCommands = Readonly<Record<string, KeyCommand>>
+
+/** Returns the key as the cluster stores it, with the prefix of the selected database. */
+export const keyOf = ({ database }: CommandContext, name: Buffer): Buffer => storedKey(database, name)
+
+export const acceptsCount = ({ arguments: counts }: CommandSpec, { length }: readonly Buffer[]): boolean =>
+  length >= counts[0] && length <= counts[1]
+
+export function keysIn({ keyAt, keys }: CommandSpec, args: readonly Buffer[]): readonly Buffer[] {
+  if (keys === undefined) {
+    const key = keyAt === undefined ? undefined : args[keyAt]
+    return key === undefined ? [] : [key]
+  }
+  if (keys === 'all') return args
+  if (keys === 'all but the first') return args.slice(1)
+  if (keys === 'all but the last') return args.slice(0, -1)
+  if (keys === 'first two') return args.slice(0, 2)
+  return keys === 'every second' ? args.filter((_, at) => at % 2 === 0) : keys(args)
+}
+
+/** Describes keys that follow their number, which is the argument at `countAt`. */
+export const countedKeys =
+  (countAt: number) =>
+  (args: readonly Buffer[]): readonly Buffer[] =>
+    args.slice(countAt + 1, countAt + 1 + Math.max(0, Number(args[countAt]?.toString('latin1')) || 0))

@@ -1,0 +1,32 @@
+// Maps the numbered databases of Redis to key prefixes.
+import assert from 'node:assert/strict'
+import { pinnedDatabases } from '@quorate/protocol'
+import { integerOf } from './arguments.ts'
+import { CommandError } from './errors.ts'
+
+const EVICTABLE_DATABASES = 16
+
+const prefixes: readonly Buffer[] = [
+  ...Array.from({ length: EVICTABLE_DATABASES }, (_, number) =>
+    Buffer.from(number === 0 ? '' : `\0db${number}\0`),
+  ),
+  ...pinnedDatabases.map(({ prefix }) => Buffer.from(prefix)),
+]
+
+export const DATABASES: number = prefixes.length
+
+export const isPinnedDatabase = (database: number): boolean => database >= EVICTABLE_DATABASES
+
+/** Database 0 has no prefix, so it shares its keys with native clients. */
+export const prefixOf = (database: number): Buffer =>
+  prefixes[database] ?? assert.fail(`no database ${database}`)
+
+/** Returns the key as the cluster stores it. */
+export const storedKey = (database: number, name: Buffer): Buffer =>
+  database === 0 ? name : Buffer.concat([prefixOf(database), name])
+
+export function parseDatabase(given: Buffer | undefined): number {
+  const database = integerOf(given)
+  if (database < 0 || database >= DATABASES) throw new CommandError('ERR DB index is out of range')
+  return database
+}

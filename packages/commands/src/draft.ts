@@ -1,0 +1,267 @@
+// One program's view of its slot: the host's entries, with the program's own writes and messages on top. Every use of a key passes
+// through here, so this is where slots and rights are checked.
+import assert from 'node:assert/strict'
+import type { WorkBudget } from '@quorate/lua'
+import {
+  type ChannelMessage,
+  type Effect,
+  isCollectionKey,
+  isPlaceholder,
+  limits,
+  pinnedDatabaseOf,
+  pinnedDatabases,
+  slotOf,
+  type Value,
+  valueLength,
+} from '@quorate/protocol'
+import { CommandError, CrossSlotError, TransactionAbort, valueTooLarge, wrongKeyLength } from './errors.ts'
+import type { ProgramHost } from './host.ts'
+
+/** Immutable, including the bytes of the value. */
+export interface DraftEntry {
+  readonly value: Value
+  /** On the log clock; 0 if the entry never expires. */
+  readonly expiresAt: number
+  readonly pinned: boolean
+  /** True if this program pinned the entry because it looks like a lock. */
+  readonly isNewLock?: boolean
+}
+
+type Access = 'read' | 'write'
+
+interface Row {
+  readonly key: Buffer
+  /** Undefined until the host has been asked. A plain write does not ask, so that it causes no conflict in the fallback. */
+  stored: DraftEntry | null | undefined
+  /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
+  written: DraftEntry | null | undefined
+}
+
+interface Savepoint {
+  /** What `written` was, for each row that has changed since. */
+  before: Map<Row, Row['written']> | null
+  readonly messages: number
+  readonly messageBytes: number
+  readonly removesFirst: boolean | null
+}
+
+/** 256 MiB. A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects only after the run. */
+const WRITTEN_BYTES_MAX = 268_435_456
+/** 16 MiB for the messages of one transaction, including the overhead of each. */
+export const PUBLISHED_BYTES_MAX = 16_777_216
+const MESSAGE_BYTES = 128
+const ACCESS_WORK = 0.5
+const NEW_ROW_WORK = 1.5
+const WRITTEN_BYTES_PER_WORK = 2_048
+
+const pinnedSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
+
+export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
+  channel.length + payload.length + MESSAGE_BYTES
+
+export class Draft {
+  readonly messages: ChannelMessage[] = []
+  /** How often a key of the slot has been used. Undoing does not lower it. */
+  accesses = 0
+  readonly #host: ProgramHost
+  readonly #budget: WorkBudget
+  readonly #rows = new Map<string, Row>()
+  /** Invariant: exactly the rows whose `written` is defined, in the order of their first writes. */
+  readonly #changed = new Set<Row>()
+  readonly #savepoints: Savepoint[] = []
+  #writtenBytes = 0
+  #messageBytes = 0
+  /** Null until the first write. */
+  #removesFirst: boolean | null = null
+
+  constructor(host: ProgramHost, budget: WorkBudget) {
+    this.#host = host
+    this.#budget = budget
+  }
+
+  get removesFirst(): boolean {
+    return this.#removesFirst === true
+  }
+
+  /** The size of the values and messages that the program has produced. */
+  get bytes(): number {
+    return this.#writtenBytes + this.#messageBytes
+  }
+
+  /** Returns null for a missing key and for a placeholder. A command that reveals no value may ask for the right to write instead. */
+  get(key: Buffer, access: Access = 'read'): DraftEntry | null {
+    return visible(this.#current(this.#userRow(key, access)))
+  }
+
+  /** Returns the version that the key had before the program, or 0. A placeholder has a version too. */
+  versionOf(key: Buffer): number {
+    this.#userRow(key, 'read')
+    return this.#host.read(key)?.version ?? 0
+  }
+
+  /** In a pinned database, the entry is always pinned. */
+  put(key: Buffer, entry: DraftEntry): void {
+    const row = this.#userRow(key, 'write')
+    this.#write(row, !entry.pinned && this.isInPinnedDatabase(key) ? { ...entry, pinned: true } : entry)
+  }
+
+  /** Sets the time to live in ms, or removes it with null. A time of 0 or less deletes the key. Returns false if the key is missing. */
+  expire(key: Buffer, ttl: number | null): boolean {
+    if (ttl !== null && ttl <= 0) return this.delete(key)
+    const row = this.#userRow(key, 'write')
+    const entry = visible(this.#current(row))
+    if (entry !== null) this.#write(row, { ...entry, expiresAt: ttl === null ? 0 : this.#host.now + ttl })
+    return entry !== null
+  }
+
+  /** Returns false if the key was missing. A placeholder is deleted too, so that `getOrSet` discards the value that it is loading. */
+  delete(key: Buffer): boolean {
+    const row = this.#userRow(key, 'write')
+    const entry = this.#current(row)
+    if (entry !== null) this.#write(row, null)
+    return visible(entry) !== null
+  }
+
+  /** Reads a collection's page or owner record. The caller has checked the rights at the collection's own key. */
+  getInternal(key: Buffer): DraftEntry | null {
+    return this.#current(this.#row(key))
+  }
+
+  /** Writes a collection's page or owner record, or deletes it with null. The same command must also write the collection's own key. */
+  setInternal(key: Buffer, entry: DraftEntry | null): void {
+    this.#write(this.#row(key), entry)
+  }
+
+  /** Call this before the writes of a command that removes members from a collection. */
+  noteRemoval(): void {
+    this.#removesFirst ??= true
+  }
+
+  isInPinnedDatabase(key: Buffer): boolean {
+    return pinnedSlots.has(this.#host.slot) && pinnedDatabaseOf(key) !== undefined
+  }
+
+  /** Checks the key's length and slot without reading it. */
+  checkKey(key: Buffer): void {
+    this.#row(key)
+  }
+
+  /** Keeps a message until the commit, and returns the number of its receivers. */
+  publish(message: ChannelMessage): number {
+    const bytes = publishedBytesOf(message)
+    if (this.#messageBytes + bytes > PUBLISHED_BYTES_MAX)
+      throw new CommandError(`ERR a transaction can publish at most ${PUBLISHED_BYTES_MAX} bytes`)
+    const receivers = this.#host.receivers(message)
+    if (receivers === null) throw notAllowed('write to this channel')
+    this.#messageBytes += bytes
+    this.messages.push(message)
+    return receivers
+  }
+
+  /** Opens a savepoint, which `release` or `rollBack` must close. Savepoints nest. */
+  save(): void {
+    this.#savepoints.push({
+      before: null,
+      messages: this.messages.length,
+      messageBytes: this.#messageBytes,
+      removesFirst: this.#removesFirst,
+    })
+  }
+
+  release(): void {
+    const { before } = this.#savepoints.pop() ?? assert.fail('no savepoint is open')
+    if (before !== null) for (const [row, written] of before) this.#remember(row, written)
+  }
+
+  rollBack(): void {
+    const savepoint = this.#savepoints.pop() ?? assert.fail('no savepoint is open')
+    for (const [row, written] of savepoint.before ?? []) this.#assign(row, written)
+    this.messages.length = savepoint.messages
+    this.#messageBytes = savepoint.messageBytes
+    this.#removesFirst = savepoint.removesFirst
+  }
+
+  effects(): Effect[] {
+    const effects: Effect[] = []
+    for (const { key, stored, written = null } of this.#changed) {
+      if (written === null) {
+        if (stored !== null) effects.push({ op: 'delete', key })
+        continue
+      }
+      const { value, expiresAt, pinned } = written
+      // Values are compared by identity. Writing equal bytes is still a change, which WATCH must see.
+      if (value !== stored?.value || pinned !== stored.pinned)
+        effects.push({ op: 'put', key, value, expiresAt, pinned })
+      else if (expiresAt !== stored.expiresAt) effects.push({ op: 'expire', key, expiresAt })
+    }
+    return effects
+  }
+
+  #userRow(key: Buffer, access: Access): Row {
+    const row = this.#row(key)
+    if (isCollectionKey(key)) throw new CommandError('ERR this key is reserved for the pages of collections')
+    if (!this.#host.may(access, key)) throw notAllowed(`${access} this key`)
+    return row
+  }
+
+  #row(key: Buffer): Row {
+    if (key.length === 0 || key.length > limits.keyBytes) throw new CommandError(wrongKeyLength)
+    const name = key.toString('latin1')
+    let row = this.#rows.get(name)
+    if (row === undefined) {
+      if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
+      row = { key, stored: undefined, written: undefined }
+      this.#rows.set(name, row)
+      this.#budget.charge(NEW_ROW_WORK)
+    }
+    this.accesses += 1
+    this.#budget.charge(ACCESS_WORK)
+    return row
+  }
+
+  #current(row: Row): DraftEntry | null {
+    return row.written === undefined ? this.#stored(row) : row.written
+  }
+
+  #stored(row: Row): DraftEntry | null {
+    if (row.stored === undefined) row.stored = this.#host.read(row.key)
+    return row.stored
+  }
+
+  #write(row: Row, entry: DraftEntry | null): void {
+    if (this.#host.isReadOnly) throw notAllowed('write this key')
+    if (entry === null) this.#stored(row)
+    else if (entry.value.type === 'bytes' && entry.value.bytes.length > limits.valueBytes)
+      throw new CommandError(valueTooLarge)
+    if (this.#writtenBytes + sizeOf(entry) > WRITTEN_BYTES_MAX)
+      throw new TransactionAbort(`ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`)
+    this.#budget.charge(sizeOf(entry) / WRITTEN_BYTES_PER_WORK)
+    this.#removesFirst ??= entry === null
+    this.#remember(row, row.written)
+    this.#assign(row, entry)
+  }
+
+  /** Keeps only the oldest state of each row, so that a loop over one large value needs no more memory than two copies. */
+  #remember(row: Row, written: Row['written']): void {
+    const savepoint = this.#savepoints.at(-1)
+    if (savepoint === undefined) return
+    savepoint.before ??= new Map()
+    if (!savepoint.before.has(row)) savepoint.before.set(row, written)
+  }
+
+  #assign(row: Row, written: Row['written']): void {
+    this.#writtenBytes += sizeOf(written) - sizeOf(row.written)
+    row.written = written
+    if (written === undefined) this.#changed.delete(row)
+    else this.#changed.add(row)
+  }
+}
+
+const sizeOf = (entry: Row['written']): number =>
+  entry === undefined || entry === null ? 0 : valueLength(entry.value)
+
+const visible = (entry: DraftEntry | null): DraftEntry | null =>
+  entry?.value.type === 'bytes' && isPlaceholder(entry.value.bytes) ? null : entry
+
+const notAllowed = (action: string): TransactionAbort =>
+  new TransactionAbort(`NOPERM the token is not allowed to ${action}; nothing was done`)

@@ -1,0 +1,58 @@
+// The ways in which a command fails.
+import { limits } from '@quorate/protocol'
+import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
+import { STRING_BYTES_MAX } from './values.ts'
+
+/** Ends a command, and undoes its writes. A script can catch it. */
+export class CommandError extends Error {
+  /** The error reply to send to the client. */
+  readonly failure: ErrorReply
+
+  constructor(reason: string | ErrorReply) {
+    const failure = typeof reason === 'string' ? new ErrorReply(reason) : reason
+    super(failure.text)
+    this.failure = failure
+  }
+}
+
+/** Also ends and undoes the script and the transaction that contain the command. */
+export class TransactionAbort extends CommandError {}
+
+/** Libraries recognize the first sentence, which is that of Redis. */
+export const crossSlot: ErrorReply = new ErrorReply(
+  "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, or use one of the databases 16 to 31",
+)
+
+/** Also ends and undoes the script that called the command. */
+export class CrossSlotError extends CommandError {
+  readonly key: Buffer
+
+  constructor(key: Buffer) {
+    super(crossSlot)
+    this.key = key
+  }
+}
+
+export const wrongType: ErrorReply = new ErrorReply(
+  'WRONGTYPE Operation against a key holding the wrong kind of value',
+)
+export const overflow: ErrorReply = new ErrorReply('ERR increment or decrement would overflow')
+export const wrongKeyLength: ErrorReply = new ErrorReply(
+  `ERR a key must be 1 to ${limits.keyBytes} bytes long`,
+)
+export const valueTooLarge: ErrorReply = new ErrorReply(
+  `ERR a value must not exceed ${STRING_BYTES_MAX} bytes`,
+)
+export const valuesTooLarge: ErrorReply = new ErrorReply(
+  `ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`,
+)
+export const repliesTooLarge: ErrorReply = new ErrorReply(
+  `ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`,
+)
+export const tooManyReplies: ErrorReply = new ErrorReply(
+  `ERR the replies exceed ${REPLY_VALUES_MAX} values in total`,
+)
+export const noScript: ErrorReply = new ErrorReply('NOSCRIPT No matching script. Please use EVAL.')
+
+export const wrongArgumentCount = (name: string): ErrorReply =>
+  new ErrorReply(`ERR wrong number of arguments for '${name}' command`)

@@ -1,0 +1,36 @@
+// What a program needs from the place where it runs: a shard's leader, or the Redis port in the fallback.
+import type { ChannelMessage, Effect, ProgramEntry } from '@quorate/protocol'
+
+export interface ProgramHost {
+  /** The log clock in whole ms. It stands still during a run. */
+  readonly now: number
+  readonly slot: number
+  /** If true, every write fails. */
+  readonly isReadOnly: boolean
+  /** An evictable collection may not grow beyond this size. */
+  readonly collectionBytesMax: number
+  /** The size at which a collection's page splits. Reading a collection never depends on it. */
+  readonly pageBytes: number
+  /**
+   * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
+   * so a run must have no side effects.
+   */
+  read(key: Uint8Array): ProgramEntry | null
+  may(access: 'read' | 'write', key: Uint8Array): boolean
+  /** Returns null if the token may not publish the message. */
+  receivers(message: ChannelMessage): number | null
+  /** Returns a number in [0, 1). */
+  random(): number
+}
+
+export interface ProgramOutcome<Reply = Uint8Array> {
+  readonly reply: Reply
+  /** At most one for each key, in the order of the first writes. */
+  readonly effects: readonly Effect[]
+  /** True if the first write removed something. Such a program may exceed the quota of a pinned database. */
+  readonly removesFirst: boolean
+  /** A deterministic estimate, in microseconds. */
+  readonly work: number
+  /** Asks the leader to hold a read-only program until one of the keys that it read changes. */
+  readonly blocks?: true
+}

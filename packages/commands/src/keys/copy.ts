@@ -1,0 +1,46 @@
+// RENAME, RENAMENX and COPY. The target gets the source's value and deadline, but does not become a lock.
+import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
+import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { parseDatabase, storedKey } from '../databases.ts'
+import { CommandError } from '../errors.ts'
+import { OK, type Reply } from '../reply.ts'
+
+function rename(
+  [from = EMPTY_BUFFER, to = EMPTY_BUFFER]: readonly Buffer[],
+  context: CommandContext,
+  keepsTarget: boolean,
+): Reply {
+  const { draft } = context
+  const [source, target] = [keyOf(context, from), keyOf(context, to)]
+  const entry = draft.get(source)
+  if (entry === null) throw new CommandError('ERR no such key')
+  if (keepsTarget && draft.get(target) !== null) return 0
+  if (!source.equals(target)) {
+    draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+    draft.delete(source)
+  }
+  return keepsTarget ? 1 : OK
+}
+
+function copy(
+  [from = EMPTY_BUFFER, to = EMPTY_BUFFER, ...rest]: readonly Buffer[],
+  context: CommandContext,
+): Reply {
+  const { draft } = context
+  const options = parseOptions(rest, { REPLACE: 'flag', DB: 'value' } as const)
+  const database = options.get('DB')
+  const source = keyOf(context, from)
+  const target = storedKey(Buffer.isBuffer(database) ? parseDatabase(database) : context.database, to)
+  draft.checkKey(target)
+  if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
+  const entry = draft.get(source)
+  if (entry === null || (!options.has('REPLACE') && draft.get(target) !== null)) return 0
+  draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+  return 1
+}
+
+export const copyCommands: KeyCommands = {
+  rename: { keys: 'first two', arguments: [2, 2], run: (args, context) => rename(args, context, false) },
+  renamenx: { keys: 'first two', arguments: [2, 2], run: (args, context) => rename(args, context, true) },
+  copy: { keys: 'first two', arguments: [2, Infinity], run: copy },
+}

@@ -1,0 +1,38 @@
+// The part of KEYS, FLUSHDB and their relatives that runs inside a slot's transaction. The port names that transaction's keys, and handles
+// all other keys itself.
+import { valueLength } from '@quorate/protocol'
+import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { decodeStored } from '../values.ts'
+import { belongsToNativeLock } from './native-locks.ts'
+
+/** No record of a lock is longer, so longer values need no decoding. */
+const LOCK_RECORD_BYTES_MAX = 4_096
+
+function kindOf(context: CommandContext, name: Buffer): 'missing' | 'lock' | 'data' {
+  const key = keyOf(context, name)
+  const value = context.draft.get(key)?.value
+  if (value === undefined) return 'missing'
+  return valueLength(value) <= LOCK_RECORD_BYTES_MAX &&
+    belongsToNativeLock({ key, value: decodeStored(value) })
+    ? 'lock'
+    : 'data'
+}
+
+/** Both commands reply with the keys that a scan would list afterwards. */
+export const databaseWideCommands: KeyCommands = {
+  listkeys: {
+    keys: 'all',
+    arguments: [0, Infinity],
+    isReadOnly: true,
+    run: (names, context) => names.filter((name) => kindOf(context, name) === 'data'),
+  },
+  flushkeys: {
+    keys: 'all',
+    arguments: [0, Infinity],
+    run: (names, context) => {
+      for (const name of names)
+        if (kindOf(context, name) !== 'lock') context.draft.delete(keyOf(context, name))
+      return []
+    },
+  },
+}

@@ -1,0 +1,50 @@
+// OBJECT and MEMORY, which report how data is stored. Most tools and libraries only check that these commands succeed.
+import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError, unsupported } from '../arguments.ts'
+import { type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import type { Reply } from '../reply.ts'
+import { readString } from '../strings/access.ts'
+import { parseInteger } from '../values.ts'
+
+/** The memory overhead of an entry, excluding its key and value. */
+const ENTRY_BYTES = 100
+/** Redis uses the `embstr` encoding for strings up to this length, and `raw` for longer strings. */
+const EMBEDDED_BYTES_MAX = 44
+
+/** Builds the handler for a command whose subcommands each take a key as their first argument. */
+const keySubcommands =
+  (
+    command: string,
+    subcommands: Readonly<Record<string, (text: Buffer, key: Buffer) => Reply>>,
+  ): KeyCommand['run'] =>
+  ([subcommand = EMPTY_BUFFER, key, ...rest], context) => {
+    const name = keywordOf(subcommand)
+    const handler = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
+    if (handler === undefined || key === undefined)
+      return unsupported(
+        `ERR unknown subcommand or wrong number of arguments for '${subcommand.toString('latin1')}'. Try ${command} HELP.`,
+      )
+    if (rest.length > 0 && (keywordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
+    const text = readString(context, keyOf(context, key))
+    return text === null ? null : handler(text, key)
+  }
+
+export const inspectingCommands: KeyCommands = {
+  object: {
+    keyAt: 1,
+    isReadOnly: true,
+    arguments: [1, 2],
+    run: keySubcommands('OBJECT', {
+      ENCODING: (text) =>
+        parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int',
+      REFCOUNT: () => 1,
+      // Access times are not recorded. Report every key as just used, so that no tool deletes it for being idle.
+      IDLETIME: () => 0,
+    }),
+  },
+  memory: {
+    keyAt: 1,
+    isReadOnly: true,
+    arguments: [1, 4],
+    run: keySubcommands('MEMORY', { USAGE: (text, key) => key.length + text.length + ENTRY_BYTES }),
+  },
+}

@@ -1,0 +1,97 @@
+// Commands on keys of any type, including expiry.
+import { decodeCollectionHeader } from '@quorate/protocol'
+import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
+import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import { CommandError } from '../errors.ts'
+import { type Reply, StatusReply } from '../reply.ts'
+import { ttlOf, type Unit } from './ttl.ts'
+
+const del: KeyCommand = {
+  keys: 'all',
+  arguments: [1, Infinity],
+  run: (names, context) => names.filter((name) => context.draft.delete(keyOf(context, name))).length,
+}
+
+/** A key that is listed twice is counted twice. */
+const exists: KeyCommand = {
+  keys: 'all',
+  arguments: [1, Infinity],
+  isReadOnly: true,
+  run: (names, context) => names.filter((name) => context.draft.get(keyOf(context, name)) !== null).length,
+}
+
+function type([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+  const value = context.draft.get(keyOf(context, name))?.value
+  if (value === undefined) return new StatusReply('none')
+  const header = value.type === 'bytes' ? decodeCollectionHeader(value.bytes) : null
+  return new StatusReply(header?.type ?? 'string')
+}
+
+function parseExpireOptions(rest: readonly Buffer[]): ReadonlyMap<string, unknown> {
+  const options = parseOptions(
+    rest,
+    { NX: 'flag', XX: 'flag', GT: 'flag', LT: 'flag' } as const,
+    (option) => {
+      throw new CommandError(`ERR Unsupported option ${option}`)
+    },
+  )
+  if (options.has('NX') && options.size > 1)
+    throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
+  if (options.has('GT') && options.has('LT'))
+    throw new CommandError('ERR GT and LT options at the same time are not compatible')
+  return options
+}
+
+const expireCommand = (unit: Unit, command: string): KeyCommand => ({
+  keyAt: 0,
+  arguments: [2, Infinity],
+  run: ([name = EMPTY_BUFFER, time, ...rest], context) => {
+    const { draft, host } = context
+    const options = parseExpireOptions(rest)
+    const ttl = ttlOf(unit, time, host.now, command)
+    const key = keyOf(context, name)
+    if (options.size === 0) return Number(draft.expire(key, ttl))
+    const entry = draft.get(key)
+    if (entry === null) return 0
+    const before = entry.expiresAt === 0 ? Infinity : entry.expiresAt - host.now
+    const isRefused =
+      options.has(before === Infinity ? 'XX' : 'NX') ||
+      (options.has('GT') && ttl <= before) ||
+      (options.has('LT') && ttl >= before)
+    return Number(!isRefused && draft.expire(key, ttl))
+  },
+})
+
+/** Builds a command that reports when a key expires. It replies -2 if the key is missing, and -1 if it never expires. */
+const ttlCommand = (convert: (expiresAt: number, now: number) => number): KeyCommand => ({
+  keyAt: 0,
+  arguments: [1, 1],
+  isReadOnly: true,
+  run: ([name = EMPTY_BUFFER], context) => {
+    const entry = context.draft.get(keyOf(context, name))
+    if (entry === null) return -2
+    return entry.expiresAt === 0 ? -1 : Math.round(convert(entry.expiresAt, context.host.now))
+  },
+})
+
+function persist([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+  const key = keyOf(context, name)
+  return Number((context.draft.get(key)?.expiresAt ?? 0) > 0 && context.draft.expire(key, null))
+}
+
+export const genericCommands: KeyCommands = {
+  del,
+  unlink: del,
+  exists,
+  touch: exists,
+  type: { keyAt: 0, arguments: [1, 1], isReadOnly: true, run: type },
+  expire: expireCommand('EX', 'expire'),
+  pexpire: expireCommand('PX', 'pexpire'),
+  expireat: expireCommand('EXAT', 'expireat'),
+  pexpireat: expireCommand('PXAT', 'pexpireat'),
+  ttl: ttlCommand((expiresAt, now) => (expiresAt - now) / 1_000),
+  pttl: ttlCommand((expiresAt, now) => expiresAt - now),
+  expiretime: ttlCommand((expiresAt) => expiresAt / 1_000),
+  pexpiretime: ttlCommand((expiresAt) => expiresAt),
+  persist: { keyAt: 0, arguments: [1, 1], run: persist },
+}

@@ -1,0 +1,34 @@
+// Parses the expiry arguments of Redis commands.
+import { parseInt64 } from '../arguments.ts'
+import { CommandError } from '../errors.ts'
+
+/** Ten years, the longest ttl that an entry can have. */
+const TTL_MS_MAX = 315_360_000_000n
+/** Redis uses signed 64-bit integers for times. */
+const MAX = 2n ** 63n - 1n
+
+export type Unit = 'EX' | 'PX' | 'EXAT' | 'PXAT'
+export const units: readonly Unit[] = ['EX', 'PX', 'EXAT', 'PXAT']
+
+const invalid = (command: string): never => {
+  throw new CommandError(`ERR invalid expire time in '${command}' command`)
+}
+
+/**
+ * Returns the ttl in ms, which is 0 or negative if the time is in the past.
+ * @throws CommandError
+ */
+export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
+  const count = parseInt64(given)
+  const ms = unit.startsWith('E') ? count * 1_000n : count
+  const isAbsolute = unit.endsWith('AT')
+  const start = BigInt(Math.floor(now))
+  if (ms > MAX || ms < -MAX - 1n || (!isAbsolute && ms + start > MAX)) return invalid(command)
+  const ttl = isAbsolute ? ms - start : ms
+  return ttl > TTL_MS_MAX ? invalid(command) : Number(ttl)
+}
+
+/** Like `ttlOf`, but rejects a zero or negative argument, which makes no sense when writing a value. */
+export function futureTtlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
+  return parseInt64(given) <= 0n ? invalid(command) : ttlOf(unit, given, now, command)
+}

@@ -1,0 +1,91 @@
+// The body of a program, and its encoding.
+import { ByteReader, ByteWriter } from '@quorate/protocol'
+import { DATABASES } from '../databases.ts'
+import { FORMAT, readBytes, readFormat, readList, writeBytes, writeList } from './fields.ts'
+
+export interface ProgramCommand {
+  readonly database: number
+  /** The name and the arguments. */
+  readonly argv: readonly Buffer[]
+}
+
+export interface ProgramBody {
+  readonly commands: readonly ProgramCommand[]
+  /** A transaction runs all its commands or none. Otherwise at least the first command runs, and the caller sends the rest again. */
+  readonly isTransaction?: boolean
+  /** Nothing runs unless these stored keys still have these versions. */
+  readonly watched?: readonly { readonly key: Buffer; readonly version: number }[]
+  /** The texts for EVALSHA. They are needed only after the reply `scriptMissing`. */
+  readonly scripts?: readonly Buffer[]
+  /** If the first key that a command or the transaction uses is in another slot, the reply is `otherSlot` instead of an error. */
+  readonly mayChangeSlot?: boolean
+  /** 32 bits for `math.random`. They belong to the program, so that a repeated run chooses the same keys. */
+  readonly seed?: number
+}
+
+const [IS_TRANSACTION, MAY_CHANGE_SLOT] = [1, 2]
+
+/** `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. */
+export function encodeProgram({
+  commands,
+  isTransaction = false,
+  watched = [],
+  scripts = [],
+  mayChangeSlot = false,
+  seed = 0,
+}: ProgramBody): Uint8Array {
+  const writer = new ByteWriter(0)
+  writer.u8(FORMAT, 'format')
+  writer.u8((isTransaction ? IS_TRANSACTION : 0) | (mayChangeSlot ? MAY_CHANGE_SLOT : 0), 'flags')
+  writer.u32(seed, 'seed')
+  writeList(writer, commands, writeCommand)
+  writeList(writer, watched, (_, { key, version }) => {
+    writeBytes(writer, key)
+    writer.natural(version, 'version')
+  })
+  writeList(writer, scripts, writeBytes)
+  return writer.finish()
+}
+
+/** Returns the length of the encoding without making it. */
+export function programBytes({ commands, watched = [], scripts = [] }: ProgramBody): number {
+  let bytes = 18
+  for (const { argv } of commands) {
+    bytes += 5
+    for (const { length } of argv) bytes += 4 + length
+  }
+  for (const { key } of watched) bytes += 12 + key.length
+  for (const { length } of scripts) bytes += 4 + length
+  return bytes
+}
+
+/**
+ * The result holds views of `bytes`.
+ * @throws BadFrameError
+ */
+export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
+  const reader = new ByteReader(bytes)
+  readFormat(reader)
+  const flags = reader.flags(IS_TRANSACTION | MAY_CHANGE_SLOT)
+  const body = {
+    isTransaction: (flags & IS_TRANSACTION) !== 0,
+    mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
+    seed: reader.u32(),
+    commands: readList(reader, readCommand),
+    watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),
+    scripts: readList(reader, readBytes),
+  }
+  reader.end()
+  return body
+}
+
+function writeCommand(writer: ByteWriter, { database, argv }: ProgramCommand): void {
+  writer.u8(database, 'database')
+  writeList(writer, argv, writeBytes)
+}
+
+function readCommand(reader: ByteReader): ProgramCommand {
+  const database = reader.u8()
+  if (database >= DATABASES) reader.fail('unknown database')
+  return { database, argv: readList(reader, readBytes) }
+}

@@ -1,0 +1,166 @@
+// One run of a program, from the check of its watched keys to its effects.
+import { type LuaEngine, scriptLimits, WorkBudget } from '@quorate/lua'
+import { programLimits } from '@quorate/protocol'
+import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
+import { acceptsCount } from '../command.ts'
+import { Draft } from '../draft.ts'
+import {
+  CommandError,
+  CrossSlotError,
+  repliesTooLarge,
+  tooManyReplies,
+  TransactionAbort,
+  wrongArgumentCount,
+} from '../errors.ts'
+import type { ProgramHost, ProgramOutcome } from '../host.ts'
+import { type Reply, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply.ts'
+import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
+import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
+import { callCommand, commandNameOf, commandsInPrograms, FAILURE_WORK } from '../table.ts'
+import type { ProgramBody, ProgramCommand } from './body.ts'
+import type { ProgramReply, PublishedMessage } from './program-reply.ts'
+
+interface ExecutionDeps {
+  readonly engine: LuaEngine
+  readonly scripts: ScriptLru
+}
+
+/** Outside a transaction, no further command begins after 256 KiB of replies and writes, so that the program fits a log entry. */
+const SHARED_BYTES_MAX = 262_144
+const PROGRAM_WORK = 5
+const REPLY_VALUE_WORK = 0.2
+
+/** Ends the program before the current command. */
+class ScriptMissing extends Error {}
+
+export class ProgramExecution {
+  readonly #deps: ExecutionDeps
+  readonly #body: ProgramBody
+  readonly #host: ProgramHost
+  readonly #isAtLeader: boolean
+  /** Holds the work of the current command. At a leader it also holds that of the earlier commands, because the shard waits for all. */
+  readonly #budget = new WorkBudget()
+  #earlierWork = PROGRAM_WORK
+  readonly #draft: Draft
+  /** The body's own scripts. Other runs could evict them from the runner's cache while this run yields. */
+  readonly #sources: Map<string, Buffer> | null
+  readonly #replies: Reply[] = []
+  readonly #replySize = new ReplySize()
+  readonly #messages: PublishedMessage[] = []
+
+  constructor(deps: ExecutionDeps, body: ProgramBody, host: ProgramHost, place: 'leader' | 'port') {
+    const { scripts = [] } = body
+    this.#deps = deps
+    this.#body = body
+    this.#host = host
+    this.#isAtLeader = place === 'leader'
+    this.#draft = new Draft(host, this.#budget)
+    this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
+  }
+
+  get work(): number {
+    return this.#earlierWork + this.#budget.spent + REPLY_VALUE_WORK * this.#replySize.values
+  }
+
+  *run(): Generator<void, ProgramOutcome<ProgramReply>> {
+    if (this.#isAtLeader) for (const [sha, source] of this.#sources ?? []) this.#deps.scripts.add(sha, source)
+    let reply: ProgramReply
+    try {
+      reply = yield* this.#runAll()
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error
+      reply = { type: 'failed', error: error.failure }
+    }
+    const effects = reply.type === 'ran' ? this.#draft.effects() : []
+    return { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work }
+  }
+
+  *#runAll(): Generator<void, ProgramReply> {
+    const { commands, watched = [], isTransaction = false } = this.#body
+    if (watched.filter(({ key, version }) => this.#draft.versionOf(key) !== version).length > 0)
+      return { type: 'watchFailed' }
+    let yieldAt = this.work + scriptLimits.sliceWork
+    for (const command of commands) {
+      if (
+        !isTransaction &&
+        (this.work >= yieldAt || this.#replySize.bytes + this.#draft.bytes > SHARED_BYTES_MAX)
+      )
+        break
+      if (!this.#isAtLeader) this.#renewBudget()
+      if (this.work >= yieldAt) {
+        yield
+        yieldAt = this.work + scriptLimits.sliceWork
+      }
+      const refusal = yield* this.#runOne(command)
+      if (refusal !== null) {
+        if (isTransaction || this.#replies.length === 0) return refusal
+        break
+      }
+      if (this.#isAtLeader && this.#isTooLargeForLeader()) return { type: 'tooLarge' }
+      if (this.#replySize.bytes > REPLY_BYTES_MAX) throw new CommandError(repliesTooLarge)
+      if (this.#replySize.values > REPLY_VALUES_MAX) throw new CommandError(tooManyReplies)
+    }
+    return { type: 'ran', replies: this.#replies, messages: this.#messages }
+  }
+
+  #renewBudget(): void {
+    this.#earlierWork += this.#budget.spent
+    this.#budget.spent = 0
+  }
+
+  #isTooLargeForLeader(): boolean {
+    const { isTransaction = false, commands } = this.#body
+    return (
+      this.#replySize.bytes > programLimits.replyBytes ||
+      (isTransaction && commands.length > 1 && this.#budget.isExhausted)
+    )
+  }
+
+  /** Adds the command's reply, or returns the reason why the command cannot run here. */
+  *#runOne(command: ProgramCommand): Generator<void, ProgramReply | null> {
+    const { isTransaction = false, mayChangeSlot = false } = this.#body
+    const draft = this.#draft
+    const accesses = isTransaction ? 0 : draft.accesses
+    let reply: Reply
+    draft.save()
+    try {
+      reply = yield* this.#call(command)
+      draft.release()
+    } catch (error) {
+      draft.rollBack()
+      this.#budget.charge(FAILURE_WORK)
+      if (error instanceof ScriptMissing) return { type: 'scriptMissing' }
+      if (error instanceof CrossSlotError && mayChangeSlot && draft.accesses === accesses)
+        return { type: 'otherSlot', key: error.key }
+      if (!(error instanceof CommandError) || (isTransaction && error instanceof TransactionAbort))
+        throw error
+      reply = error.failure
+    }
+    for (const message of draft.messages.slice(this.#messages.length))
+      this.#messages.push({ commandIndex: this.#replies.length, message })
+    this.#replies.push(reply)
+    this.#replySize.add(reply)
+    return null
+  }
+
+  *#call({ database, argv }: ProgramCommand): Generator<void, Reply> {
+    const name = commandNameOf(argv)
+    const spec =
+      commandsInPrograms.get(name) ?? evalCommands.get(name) ?? unsupported(`ERR unknown command '${name}'`)
+    const args = argv.slice(1)
+    if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(name))
+    const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
+    if ('run' in spec) return callCommand(spec, args, context)
+    const script = this.#scriptOf(spec, args[0] ?? EMPTY_BUFFER)
+    const seed = ((this.#body.seed ?? 0) + this.#replies.length) >>> 0
+    return yield* runScript(this.#deps.engine, { script, spec, args, seed }, context, this.#host)
+  }
+
+  #scriptOf(spec: EvalSpec, given: Buffer): Script {
+    if (spec.script === 'source') return { sha: shaOf(given), source: given }
+    const sha = given.toString('latin1')
+    const source = this.#sources?.get(sha) ?? this.#deps.scripts.get(sha)
+    if (source === undefined) throw new ScriptMissing()
+    return { sha, source }
+  }
+}

@@ -1,0 +1,162 @@
+// The reply to a program, and its encoding.
+import { ByteReader, ByteWriter, type ChannelMessage } from '@quorate/protocol'
+import {
+  BigNumberReply,
+  DoubleReply,
+  ErrorReply,
+  MapReply,
+  NULL_ARRAY,
+  OK,
+  pairsOf,
+  PairsReply,
+  type Reply,
+  SetReply,
+  StatusReply,
+  UnsupportedReply,
+  VerbatimReply,
+} from '../reply.ts'
+import { FORMAT, readBytes, readFormat, readList, writeBytes, writeList } from './fields.ts'
+
+export interface PublishedMessage {
+  /** The position in the program of the command that published the message. */
+  readonly commandIndex: number
+  readonly message: ChannelMessage
+}
+
+/** With any type but `ran`, the program has no effects. */
+export type ProgramReply =
+  /** There is one reply for each command that ran. The caller sends the messages. */
+  | {
+      readonly type: 'ran'
+      readonly replies: readonly Reply[]
+      readonly messages: readonly PublishedMessage[]
+    }
+  | { readonly type: 'failed'; readonly error: ErrorReply }
+  /** The transaction, or else the first command, belongs to the slot of this stored key. */
+  | { readonly type: 'otherSlot'; readonly key: Buffer }
+  | { readonly type: 'watchFailed' }
+  | { readonly type: 'scriptMissing' }
+  /** The transaction takes too much work for a leader, or the reply is too long for one. */
+  | { readonly type: 'tooLarge' }
+
+// Only append to these two tables, because sessions store the numbers.
+const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const
+const tags = {
+  null: 0,
+  nullArray: 1,
+  ok: 2,
+  boolean: 3,
+  integer: 4,
+  bigint: 5,
+  bulk: 6,
+  array: 7,
+  status: 8,
+  error: 9,
+  unsupported: 10,
+  map: 11,
+  set: 12,
+  pairs: 13,
+  double: 14,
+  bigNumber: 15,
+  verbatim: 16,
+} as const
+
+export function encodeProgramReply(reply: ProgramReply): Uint8Array {
+  const writer = new ByteWriter(0)
+  writer.u8(FORMAT, 'format')
+  writer.u8(types.indexOf(reply.type), 'type')
+  if (reply.type === 'ran') {
+    writeList(writer, reply.replies, writeReply)
+    writeList(writer, reply.messages, writeMessage)
+  } else if (reply.type === 'failed') writeBytes(writer, Buffer.from(reply.error.text, 'latin1'))
+  else if (reply.type === 'otherSlot') writeBytes(writer, reply.key)
+  return writer.finish()
+}
+
+/**
+ * The result holds views of `bytes`. Bulk strings are always Buffers.
+ * @throws BadFrameError
+ */
+export function decodeProgramReply(bytes: Uint8Array): ProgramReply {
+  const reader = new ByteReader(bytes)
+  readFormat(reader)
+  const type = types[reader.u8()] ?? reader.fail('unknown type of reply')
+  if (type === 'ran')
+    return { type, replies: readList(reader, readReply), messages: readList(reader, readMessage) }
+  if (type === 'failed') return { type, error: new ErrorReply(readText(reader)) }
+  return type === 'otherSlot' ? { type, key: readBytes(reader) } : { type }
+}
+
+function writeMessage(writer: ByteWriter, { commandIndex, message }: PublishedMessage): void {
+  writer.u32(commandIndex, 'command index')
+  writer.flag(message.kind === 'sharded')
+  writeBytes(writer, message.channel)
+  writeBytes(writer, message.payload)
+}
+
+const readMessage = (reader: ByteReader): PublishedMessage => ({
+  commandIndex: reader.u32(),
+  message: {
+    kind: reader.flag() ? 'sharded' : 'channel',
+    channel: readBytes(reader),
+    payload: readBytes(reader),
+    key: null,
+  },
+})
+
+function tagged(writer: ByteWriter, tag: number): ByteWriter {
+  writer.u8(tag, 'tag')
+  return writer
+}
+
+const writeText = (writer: ByteWriter, text: string): void => writeBytes(writer, Buffer.from(text, 'latin1'))
+const readText = (reader: ByteReader): string => readBytes(reader).toString('latin1')
+
+function writeReply(writer: ByteWriter, reply: Reply): void {
+  if (reply === null) tagged(writer, tags.null)
+  else if (reply === NULL_ARRAY) tagged(writer, tags.nullArray)
+  else if (typeof reply === 'object') writeObject(writer, reply)
+  else if (typeof reply === 'string') writeObject(writer, Buffer.from(reply))
+  else if (typeof reply === 'boolean') tagged(writer, tags.boolean).flag(reply)
+  // Adding 0 turns -0 into 0.
+  else if (typeof reply === 'number' && Number.isSafeInteger(reply))
+    tagged(writer, tags.integer).integer(reply + 0, 'integer')
+  else writeText(tagged(writer, tags.bigint), String(BigInt(reply)))
+}
+
+function writeObject(writer: ByteWriter, reply: Extract<Reply, object>): void {
+  if (Buffer.isBuffer(reply)) writeBytes(tagged(writer, tags.bulk), reply)
+  else if (reply === OK) tagged(writer, tags.ok)
+  else if (reply instanceof StatusReply) writeText(tagged(writer, tags.status), reply.text)
+  else if (reply instanceof ErrorReply)
+    writeText(tagged(writer, reply instanceof UnsupportedReply ? tags.unsupported : tags.error), reply.text)
+  else if (reply instanceof DoubleReply) writeText(tagged(writer, tags.double), reply.printed)
+  else if (reply instanceof BigNumberReply) writeText(tagged(writer, tags.bigNumber), reply.digits)
+  else if (reply instanceof VerbatimReply) writeBytes(tagged(writer, tags.verbatim), reply.formatted)
+  else if (reply instanceof MapReply) writeList(tagged(writer, tags.map), reply.entries.flat(), writeReply)
+  else if (reply instanceof PairsReply) writeList(tagged(writer, tags.pairs), reply.pairs.flat(), writeReply)
+  else if (reply instanceof SetReply) writeList(tagged(writer, tags.set), reply.members, writeReply)
+  else writeList(tagged(writer, tags.array), reply, writeReply)
+}
+
+const readers: Readonly<Record<number, (reader: ByteReader) => Reply>> = {
+  [tags.null]: () => null,
+  [tags.nullArray]: () => NULL_ARRAY,
+  [tags.ok]: () => OK,
+  [tags.boolean]: (reader) => reader.flag(),
+  [tags.integer]: (reader) => reader.integer(),
+  [tags.bigint]: (reader) => BigInt(/^-?\d+$/.exec(readText(reader))?.[0] ?? reader.fail('expected digits')),
+  [tags.bulk]: readBytes,
+  [tags.array]: (reader) => readList(reader, readReply),
+  [tags.status]: (reader) => new StatusReply(readText(reader)),
+  [tags.error]: (reader) => new ErrorReply(readText(reader)),
+  [tags.unsupported]: (reader) => new UnsupportedReply(readText(reader)),
+  [tags.map]: (reader) => new MapReply(pairsOf(readList(reader, readReply))),
+  [tags.set]: (reader) => new SetReply(readList(reader, readReply)),
+  [tags.pairs]: (reader) => new PairsReply(pairsOf(readList(reader, readReply))),
+  [tags.double]: (reader) => new DoubleReply(readText(reader)),
+  [tags.bigNumber]: (reader) => new BigNumberReply(readText(reader)),
+  [tags.verbatim]: (reader) => new VerbatimReply(readBytes(reader)),
+}
+
+const readReply = (reader: ByteReader): Reply => (readers[reader.u8()] ?? reader.fail('unknown tag'))(reader)

@@ -1,0 +1,48 @@
+// The entry point for running programs. A runner holds what outlives a run: the Lua engine and the texts of scripts.
+import { LuaEngine } from '@quorate/lua'
+import type { ProgramHost, ProgramOutcome } from '../host.ts'
+import { ErrorReply } from '../reply.ts'
+import { ScriptLru } from '../scripts/script-lru.ts'
+import { decodeProgram, type ProgramBody } from './body.ts'
+import { ProgramExecution } from './execution.ts'
+import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
+
+/** 32 MiB. A script that was evicted costs its next caller one more round trip. */
+const SCRIPTS_BYTES_MAX = 33_554_432
+const BODY_BYTES_PER_WORK = 128
+
+/** Both ways to run a program yield after about every 5 ms of work. To abandon a run, call the generator's `return`. */
+export class ProgramRunner {
+  readonly #deps = { engine: new LuaEngine(), scripts: new ScriptLru(SCRIPTS_BYTES_MAX) };
+
+  /** Runs a program at a leader. It never throws, because no body and no stored value may stop a node. */
+  *run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {
+    const bodyWork = body.length / BODY_BYTES_PER_WORK
+    let execution: ProgramExecution | undefined
+    try {
+      execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader')
+      const outcome = yield* execution.run()
+      return { ...outcome, reply: encodeProgramReply(outcome.reply), work: outcome.work + bodyWork }
+    } catch (cause) {
+      const error = new ErrorReply(
+        `ERR the leader could not run the command: ${String(cause)}; nothing was done`,
+      )
+      return {
+        reply: encodeProgramReply({ type: 'failed', error }),
+        effects: [],
+        removesFirst: false,
+        work: (execution?.work ?? 0) + bodyWork,
+      }
+    }
+  }
+
+  /** Runs a program in the fallback. No shard waits for it, so it is never `tooLarge`. Exceptions of the host propagate. */
+  runAtPort(body: ProgramBody, host: ProgramHost): Generator<void, ProgramOutcome<ProgramReply>> {
+    return new ProgramExecution(this.#deps, body, host, 'port').run()
+  }
+
+  /** Returns the error with which a script fails to compile, or null. */
+  checkScript(sha: string, source: Buffer): string | null {
+    return this.#deps.engine.check(sha, source)
+  }
+}

@@ -1,0 +1,137 @@
+// The replies of commands. They are independent of the protocol version; the Redis port encodes them.
+
+/** A Buffer or string is a bulk string, and null is a nil reply. */
+export type Reply =
+  | Buffer
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | readonly Reply[]
+  | StatusReply
+  | ErrorReply
+  | MapReply
+  | SetReply
+  | PairsReply
+  | DoubleReply
+  | BigNumberReply
+  | VerbatimReply
+  | typeof NULL_ARRAY
+
+/** A simple string reply, such as `OK`. As in an error, each character stands for one byte. */
+export class StatusReply {
+  readonly kind = 'status'
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/** An error reply. Its text starts with a code such as `ERR` or `WRONGTYPE`. */
+export class ErrorReply {
+  readonly kind = 'error'
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/** The error for a command or subcommand that Redis supports but this server does not. */
+export class UnsupportedReply extends ErrorReply {}
+
+/** Encoded as a map in RESP3, and as a flat array in RESP2. */
+export class MapReply {
+  readonly entries: readonly (readonly [Reply, Reply])[]
+
+  constructor(entries: readonly (readonly [Reply, Reply])[]) {
+    this.entries = entries
+  }
+}
+
+/** Encoded as a set in RESP3, and as an array in RESP2. */
+export class SetReply {
+  readonly members: readonly Reply[]
+
+  constructor(members: readonly Reply[]) {
+    this.members = members
+  }
+}
+
+/** Encoded as an array of pairs in RESP3, and as a flat array in RESP2. */
+export class PairsReply {
+  readonly pairs: readonly (readonly [Reply, Reply])[]
+
+  constructor(pairs: readonly (readonly [Reply, Reply])[]) {
+    this.pairs = pairs
+  }
+}
+
+/** A number as Redis prints it, such as `1.5` or `inf`. RESP2 shows a bulk string. */
+export class DoubleReply {
+  readonly printed: string
+
+  constructor(printed: string) {
+    this.printed = printed
+  }
+}
+
+/** RESP2 shows a bulk string. */
+export class BigNumberReply {
+  readonly digits: string
+
+  constructor(digits: string) {
+    this.digits = digits
+  }
+}
+
+/** Three characters for the format, a colon, and the text. RESP2 shows only the text. */
+export class VerbatimReply {
+  readonly formatted: Buffer
+
+  constructor(formatted: Buffer) {
+    this.formatted = formatted
+  }
+}
+
+/** The null array reply (`*-1` in RESP2). */
+export const NULL_ARRAY: unique symbol = Symbol('no list')
+
+export const OK: StatusReply = new StatusReply('OK')
+
+/** The maximum size of one reply. */
+export const REPLY_BYTES_MAX = 67_108_864
+/** The maximum number of elements in the reply to a transaction. Even an empty element takes memory and time to encode. */
+export const REPLY_VALUES_MAX = 1_048_576
+
+/** Adds up the approximate size of replies. */
+export class ReplySize {
+  bytes = 0
+  values = 0
+
+  add(reply: Reply): this {
+    if (typeof reply === 'string' || Buffer.isBuffer(reply)) this.bytes += reply.length
+    else if (typeof reply !== 'object' || reply === null) this.bytes += 1
+    else if (reply instanceof StatusReply || reply instanceof ErrorReply) this.add(reply.text)
+    else if (reply instanceof DoubleReply) this.add(reply.printed)
+    else if (reply instanceof BigNumberReply) this.add(reply.digits)
+    else if (reply instanceof VerbatimReply) this.add(reply.formatted)
+    else if (reply instanceof MapReply) this.add(reply.entries)
+    else if (reply instanceof PairsReply) this.add(reply.pairs)
+    else if (reply instanceof SetReply) this.add(reply.members)
+    else {
+      this.values += reply.length
+      for (const each of reply) this.add(each)
+    }
+    return this
+  }
+}
+
+/** Groups keys and values that come in turn. */
+export function pairsOf(flat: readonly Reply[]): (readonly [Reply, Reply])[] {
+  const pairs: (readonly [Reply, Reply])[] = []
+  for (let at = 0; at < flat.length; at += 2) pairs.push([flat[at] ?? null, flat[at + 1] ?? null])
+  return pairs
+}

@@ -1,0 +1,135 @@
+// EVAL and its relatives: runs a script, and the commands that it calls.
+import { type LuaEngine, type LuaReply, scriptFlags } from '@quorate/lua'
+import { integerOf } from '../arguments.ts'
+import {
+  acceptsCount,
+  type CommandContext,
+  type CommandSpec,
+  countedKeys,
+  keyOf,
+  keysIn,
+} from '../command.ts'
+import { CommandError, CrossSlotError, TransactionAbort } from '../errors.ts'
+import type { ProgramHost } from '../host.ts'
+import { ErrorReply, type Reply } from '../reply.ts'
+import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
+import { fromLua, toLua } from './lua-replies.ts'
+
+export interface EvalSpec extends CommandSpec {
+  /** What the first argument is. */
+  readonly script: 'source' | 'sha'
+}
+
+const shared = { arguments: [2, Infinity], keys: countedKeys(1) } as const
+
+export const evalCommands: ReadonlyMap<string, EvalSpec> = new Map<string, EvalSpec>([
+  ['eval', { ...shared, script: 'source' }],
+  ['evalsha', { ...shared, script: 'sha' }],
+  ['eval_ro', { ...shared, script: 'source', isReadOnly: true }],
+  ['evalsha_ro', { ...shared, script: 'sha', isReadOnly: true }],
+])
+
+/** The port serves these commands, but they concern a connection, the server or all slots. */
+const notInScripts = new Set([
+  ...evalCommands.keys(),
+  ...'auth client cluster command config dbsize discard exec flushall flushdb function hello info keys multi psubscribe'.split(
+    ' ',
+  ),
+  ...'pubsub punsubscribe quit randomkey readonly readwrite reset role scan script sentinel ssubscribe subscribe'.split(
+    ' ',
+  ),
+  ...'sunsubscribe unsubscribe unwatch wait watch'.split(' '),
+])
+
+export interface Script {
+  readonly sha: string
+  readonly source: Buffer
+}
+
+export interface ScriptRun {
+  readonly script: Script
+  readonly spec: EvalSpec
+  /** The arguments of the EVAL. */
+  readonly args: readonly Buffer[]
+  readonly seed: number
+}
+
+/** Returns the number of keys among the arguments of an EVAL. */
+export function parseKeyCount(args: readonly Buffer[]): number {
+  const count = integerOf(args[1])
+  if (count < 0) throw new CommandError("ERR Number of keys can't be negative")
+  if (count > args.length - 2)
+    throw new CommandError("ERR Number of keys can't be greater than number of args")
+  return count
+}
+
+export const declaresNoWrites = (source: Buffer): boolean => scriptFlags(source)?.has('no-writes') === true
+
+/** @throws CommandError if the script's writes must be undone. An error that the script returns is an ordinary reply. */
+export function* runScript(
+  engine: LuaEngine,
+  { script: { sha, source }, spec, args, seed }: ScriptRun,
+  { draft, budget, database }: CommandContext,
+  host: ProgramHost,
+): Generator<void, Reply> {
+  const keysEnd = 2 + parseKeyCount(args)
+  if (spec.isReadOnly && scriptFlags(source)?.has('no-writes') === false)
+    throw new CommandError('ERR Can not execute a script with write flag using *_ro command.')
+  const isReadOnly = spec.isReadOnly ?? declaresNoWrites(source)
+  const context = { draft, host, budget, database, scriptArgs: args.slice(keysEnd) }
+  const result = yield* engine.run({
+    sha,
+    source,
+    keys: args.slice(2, keysEnd),
+    args: context.scriptArgs,
+    budget,
+    seed,
+    call: (argv) => call(argv, context, isReadOnly),
+    mayCall: (argv) => mayCall(argv, context, host),
+  })
+  const reply = fromLua(result.reply)
+  if (result.failed) throw new CommandError(reply instanceof ErrorReply ? reply : 'ERR the script failed')
+  return reply
+}
+
+function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: boolean): LuaReply {
+  const name = commandNameOf(argv)
+  const command = commandsInScripts.get(name)
+  if (command === undefined)
+    return {
+      error: notInScripts.has(name)
+        ? 'ERR This Redis command is not allowed from script'
+        : 'ERR Unknown Redis command called from script',
+    }
+  const args = argv.slice(1)
+  if (!acceptsCount(command, args))
+    return { error: 'ERR Wrong number of args calling Redis command from script' }
+  if (isReadOnly && !command.isReadOnly)
+    return { error: 'ERR Write commands are not allowed from read-only scripts.' }
+  const { draft, budget } = context
+  draft.save()
+  try {
+    const reply = toLua(callCommand(command, args, context))
+    draft.release()
+    return reply
+  } catch (error) {
+    draft.rollBack()
+    budget.charge(FAILURE_WORK)
+    if (
+      !(error instanceof CommandError) ||
+      error instanceof CrossSlotError ||
+      error instanceof TransactionAbort
+    )
+      throw error
+    return { error: error.failure.text }
+  }
+}
+
+function mayCall(argv: readonly Buffer[], context: CommandContext, host: ProgramHost): boolean | null {
+  const name = commandNameOf(argv)
+  const command = commandsInScripts.get(name)
+  if (command === undefined) return notInScripts.has(name) ? false : null
+  return keysIn(command, argv.slice(1)).every((key) =>
+    host.may(command.isReadOnly ? 'read' : 'write', keyOf(context, key)),
+  )
+}

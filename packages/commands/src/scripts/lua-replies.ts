@@ -1,0 +1,42 @@
+// Converts between the replies of commands and those of the Lua engine.
+import type { LuaReply } from '@quorate/lua'
+import {
+  BigNumberReply,
+  DoubleReply,
+  ErrorReply,
+  MapReply,
+  NULL_ARRAY,
+  pairsOf,
+  PairsReply,
+  type Reply,
+  SetReply,
+  StatusReply,
+  VerbatimReply,
+} from '../reply.ts'
+
+export function toLua(reply: Reply): LuaReply {
+  if (typeof reply === 'string') return Buffer.from(reply)
+  if (reply === NULL_ARRAY) return null
+  if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
+  if (reply instanceof StatusReply) return { status: reply.text }
+  if (reply instanceof ErrorReply) return { error: reply.text }
+  if (reply instanceof DoubleReply) return { double: reply.printed }
+  if (reply instanceof BigNumberReply) return { bigNumber: reply.digits }
+  if (reply instanceof VerbatimReply)
+    return { format: reply.formatted.toString('latin1', 0, 3), verbatim: reply.formatted.subarray(4) }
+  if (reply instanceof MapReply) return { map: reply.entries.flat().map(toLua) }
+  if (reply instanceof SetReply) return { set: reply.members.map(toLua) }
+  return (reply instanceof PairsReply ? reply.pairs.flat() : reply).map(toLua)
+}
+
+export function fromLua(reply: LuaReply): Reply {
+  if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
+  if ('length' in reply) return reply.map(fromLua)
+  if ('status' in reply) return new StatusReply(reply.status)
+  if ('error' in reply) return new ErrorReply(reply.error)
+  if ('double' in reply) return new DoubleReply(reply.double)
+  if ('bigNumber' in reply) return new BigNumberReply(reply.bigNumber)
+  if ('verbatim' in reply)
+    return new VerbatimReply(Buffer.concat([Buffer.from(`${reply.format}:`, 'latin1'), reply.verbatim]))
+  return 'set' in reply ? new SetReply(reply.set.map(fromLua)) : new MapReply(pairsOf(reply.map.map(fromLua)))
+}

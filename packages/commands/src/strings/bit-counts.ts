@@ -1,0 +1,147 @@
+// BITCOUNT, BITPOS and BITOP, which count, find and combine the bits of strings.
+import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
+import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { CommandError } from '../errors.ts'
+import type { Reply } from '../reply.ts'
+import { readString, writeString } from './access.ts'
+import { bitAt } from './bits.ts'
+
+/** 256 MiB: the limit on the total size of a BITOP's sources, which may list the same key many times. */
+const SOURCE_BYTES_MAX = 268_435_456
+const SCANNED_BITS_PER_WORK = 4_096
+const COMBINED_BYTES_PER_WORK = 2_048
+/** The number of set bits in each byte value. */
+const POPCOUNT = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
+
+/** An inclusive range of bit offsets. It is empty if `last` is less than `first`. */
+interface BitRange {
+  readonly first: number
+  readonly last: number
+}
+
+/** Parses `start end [BYTE | BIT]`. Negative indexes are relative to the end of the string. */
+function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): BitRange {
+  const [first, last] = [start, end].map((given) => (given === undefined ? null : integerOf(given)))
+  const word = unit === undefined ? 'BYTE' : keywordOf(unit)
+  if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
+  const width = word === 'BIT' ? 1 : 8
+  const length = (8 * text.length) / width
+  const resolveIndex = (at: number): number => Math.max(0, at < 0 ? length + at : at)
+  const to = Math.min(last === null || last === undefined ? length - 1 : resolveIndex(last), length - 1)
+  return { first: resolveIndex(first ?? 0) * width, last: (to + 1) * width - 1 }
+}
+
+function countOf(text: Buffer, { first, last }: BitRange): number {
+  let count = 0
+  for (let at = first; at <= last;) {
+    if ((at & 7) === 0 && at + 7 <= last) {
+      count += POPCOUNT[text[at >> 3] ?? 0] ?? 0
+      at += 8
+    } else {
+      count += bitAt(text, at)
+      at += 1
+    }
+  }
+  return count
+}
+
+/** Returns the offset of the first bit in the range that equals `wanted`, or -1 if there is none. */
+function findBit(text: Buffer, wanted: number, { first, last }: BitRange): number {
+  const other = wanted === 1 ? 0 : 0xff
+  for (let at = first; at <= last;) {
+    if ((at & 7) === 0 && at + 7 <= last && text[at >> 3] === other) at += 8
+    else if (bitAt(text, at) === wanted) return at
+    else at += 1
+  }
+  return -1
+}
+
+function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], context: CommandContext): Reply {
+  const text = readString(context, keyOf(context, key))
+  if (text === null) return 0
+  if (range.length === 1) return syntaxError()
+  const bits = parseBitRange(text, range)
+  context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
+  // Redis returns 0 if both indexes are negative and start > end, even if both would be clamped to the start of the string.
+  const [start = 0, end = 0] = range.slice(0, 2).map(integerOf)
+  return start < 0 && end < 0 && start > end ? 0 : countOf(text, bits)
+}
+
+function bitpos([key = EMPTY_BUFFER, bit, ...range]: readonly Buffer[], context: CommandContext): Reply {
+  const wanted = integerOf(bit)
+  if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
+  const text = readString(context, keyOf(context, key))
+  // Strings are treated as padded with infinite zeros, so a missing key is all zeros.
+  if (text === null) return wanted === 0 ? 0 : -1
+  const bits = parseBitRange(text, range)
+  context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
+  const found = findBit(text, wanted, bits)
+  const isOpen = wanted === 0 && range.length < 2 && bits.first <= bits.last
+  return found === -1 && isOpen ? 8 * text.length : found
+}
+
+const operations = new Set(['AND', 'OR', 'XOR', 'NOT'])
+
+function bitop(
+  [name = EMPTY_BUFFER, target = EMPTY_BUFFER, ...sources]: readonly Buffer[],
+  context: CommandContext,
+): Reply {
+  const word = keywordOf(name)
+  if (!operations.has(word)) return syntaxError()
+  if (word === 'NOT' && sources.length !== 1)
+    throw new CommandError('ERR BITOP NOT must be called with a single source key.')
+  const strings = sourcesOf(context, sources)
+  const length = strings.reduce((longest, text) => Math.max(longest, text.length), 0)
+  const key = keyOf(context, target)
+  if (length === 0) context.draft.delete(key)
+  else writeString(context, key, combined(strings, length, word))
+  return length
+}
+
+function sourcesOf(context: CommandContext, names: readonly Buffer[]): Buffer[] {
+  let bytes = 0
+  return names.map((name) => {
+    const text = readString(context, keyOf(context, name)) ?? EMPTY_BUFFER
+    bytes += text.length
+    if (bytes > SOURCE_BYTES_MAX)
+      throw new CommandError(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
+    context.budget.charge(text.length / COMBINED_BYTES_PER_WORK)
+    return text
+  })
+}
+
+/**
+ * Combines the strings as if the shorter ones were zero-padded. The padding is not processed for each string, so combining many short
+ * strings with one long string stays fast.
+ */
+function combined(strings: readonly Buffer[], length: number, word: string): Buffer {
+  // A command cannot yield, so it works on 32 bits at a time, which need an aligned copy of each source.
+  const result = new Int32Array(Math.ceil(length / 4))
+  const source = new Int32Array(result.length)
+  const [resultBytes, sourceBytes] = [Buffer.from(result.buffer, 0, length), Buffer.from(source.buffer)]
+  // NOT is XOR with ones.
+  if (word === 'AND' || word === 'NOT')
+    resultBytes.fill(
+      0xff,
+      0,
+      strings.reduce((shortest, text) => Math.min(shortest, text.length), length),
+    )
+  for (const text of strings) {
+    const count = Math.ceil(text.length / 4)
+    if (count === 0) continue
+    source[count - 1] = 0
+    sourceBytes.set(text)
+    if (word === 'AND')
+      for (let at = 0; at < count; at += 1) result[at] = (result[at] ?? 0) & (source[at] ?? 0)
+    else if (word === 'OR')
+      for (let at = 0; at < count; at += 1) result[at] = (result[at] ?? 0) | (source[at] ?? 0)
+    else for (let at = 0; at < count; at += 1) result[at] = (result[at] ?? 0) ^ (source[at] ?? 0)
+  }
+  return resultBytes
+}
+
+export const bitCountCommands: KeyCommands = {
+  bitcount: { isReadOnly: true, keyAt: 0, arguments: [1, 4], run: bitcount },
+  bitpos: { isReadOnly: true, keyAt: 0, arguments: [2, 5], run: bitpos },
+  bitop: { keys: 'all but the first', arguments: [3, Infinity], run: bitop },
+}

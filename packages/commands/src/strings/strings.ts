@@ -1,0 +1,244 @@
+// Commands that read and write strings.
+import { EMPTY_BUFFER, integerOf, oneOf, parseOptions } from '../arguments.ts'
+import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
+import { futureTtlOf, type Unit, units } from '../keys/ttl.ts'
+import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
+import { STRING_BYTES_MAX } from '../values.ts'
+import { isString, readString, replaceString, stringOf, writeString } from './access.ts'
+import { isLockSized, isScriptLock } from './locks.ts'
+
+const get = (context: CommandContext, name: Buffer): Buffer | null =>
+  readString(context, keyOf(context, name))
+
+function mget(names: readonly Buffer[], context: CommandContext): Reply {
+  let bytes = 0
+  return names.map((name) => {
+    const entry = context.draft.get(keyOf(context, name))
+    if (entry === null || !isString(entry.value)) return null
+    const text = stringOf(context, entry.value)
+    bytes += text.length
+    if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
+    return text
+  })
+}
+
+const expiryOptions = Object.fromEntries(units.map((unit) => [unit, 'value' as const]))
+const setOptions = {
+  ...expiryOptions,
+  NX: 'flag',
+  XX: 'flag',
+  IFEQ: 'value',
+  GET: 'flag',
+  KEEPTTL: 'flag',
+} as const
+const getexOptions = { ...expiryOptions, PERSIST: 'flag' } as const
+
+export interface SetArguments {
+  /** A Buffer is the value that IFEQ expects. */
+  readonly condition: 'NX' | 'XX' | Buffer | null
+  /** In ms, and 0 or negative for a time in the past. */
+  readonly ttl: number | 'keep' | null
+  readonly returnsOld: boolean
+}
+
+/** Parses the arguments that follow the key and the value of a SET. */
+export function parseSetArguments(rest: readonly Buffer[], now: number): SetArguments {
+  const options = parseOptions(rest, setOptions)
+  const wanted = oneOf(options, 'NX', 'XX', 'IFEQ')
+  const unit = oneOf(options, ...units, 'KEEPTTL')
+  const [expected, time] = [options.get('IFEQ'), options.get(unit ?? '')]
+  return {
+    condition: Buffer.isBuffer(expected) ? expected : (wanted as 'NX' | 'XX' | null),
+    ttl: time === undefined ? null : time === true ? 'keep' : futureTtlOf(unit as Unit, time, now, 'set'),
+    returnsOld: options.has('GET'),
+  }
+}
+
+function holds(context: CommandContext, key: Buffer, condition: SetArguments['condition']): boolean {
+  if (condition === null) return true
+  if (Buffer.isBuffer(condition)) return readString(context, key)?.equals(condition) === true
+  return (condition === 'NX') === (context.draft.get(key) === null)
+}
+
+function set(
+  context: CommandContext,
+  [name = EMPTY_BUFFER, text = EMPTY_BUFFER]: readonly Buffer[],
+  { condition, ttl, returnsOld }: SetArguments,
+): Reply {
+  const key = keyOf(context, name)
+  const old = returnsOld ? readString(context, key) : null
+  if (!holds(context, key, condition)) return old
+  if (ttl === 'keep') replaceString(context, key, text)
+  else if (ttl !== null && ttl <= 0) context.draft.delete(key)
+  else {
+    const isLock =
+      condition === null ? ttl !== null && isScriptLock(text, context.scriptArgs) : isLockSized(text)
+    writeString(context, key, text, ttl === null ? 0 : context.host.now + ttl, isLock)
+  }
+  return returnsOld ? old : OK
+}
+
+const setWith = (unit: 'EX' | 'PX', command: string): KeyCommand => ({
+  keyAt: 0,
+  arguments: [3, 3],
+  run: ([name = EMPTY_BUFFER, time, text = EMPTY_BUFFER], context) => {
+    const { now } = context.host
+    writeString(context, keyOf(context, name), text, now + futureTtlOf(unit, time, now, command))
+    return OK
+  },
+})
+
+function mset(args: readonly Buffer[], context: CommandContext): Reply {
+  if (args.length % 2 !== 0) throw new CommandError(wrongArgumentCount('mset'))
+  for (let at = 0; at < args.length; at += 2)
+    writeString(context, keyOf(context, args[at] ?? EMPTY_BUFFER), args[at + 1] ?? EMPTY_BUFFER)
+  return OK
+}
+
+function msetnx(args: readonly Buffer[], context: CommandContext): Reply {
+  if (args.length % 2 !== 0) throw new CommandError(wrongArgumentCount('msetnx'))
+  if (args.some((name, at) => at % 2 === 0 && context.draft.get(keyOf(context, name)) !== null)) return 0
+  mset(args, context)
+  return 1
+}
+
+/** Builds a handler that edits the current string, keeps its ttl, and replies with the new length. */
+const editCommand =
+  (edit: (text: Buffer, args: readonly Buffer[]) => Buffer): KeyCommand['run'] =>
+  ([name = EMPTY_BUFFER, ...args], context) => {
+    const key = keyOf(context, name)
+    const before = readString(context, key) ?? EMPTY_BUFFER
+    const text = edit(before, args)
+    if (text !== before) replaceString(context, key, text)
+    return text.length
+  }
+
+function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[]): Buffer {
+  const from = integerOf(offset)
+  if (from < 0) throw new CommandError('ERR offset is out of range')
+  if (part.length === 0) return text
+  if (from + part.length > STRING_BYTES_MAX)
+    throw new CommandError(`ERR string exceeds maximum allowed size (${STRING_BYTES_MAX} bytes)`)
+  const next = Buffer.alloc(Math.max(text.length, from + part.length))
+  text.copy(next)
+  part.copy(next, from)
+  return next
+}
+
+/** The range is inclusive, and negative indexes are relative to the end of the string. */
+function rangeOf(text: Buffer, [start, end]: readonly Buffer[]): Buffer {
+  const [first, last] = [integerOf(start), integerOf(end)]
+  if (first < 0 && last < 0 && first > last) return EMPTY_BUFFER
+  const [from, to] = [first, last].map((at) => (at < 0 ? Math.max(0, text.length + at) : at))
+  return text.subarray(from, (to ?? 0) + 1)
+}
+
+function getex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
+  const options = parseOptions(rest, getexOptions)
+  const unit = oneOf(options, ...units, 'PERSIST')
+  const key = keyOf(context, name)
+  const text = readString(context, key)
+  // Redis checks that the key exists before it validates the expiry time.
+  if (text === null || unit === null) return text
+  const time = options.get(unit)
+  context.draft.expire(key, time === true ? null : futureTtlOf(unit as Unit, time, context.host.now, 'getex'))
+  return text
+}
+
+/** Deletes the key if its value equals `text` or, when `isEqual` is false, if it differs. */
+function deleteIf(context: CommandContext, name: Buffer, text: Buffer, isEqual = true): Reply {
+  const key = keyOf(context, name)
+  return Number(readString(context, key)?.equals(text) === isEqual && context.draft.delete(key))
+}
+
+function delex([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
+  const options = parseOptions(rest, {
+    IFEQ: 'value',
+    IFNE: 'value',
+    IFDEQ: 'value',
+    IFDNE: 'value',
+  } as const)
+  const wanted = oneOf(options, 'IFEQ', 'IFNE', 'IFDEQ', 'IFDNE')
+  const text = wanted === null ? null : options.get(wanted)
+  if (!Buffer.isBuffer(text)) return Number(context.draft.delete(keyOf(context, key)))
+  if (wanted !== 'IFEQ' && wanted !== 'IFNE')
+    throw new CommandError('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
+  return deleteIf(context, key, text, wanted === 'IFEQ')
+}
+
+function getdel([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+  const key = keyOf(context, name)
+  const text = readString(context, key)
+  context.draft.delete(key)
+  return text
+}
+
+function getset(
+  [name = EMPTY_BUFFER, text = EMPTY_BUFFER]: readonly Buffer[],
+  context: CommandContext,
+): Reply {
+  const key = keyOf(context, name)
+  const old = readString(context, key)
+  // A lock from SETNX has no deadline, and its next owner takes it over with GETSET, so it must stay pinned.
+  if (context.draft.get(key)?.expiresAt === 0) replaceString(context, key, text)
+  else writeString(context, key, text)
+  return old
+}
+
+const getrange: KeyCommand = {
+  keyAt: 0,
+  arguments: [3, 3],
+  isReadOnly: true,
+  run: ([key = EMPTY_BUFFER, ...range], context) => rangeOf(get(context, key) ?? EMPTY_BUFFER, range),
+}
+
+export const stringCommands: KeyCommands = {
+  get: {
+    keyAt: 0,
+    arguments: [1, 1],
+    isReadOnly: true,
+    run: ([key = EMPTY_BUFFER], context) => get(context, key),
+  },
+  set: {
+    keyAt: 0,
+    arguments: [2, Infinity],
+    run: (args, context) => set(context, args, parseSetArguments(args.slice(2), context.host.now)),
+  },
+  setnx: {
+    keyAt: 0,
+    arguments: [2, 2],
+    run: (args, context) =>
+      Number(set(context, args, { condition: 'NX', ttl: null, returnsOld: false }) === OK),
+  },
+  setex: setWith('EX', 'setex'),
+  psetex: setWith('PX', 'psetex'),
+  getset: { keyAt: 0, arguments: [2, 2], run: getset },
+  getdel: { keyAt: 0, arguments: [1, 1], run: getdel },
+  // DELEX was added in Redis 8.4, and DELIFEQ in Valkey 9.
+  delex: { keyAt: 0, arguments: [1, 3], run: delex },
+  delifeq: {
+    keyAt: 0,
+    arguments: [2, 2],
+    run: ([key = EMPTY_BUFFER, text = EMPTY_BUFFER], context) => deleteIf(context, key, text),
+  },
+  getex: { keyAt: 0, arguments: [1, Infinity], run: getex },
+  mget: { keys: 'all', arguments: [1, Infinity], isReadOnly: true, run: mget },
+  mset: { keys: 'every second', arguments: [2, Infinity], run: mset },
+  msetnx: { keys: 'every second', arguments: [2, Infinity], run: msetnx },
+  append: {
+    keyAt: 0,
+    arguments: [2, 2],
+    run: editCommand((text, [more = EMPTY_BUFFER]) => Buffer.concat([text, more])),
+  },
+  setrange: { keyAt: 0, arguments: [3, 3], run: editCommand(withRange) },
+  getrange,
+  // SUBSTR is the old name of GETRANGE.
+  substr: getrange,
+  strlen: {
+    keyAt: 0,
+    arguments: [1, 1],
+    isReadOnly: true,
+    run: ([key = EMPTY_BUFFER], context) => get(context, key)?.length ?? 0,
+  },
+}

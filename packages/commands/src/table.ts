@@ -1,0 +1,56 @@
+// Lists the commands, and calls one.
+import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
+import { keylessCommands } from './keyless.ts'
+import { copyCommands } from './keys/copy.ts'
+import { databaseWideCommands } from './keys/database-wide.ts'
+import { inspectingCommands } from './keys/inspect.ts'
+import { genericCommands } from './keys/keys.ts'
+import type { Reply } from './reply.ts'
+import { bitCountCommands } from './strings/bit-counts.ts'
+import { bitFieldCommands } from './strings/bit-fields.ts'
+import { bitCommands } from './strings/bits.ts'
+import { counterCommands } from './strings/counters.ts'
+import { stringCommands } from './strings/strings.ts'
+
+/** The Redis port serves every command of this table. */
+export const keyCommands: KeyCommands = {
+  ...genericCommands,
+  ...copyCommands,
+  ...inspectingCommands,
+  ...stringCommands,
+  ...counterCommands,
+  ...bitCommands,
+  ...bitCountCommands,
+  ...bitFieldCommands,
+}
+
+export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
+  Object.entries({ ...keyCommands, ...keylessCommands }),
+)
+
+export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map([
+  ...commandsInScripts,
+  ...Object.entries(databaseWideCommands),
+])
+
+/** Longer than any command's name. */
+const NAME_BYTES_MAX = 32
+const COMMAND_WORK = 1
+const ARGUMENT_WORK = 0.2
+/** An exception captures a stack trace. */
+export const FAILURE_WORK = 10
+
+export const commandNameOf = (argv: readonly Buffer[]): string =>
+  argv[0]?.toString('latin1', 0, NAME_BYTES_MAX).toLowerCase() ?? ''
+
+/**
+ * The caller has checked the number of arguments.
+ * @throws CommandError
+ */
+export function callCommand(command: KeyCommand, args: readonly Buffer[], context: CommandContext): Reply {
+  context.budget.charge(COMMAND_WORK + ARGUMENT_WORK * args.length)
+  // Keys of several slots are refused even if the data lets the command end before it uses them all.
+  if (command.keys !== undefined)
+    for (const name of keysIn(command, args)) context.draft.checkKey(keyOf(context, name))
+  return command.run(args, context)
+}

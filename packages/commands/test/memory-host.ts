@@ -1,0 +1,89 @@
+// Runs programs against entries in memory, as a leader does, and shows replies as plain values.
+import { type ProgramEntry, slotOf } from '@quorate/protocol'
+import {
+  decodeProgramReply,
+  encodeProgram,
+  ErrorReply,
+  NULL_ARRAY,
+  type ProgramBody,
+  type ProgramHost,
+  ProgramRunner,
+  type Reply,
+  StatusReply,
+  storedKey,
+} from '../src/index.ts'
+
+export const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
+const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1')
+
+/** An error is a string that begins with a minus sign and its code. */
+export function shown(reply: Reply): unknown {
+  if (Array.isArray(reply)) return reply.map(shown)
+  if (reply instanceof ErrorReply) return `-${reply.text}`
+  if (reply instanceof StatusReply) return reply.text
+  return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply === NULL_ARRAY ? null : reply
+}
+
+const runner = new ProgramRunner()
+
+/** Serves the slot of the hash tag `{a}`, or that of a pinned database. */
+export class MemoryHost implements ProgramHost {
+  readonly entries = new Map<string, ProgramEntry>()
+  now = 1_000_000
+  database = 0
+  isReadOnly = false
+  collectionBytesMax = Infinity
+  pageBytes = 2_048
+  may: ProgramHost['may'] = () => true
+  receivers: ProgramHost['receivers'] = () => 0
+  #version = 0
+  #random = 1
+
+  get slot(): number {
+    return slotOf(storedKey(this.database, bytes('{a}')))
+  }
+
+  random(): number {
+    this.#random = (this.#random * 48_271) % 2_147_483_647
+    return this.#random / 2_147_483_647
+  }
+
+  read(key: Uint8Array): ProgramEntry | null {
+    const entry = this.entries.get(nameOf(key))
+    return entry === undefined || (entry.expiresAt > 0 && entry.expiresAt <= this.now) ? null : entry
+  }
+
+  /** Runs a body, and applies its effects. */
+  runBytes(body: Uint8Array) {
+    const run = runner.run(body, this)
+    let [step, yields] = [run.next(), 0]
+    for (; step.done !== true; step = run.next()) yields += 1
+    for (const effect of step.value.effects) {
+      const source = effect.op === 'put' ? effect : this.read(effect.key)
+      if (effect.op === 'delete' || source === null) this.entries.delete(nameOf(effect.key))
+      else
+        this.entries.set(nameOf(effect.key), {
+          value: source.value,
+          pinned: source.pinned,
+          expiresAt: effect.expiresAt,
+          version: (this.#version += 1),
+        })
+    }
+    const reply = decodeProgramReply(step.value.reply)
+    const replies = reply.type === 'ran' ? reply.replies : reply.type === 'failed' ? [reply.error] : []
+    return { ...step.value, reply, replies: replies.map(shown), yields }
+  }
+
+  run(commands: readonly (readonly string[])[], options: Omit<ProgramBody, 'commands'> = {}) {
+    return this.runBytes(
+      encodeProgram({
+        ...options,
+        commands: commands.map((words) => ({ database: this.database, argv: words.map(bytes) })),
+      }),
+    )
+  }
+
+  send(...words: readonly string[]): unknown {
+    return this.run([words]).replies[0]
+  }
+}

@@ -1,0 +1,140 @@
+// What a program does as a whole. The replies of single commands are compared with a real Redis in packages/redis/suite.
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { decodeProgram, encodeProgram, programBytes, shaOf } from '../src/index.ts'
+import { bytes, MemoryHost } from './memory-host.ts'
+
+const isTransaction = true
+
+it('a program has one effect for each key that it changed', () => {
+  const host = new MemoryHost()
+  host.send('mset', '{a}1', 'x', '{a}2', 'y')
+  const commands = ['incr a', 'pexpire {a}1 5', 'incr a', 'del {a}2', 'set {a}3 z', 'del {a}3']
+  const { replies, effects } = host.run(commands.map((line) => line.split(' ')))
+  expect(replies).toEqual([1, 1, 2, 1, 'OK', 1])
+  expect(effects).toEqual([
+    { op: 'put', key: bytes('a'), value: { type: 'integer', integer: 2 }, expiresAt: 0, pinned: false },
+    { op: 'expire', key: bytes('{a}1'), expiresAt: host.now + 5 },
+    { op: 'delete', key: bytes('{a}2') },
+  ])
+})
+
+it.each([
+  ['an uncaught error undoes', `error('no')`, '1', 0],
+  ['a returned error keeps', `return redis.error_reply('no')`, '2', 1],
+  ['a caught error keeps', `redis.pcall('incrby', 'a', 'x')`, '2', 1],
+  ['a key of another slot undoes', `redis.pcall('get', 'b')`, '1', 0],
+])('%s the writes and messages of a script', (_, end, value, length) => {
+  const script = `redis.call('incr', 'a') redis.call('publish', 'c', 'm') ${end}`
+  const { reply, replies } = new MemoryHost().run(
+    [
+      ['incr', 'a'],
+      ['eval', script, '0'],
+      ['get', 'a'],
+    ],
+    { isTransaction },
+  )
+  expect(replies[2]).toBe(value)
+  expect(reply).toHaveProperty('messages.length', length)
+})
+
+it.each(['get', 'del'])(
+  'a script cannot %s a key that it builds outside the rights of its token',
+  (command) => {
+    const host = new MemoryHost()
+    host.send('set', 'other{a}', 'secret')
+    host.may = (_, key) => key[0] === 0x61
+    const script = `return redis.pcall('${command}', 'other{' .. KEYS[1] .. '}')`
+    const { replies, effects } = host.run(
+      [
+        ['incr', 'a'],
+        ['eval', script, '1', 'a'],
+      ],
+      { isTransaction },
+    )
+    expect([replies, effects]).toEqual([[expect.stringMatching(/^-NOPERM/)], []])
+  },
+)
+
+it('a transaction runs only while its watched keys keep their versions', () => {
+  const host = new MemoryHost()
+  host.send('set', 'a', '1')
+  const options = { isTransaction, watched: [{ key: bytes('a'), version: 1 }] }
+  expect(host.run([['set', 'a', '1']], options).replies).toEqual(['OK'])
+  expect(host.run([['set', 'a', '2']], options)).toMatchObject({
+    reply: { type: 'watchFailed' },
+    effects: [],
+  })
+})
+
+it('a runner asks once for the text of a script', () => {
+  const host = new MemoryHost()
+  const source = bytes(`return redis.call('incr', 'a')`)
+  const commands = [
+    ['incr', 'a'],
+    ['evalsha', shaOf(source), '0'],
+  ]
+  expect(host.run(commands, { isTransaction }).reply.type).toBe('scriptMissing')
+  expect(host.run(commands).replies).toEqual([1])
+  expect(host.run(commands, { scripts: [source] }).replies).toEqual([2, 3])
+  expect(host.run(commands).replies).toEqual([4, 5])
+})
+
+it('a script belongs to the slot of the first key that it uses', () => {
+  const { reply } = new MemoryHost().run([['eval', `return redis.call('get', 'b')`, '1', 'a']], {
+    mayChangeSlot: true,
+  })
+  expect(reply).toEqual({ type: 'otherSlot', key: bytes('b') })
+})
+
+it('a long transaction yields, and a long pipeline ends early', () => {
+  const commands = Array.from({ length: 10_000 }, () => ['incr', 'a'])
+  const transaction = new MemoryHost().run(commands, { isTransaction })
+  expect([transaction.replies.at(-1), transaction.yields > 1]).toEqual([10_000, true])
+  const host = new MemoryHost()
+  const { replies, yields } = host.run(commands)
+  expect([replies.length < 10_000, yields, host.send('get', 'a')]).toEqual([true, 0, String(replies.length)])
+})
+
+it.each([
+  [`redis.call('set', 'a', ARGV[1], 'PX', 9)`, 'f3a9', true],
+  [`redis.call('set', 'a', ARGV[1], 'PX', 9)`, '4711', true],
+  [`redis.call('set', 'a', 1, 'NX', 'PX', 9)`, '', true],
+  [`redis.call('set', 'a', 'me', 'NX') redis.call('pexpire', 'a', 9)`, '', true],
+  [`redis.call('set', 'a', 1, 'PX', 9)`, '1', false],
+  [`redis.call('set', 'a', ARGV[1] - 0.5, 'PX', 9)`, '20', false],
+  [`redis.call('set', 'a', 0, 'PX', 9, 'NX') redis.call('incrby', 'a', ARGV[1])`, '5', false],
+  [`redis.call('incr', 'a') redis.call('pexpire', 'a', 9)`, '', false],
+])('%s with the argument "%s" makes a lock: %s', (script, argument, pinned) => {
+  expect(new MemoryHost().run([['eval', script, '0', argument]]).effects).toMatchObject([{ pinned }])
+})
+
+it('every entry of a pinned database is pinned', () => {
+  const host = new MemoryHost()
+  host.database = 16
+  const { effects } = host.run([
+    ['set', 'a', '1'],
+    ['incr', 'b'],
+    ['copy', 'a', 'c'],
+  ])
+  expect(effects).toMatchObject([{ pinned: true }, { pinned: true }, { pinned: true }])
+})
+
+it('a body survives its encoding, and a truncated one gets an error', () => {
+  const word = fc.uint8Array().map((array) => Buffer.from(array))
+  const bodies = fc.record({
+    commands: fc.array(fc.record({ database: fc.nat(31), argv: fc.array(word) })),
+    watched: fc.array(fc.record({ key: word, version: fc.nat() })),
+    scripts: fc.array(word),
+    isTransaction: fc.boolean(),
+    mayChangeSlot: fc.boolean(),
+    seed: fc.nat(),
+  })
+  fc.assert(
+    fc.property(bodies, fc.nat(), (body, cut) => {
+      const encoded = encodeProgram(body)
+      expect([decodeProgram(encoded), programBytes(body)]).toEqual([body, encoded.length])
+      expect(new MemoryHost().runBytes(encoded.subarray(0, cut % encoded.length)).reply.type).toBe('failed')
+    }),
+  )
+})

@@ -1,0 +1,47 @@
+// The MessagePack form of users' values. Clients write it, and a leader reads it when a Redis command meets such a value.
+import { Packr, isNativeAccelerationEnabled } from 'msgpackr'
+import { registerExtension } from './msgpack-extension.ts'
+
+const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
+
+export interface ValuePacker {
+  /** A value with a `Date`, `Map`, `Set` or `-0` must have passed through `toPackable`. */
+  readonly pack: (value: unknown) => Uint8Array
+  readonly unpack: (bytes: Uint8Array) => unknown
+}
+
+export function createValuePacker(): ValuePacker {
+  registerExtension()
+  // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
+  const packr = new Packr({ useRecords: false, copyBuffers: true })
+  return {
+    pack: (value) => packr.pack(value),
+    unpack: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown,
+  }
+}
+
+/**
+ * Wraps the input so that msgpackr preserves a string's leading byte order mark (BOM). Without its native addon, msgpackr decodes strings
+ * over 64 bytes with a `TextDecoder`, which strips one BOM. Only those strings are read through `subarray`, so the wrapper's `subarray`
+ * adds an extra BOM for the decoder to strip.
+ */
+function preserveBom(bytes: Uint8Array): Uint8Array {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(BYTE_ORDER_MARK)
+    ? new BomPreservingBytes(bytes)
+    : bytes
+}
+
+/** A byte array whose `subarray` doubles a leading byte order mark. */
+class BomPreservingBytes extends Uint8Array {
+  /** Copies must be plain `Uint8Array`s, because they end up in the decoded value. */
+  static get [Symbol.species](): typeof Uint8Array {
+    return Uint8Array
+  }
+
+  override subarray(begin?: number, end?: number): Uint8Array<ArrayBuffer> {
+    const part = this.slice(begin, end)
+    return BYTE_ORDER_MARK.every((byte, index) => part[index] === byte)
+      ? Buffer.concat([BYTE_ORDER_MARK, part])
+      : part
+  }
+}

@@ -13,6 +13,7 @@ import { addDev } from './commands/dev.ts'
 import { addDoctor } from './commands/doctor.ts'
 import { addEvents } from './commands/events.ts'
 import { addExport } from './commands/export.ts'
+import { addFinalizeUpgrade } from './commands/finalize-upgrade.ts'
 import { addGet } from './commands/get.ts'
 import { addHealth } from './commands/health.ts'
 import { addHot } from './commands/hot.ts'
@@ -82,7 +83,7 @@ const reading = [
   addBench,
   addReplay,
 ]
-const changing = [addNode, addRebalance, addShard, addToken, addRecover]
+const changing = [addNode, addRebalance, addShard, addToken, addFinalizeUpgrade, addRecover]
 const setUp = 'Setting up:'
 /** The commands grouped by their `--help` heading, in display order. */
 const groups: Readonly<Record<string, readonly AddCommand[]>> = {

@@ -68,6 +68,12 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     "make sure that a majority of each shard's nodes are running: n1, n2, n3",
   ],
   ['slots are assigned', { map: shardMap([]) }, 'some slots are not assigned to a shard yet', '--bootstrap'],
+  [
+    'upgrade is finalized',
+    { nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster: 6, supported: 11 } })) },
+    'the cluster is at level 6, but all nodes support level 11',
+    'quorate finalize-upgrade',
+  ],
   ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'restart the node'],
   [
     'nodes are heard',
@@ -365,12 +371,12 @@ describe('the command', () => {
   })
 
   test('exits 0 if nothing is wrong, and 5 if anything is', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 25 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 26 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 25 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 26 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -11,6 +11,8 @@ export interface NodeStatus {
   readonly version?: string
   /** The feature bits that the node announces to clients. Absent from older nodes. */
   readonly features?: number
+  /** The cluster's feature level, and the highest level that this node supports. Absent from older nodes. */
+  readonly level?: { readonly cluster: number; readonly supported: number }
   /** Identity of the data directory. */
   readonly dirId: string
   /** How many times the node has started. */

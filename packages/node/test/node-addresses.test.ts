@@ -17,8 +17,8 @@ async function withValue(options: ConstructorParameters<typeof TestCluster>[0] =
 }
 
 /** Forms such a cluster with a fourth node, `n4`, that is no member of the meta group and therefore cannot correct the map. */
-async function withBystander(): Promise<TestCluster> {
-  const cluster = await withValue()
+async function withBystander(options: Parameters<typeof withValue>[0] = {}): Promise<TestCluster> {
+  const cluster = await withValue(options)
   const bystander = cluster.join('n4')
   await cluster.until('n4 has joined', () => isReportedEverywhere(cluster))
   expect(bystander.shard(META_GROUP)).toBeNull()
@@ -153,7 +153,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
 
   it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
     predateAddressHints('n1')
-    const cluster = await withBystander()
+    const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
     const reported = new Set<string>()
     cluster.hub.setFault((_from, to, bytes) => {
       if (bytes[0] === peerFrameTypes.addressHint) reported.add(to)
@@ -166,7 +166,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
 
   it('finds a node of an older release that another node had reached before the others started', async () => {
     predateAddressHints('n1')
-    const cluster = await withBystander()
+    const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
     const [older, ...later] = move(cluster, elsewhere)
     const heardMsAgo = () => older?.status()?.nodes.find(({ name }) => name === 'n4')?.heardMsAgo
     older?.start({ bootstrap: [] })

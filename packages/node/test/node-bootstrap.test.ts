@@ -2,12 +2,14 @@
 import {
   decodePeerFrame,
   encodePeerFrame,
+  LEVEL,
+  levels,
   type PeerHello,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   peerFeatures,
 } from '@quorate/protocol'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { PeerHandshake } from '../src/replication/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import { isIn } from './support/members.ts'
@@ -46,6 +48,7 @@ async function foundedWithCrash(nth: number, powerLoss: boolean): Promise<boolea
   const leader = await cluster.served()
   await cluster.until('all are in', () => cluster.machines.every((machine) => machine.shard(1) !== null))
   expect(clusterIds(cluster).size).toBe(1)
+  expect(founder.status()?.level?.cluster).toBe(LEVEL)
   for (const machine of cluster.machines) expect([machine.halted, machine.refused]).toEqual([null, null])
   const client = await cluster.client(leader.name)
   await cluster.wait(client.open())
@@ -307,4 +310,24 @@ describe('a node started from an older copy of its directory', () => {
       await staysRefused(cluster, victim, copy)
       expect(valueIn(await cluster.wait(client.get('a')))).toBe(`${restarts - 1} 4`)
     })
+})
+
+it.each([
+  ['the newest level if all its nodes support it', LEVEL, LEVEL],
+  ['the lowest level if one node is older', LEVEL - 1, levels.plan],
+])('a new cluster begins at %s', async (_, supported, expected) => {
+  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
+  const spy = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
+    this: PeerHandshake,
+    to,
+  ) {
+    const own = hello.call(this, to)
+    return own.name === 'n4' ? { ...own, features: peerFeatures(supported) } : own
+  })
+  onTestFinished(() => spy.mockRestore())
+  // n4 is not in the meta group, so it learns the level only from the leader's broadcast.
+  const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'] })
+  cluster.start()
+  await cluster.served()
+  for (const machine of cluster.machines) expect(machine.status()?.level?.cluster).toBe(expected)
 })

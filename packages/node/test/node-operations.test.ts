@@ -123,6 +123,8 @@ describe('an operation', () => {
       [1, 2, 3, 4].some((group) => replicasOf(group).includes(name) && replicasOf(group).includes(outside)),
     )
     for (const name of [outside, partner]) cluster.machine(name).crash({ powerLoss: false })
+    const lost = [1, 2, 3, 4].filter((group) => replicasOf(group).length < 2)
+    await cluster.until('a shard has no leader', () => lost.some((group) => cluster.leader(group) === null))
     await cluster.served(0)
     for (const { name, node } of cluster.machines) {
       if (node === null || name === outside || name === partner) continue

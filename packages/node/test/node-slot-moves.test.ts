@@ -1,5 +1,5 @@
 // Slots move between the shards of a real cluster, with leaders, disks and checkpoints.
-import { slotOf } from '@quorate/protocol'
+import { levels, slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { TestCluster, type ClusterOptions } from './support/cluster.ts'
 import { codeOf, type TestClient, valueIn } from './support/test-client.ts'
@@ -122,7 +122,7 @@ it('a slot of 6 MiB is copied while clients change it, and stands still for a mo
 })
 
 it('a marked command gets into no log before every node can read it', async () => {
-  const { cluster, client, keys } = await filled()
+  const { cluster, client, keys } = await filled({ settings: { initialLevel: levels.plan } })
   const marked = async (): Promise<string> =>
     codeOf(
       await cluster.wait(

@@ -14,6 +14,7 @@ import {
   nonServingNodes,
   mixedVersions,
   silentNodes,
+  unfinalizedUpgrade,
   unhealthyDisks,
   unreachableNodes,
 } from './node-checks.ts'
@@ -72,6 +73,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'nothing waits': blockedMoves,
   /** An unfinished upgrade. */
   'one version': mixedVersions,
+  /** A cluster whose level is below the level that all its nodes support. */
+  'upgrade is finalized': unfinalizedUpgrade,
   /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,
   /** A shard with most of its copies in one zone, or with two copies on one machine. Also nodes on one machine without a label for it. */

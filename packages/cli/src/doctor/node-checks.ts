@@ -1,6 +1,7 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
 import type { ClusterView, ShardMap } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
+import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 
@@ -139,6 +140,20 @@ export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
           do: 'upgrade the remaining nodes, one at a time',
         },
       ]
+
+export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
+  const { current, newest, older, unreachable } = featureLevelsOf(nodes)
+  const isForming = map.slots.includes(0)
+  if (isForming || current >= newest || older.length + unreachable.length > 0) return []
+  return [
+    {
+      level: 'advice',
+      what: `the cluster is at level ${current}, but all nodes support level ${newest}`,
+      means: 'nodes can still go back to the version before, but Redis scripts and transactions run slower',
+      do: 'once you trust the new version: quorate finalize-upgrade',
+    },
+  ]
+}
 
 /** Reports drained, empty nodes, which an operator probably meant to stop or remove. */
 export const drainedNodes: Check = withPlan(({ nodes }) =>

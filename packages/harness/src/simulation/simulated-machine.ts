@@ -8,7 +8,14 @@ import {
   type QuorateNode,
   type SlotOwner,
 } from '@quorate/node'
-import type { PubSubClient, PubSubListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
+import {
+  levels,
+  type PubSubClient,
+  type PubSubListener,
+  type Operation,
+  type OperationAnswer,
+  type SlotMove,
+} from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
@@ -231,7 +238,8 @@ export class SimulatedMachine {
       shards,
       maxBytes: this.#options.maxBytes,
       removed: this.#options.removed,
-      settings: { ...settings, shardBytesMin: SHARD_BYTES_MIN },
+      // The cluster begins like an upgraded one, so that the first use of a feature raises the level under faults.
+      settings: { initialLevel: levels.plan, ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
         timers: process.timers,

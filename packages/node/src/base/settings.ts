@@ -1,6 +1,6 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
-import { limits } from '@quorate/protocol'
+import { LEVEL, levels, limits } from '@quorate/protocol'
 
 const MIB = 1_048_576
 const TIMER_MS_MAX = 2_147_483_647
@@ -33,6 +33,8 @@ export interface NodeSettings {
   readonly retireMs: number
   /** The size at which a page of a collection splits. */
   readonly pageBytes: number
+  /** The feature level of a cluster that this node forms, if all listed nodes support it. */
+  readonly initialLevel: number
 }
 
 /** The values that a node uses unless `settings` overrides them. */
@@ -52,6 +54,7 @@ export const defaultSettings: NodeSettings = {
   /** Twice the maximum operation timeout. */
   retireMs: 2 * limits.operationTimeoutMsMax,
   pageBytes: 2_048,
+  initialLevel: LEVEL,
 }
 
 /** Constants that several files use and that tests do not override. */
@@ -99,5 +102,11 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     throw new RangeError(`balanceLeadersMs must be between 0 and ${TIMER_MS_MAX}`)
   if (settings.replaceAfterMs < 0 || !Number.isFinite(settings.replaceAfterMs))
     throw new RangeError('replaceAfterMs must be a finite, non-negative number')
+  if (
+    !Number.isInteger(settings.initialLevel) ||
+    settings.initialLevel < levels.plan ||
+    settings.initialLevel > LEVEL
+  )
+    throw new RangeError(`initialLevel must be an integer between ${levels.plan} and ${LEVEL}`)
   return settings
 }

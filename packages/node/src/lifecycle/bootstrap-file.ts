@@ -1,6 +1,6 @@
 // The bootstrap node's record of the cluster that it is about to form. The record is durable before the cluster exists, so that the
 // bootstrap can resume after a crash.
-import { BadFrameError } from '@quorate/protocol'
+import { BadFrameError, levels } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
 import type { BootstrapRecord } from '../control/members/controller.ts'
@@ -11,8 +11,8 @@ const BOOTSTRAP_FILE = 'founding'
 const packr = new Packr({ useRecords: false })
 
 export async function writeBootstrapRecord(storage: Storage, record: BootstrapRecord): Promise<void> {
-  const { clusterId, nodes, shards, replicas, bytesMax } = record
-  const fields = [1, clusterId, nodes.map(encodeNodeFields), shards, replicas, bytesMax]
+  const { clusterId, nodes, shards, replicas, bytesMax, level } = record
+  const fields = [1, clusterId, nodes.map(encodeNodeFields), shards, replicas, bytesMax, level]
   await storage.writeFile(BOOTSTRAP_FILE, packr.pack(fields))
 }
 
@@ -23,15 +23,16 @@ export function readBootstrapRecord(storage: Storage): BootstrapRecord | null {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded))
     throw new BadFrameError('the file "founding" in the data directory is damaged: expected an array')
-  const [format, clusterId, nodes, shards, replicas, bytesMax = 0] = decoded as unknown[]
+  const [format, clusterId, nodes, shards, replicas, bytesMax = 0, level = levels.plan] = decoded as unknown[]
   if (
     format !== 1 ||
     typeof clusterId !== 'string' ||
     !Array.isArray(nodes) ||
     typeof shards !== 'number' ||
     typeof replicas !== 'number' ||
-    typeof bytesMax !== 'number'
+    typeof bytesMax !== 'number' ||
+    typeof level !== 'number'
   )
     throw new BadFrameError('the file "founding" in the data directory has an unsupported format')
-  return { clusterId, nodes: nodes.map(parseNodeFields), shards, replicas, bytesMax }
+  return { clusterId, nodes: nodes.map(parseNodeFields), shards, replicas, bytesMax, level }
 }

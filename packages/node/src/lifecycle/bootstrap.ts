@@ -12,7 +12,7 @@ import { PeerLink } from '../replication/links/peer-link.ts'
 
 export interface BootstrapDeps extends Pick<
   NodeContext,
-  'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
+  'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt' | 'settings'
 > {
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
   readonly handshake: Pick<PeerHandshake, 'hello' | 'hasStarted'>
@@ -23,7 +23,7 @@ export interface BootstrapDeps extends Pick<
  * Forms the cluster from the initial members, in `--bootstrap` order. Called only on the first listed node, and only if all listed nodes
  * are blank.
  */
-type FormCluster = (nodes: readonly MapNode[]) => void
+type FormCluster = (nodes: readonly MapNode[], level: number) => void
 
 interface Seed {
   readonly address: string
@@ -155,15 +155,22 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    this.#form(nodes.filter((node) => this.#isInitialMember(node)))
+    // The listed nodes that join later count too, because the cluster would refuse them if they lacked its level.
+    const { initialLevel } = this.#deps.settings
+    const isSupported = nodes.slice(1).every(({ dirId }) => this.#levelOf(dirId) >= initialLevel)
+    this.#form(
+      nodes.filter((node) => this.#isInitialMember(node)),
+      isSupported ? initialLevel : levels.plan,
+    )
+  }
+
+  #levelOf(peer: DirId): number {
+    return levelFromFeatures(this.#inboundHellos.get(peer)?.features ?? 0)
   }
 
   /** A node of an older release is always included, because it assumes that it is an initial member and would never request to join. */
   #isInitialMember({ name, dirId }: MapNode): boolean {
-    return (
-      this.#initialMembers.has(name) ||
-      levelFromFeatures(this.#inboundHellos.get(dirId)?.features ?? 0) < levels.machines
-    )
+    return this.#initialMembers.has(name) || this.#levelOf(dirId) < levels.machines
   }
 
   /**

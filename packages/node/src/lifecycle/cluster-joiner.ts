@@ -110,17 +110,17 @@ export class ClusterJoiner {
 
   /** Forms or finds a cluster for a blank node. */
   #discover(): void {
-    this.#bootstrap = new Bootstrap(this.#deps, (nodes) => this.#form(nodes))
+    this.#bootstrap = new Bootstrap(this.#deps, (nodes, level) => this.#form(nodes, level))
     // Replay the peer connections that arrived before discovery started.
     for (const caller of this.#deps.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
     if (this.#earlyMap !== null) this.mapOffered(this.#earlyMap.caller, this.#earlyMap.map)
   }
 
-  #form(nodes: readonly MapNode[]): void {
+  #form(nodes: readonly MapNode[], level: number): void {
     const { storage, random, halt } = this.#deps
     const { size, isRunning } = this.#start
     const clusterId = Buffer.from(random.bytes(16)).toString('hex')
-    const bootstrapRecord = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
+    const bootstrapRecord = { clusterId, nodes, level, replicas: Math.min(REPLICAS, nodes.length), ...size }
     this.#bootstrapRecord = bootstrapRecord
     writeBootstrapRecord(storage, bootstrapRecord)
       // If the node was stopped meanwhile, its next start resumes from the bootstrap record.

@@ -1,5 +1,5 @@
 // Builds the node's status document on demand.
-import { NODE_FEATURES } from '@quorate/protocol'
+import { LEVEL, NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
@@ -129,6 +129,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     id: info.name,
     version: buildVersion,
     features: NODE_FEATURES,
+    level: { cluster: deps.plan.record.plan.level, supported: LEVEL },
     dirId,
     boot,
     clusterId,

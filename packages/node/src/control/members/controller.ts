@@ -9,7 +9,7 @@ import {
   planForSuccessor,
   sharedMachines,
 } from '@quorate/cluster'
-import { type GroupId, levels, type MapNode } from '@quorate/protocol'
+import { type GroupId, levels, type MapNode, serializePlan } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../../replication/group/replica-deps.ts'
@@ -28,6 +28,7 @@ export interface BootstrapRecord {
   readonly shards: number
   readonly replicas: number
   readonly bytesMax: number
+  readonly level: number
 }
 
 export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
@@ -145,15 +146,11 @@ export class MetaController implements ReplicaBehaviour {
     if (this.#proposing || replica.state.appliedIndex < replica.raft.commitIndex) return
     const state = this.#state
     if (!state.formed) return this.#form()
+    // The initial plan precedes all reports, so no other node has joined the meta group yet and could lead it without the bootstrap record.
+    const text = this.#initialPlan(state)
+    if (text !== null) return this.#propose({ type: 'plan', text })
     const report = this.#reports.shift()
-    if (report !== undefined) {
-      const { placement } = this.#deps
-      const applied = (): void => {
-        placement.reported(report, this.#state)
-        if (report.type === 'settle' && this.#state.refused === null) this.#warnOfColocation(report.group)
-      }
-      return this.#propose(report, { ...noopCallbacks, applied })
-    }
+    if (report !== undefined) return this.#proposeReport(report)
     if (!state.open) return this.#openWhenAllJoined(state)
     const request = this.#requests.shift()
     if (request !== undefined) return this.#execute(request)
@@ -165,6 +162,14 @@ export class MetaController implements ReplicaBehaviour {
       return this.#propose(command, { ...noopCallbacks, applied: () => placement.applied(this.#state) })
     const slots = placement.nextOfSlots(state)
     if (slots !== null) this.#propose(slots)
+  }
+
+  #proposeReport(report: MetaReport): void {
+    const applied = (): void => {
+      this.#deps.placement.reported(report, this.#state)
+      if (report.type === 'settle' && this.#state.refused === null) this.#warnOfColocation(report.group)
+    }
+    this.#propose(report, { ...noopCallbacks, applied })
   }
 
   #admit({ map, plan }: MetaState, node: MapNode): void {
@@ -192,6 +197,13 @@ export class MetaController implements ReplicaBehaviour {
     if (bootstrapRecord === null) return
     const { nodes, shards, replicas, bytesMax } = bootstrapRecord
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
+  }
+
+  /** Returns the plan that gives a forming cluster its level, or null if none is needed. */
+  #initialPlan({ open, plan: { plan } }: MetaState): string | null {
+    if (open) return null
+    const level = this.#deps.joining.bootstrapRecord?.level ?? levels.plan
+    return plan.level < level ? serializePlan({ ...plan, level }) : null
   }
 
   /** The initial nodes join the meta group through an ordinary membership change, so the cluster opens once that change is complete. */

@@ -1,0 +1,74 @@
+// `quorate finalize-upgrade`
+import { QuorateError } from '@quorate/protocol'
+import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { listNodes } from '../cluster-status.ts'
+import type { AddCommand, CliContext } from '../context.ts'
+import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { examples } from '../help.ts'
+import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
+import { type FeatureLevels, featureLevelsOf } from '../operator/feature-level.ts'
+import { printOne } from '../output.ts'
+
+interface FinalizeOptions extends ClientOptions, ConfirmOptions {
+  readonly dryRun?: true
+}
+
+export const addFinalizeUpgrade: AddCommand = (program, context, finish) => {
+  addYes(addClientOptions(program.command('finalize-upgrade')))
+    .description('turn on all features of the upgraded nodes; older versions can never run again')
+    .option('--dry-run', 'only show what would change; exits 10 if anything would')
+    .addHelpText(
+      'after',
+      examples(['quorate finalize-upgrade', "raise the cluster's level once you trust the new version"]),
+    )
+    .action(async (options: FinalizeOptions) => {
+      finish(await finalize(context, options))
+    })
+}
+
+function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCode> {
+  return withCache(context, options, async (cache, call) => {
+    const levels = featureLevelsOf(listNodes(await cache.status(call)))
+    requireUpgradedNodes(levels)
+    const { current, newest } = levels
+    const print = (sentence: string): Promise<void> =>
+      printOne(context, options, {
+        record: {
+          /** The cluster's level before the command. */
+          from: current,
+          /** The level that all nodes support. */
+          to: newest,
+        },
+        table: `${sentence}\n`,
+        name: String(newest),
+      })
+    if (current >= newest) {
+      await print(`nothing to change: the cluster is at level ${current}`)
+      return exitCodes.done
+    }
+    const consequence = `The cluster's level will rise from ${current} to ${newest}. Then no node can go back to an older version.`
+    if (options.dryRun) {
+      await print(consequence)
+      return exitCodes.changes
+    }
+    requireAdmin(await cache.admin.view(call))
+    if (options.output === 'table') context.err(`${consequence}\n`)
+    const refused = await confirmOrExitCode(context, options)
+    if (refused !== null) return refused
+    await cache.admin.apply({ level: newest }, call)
+    await print(`the cluster is at level ${newest}`)
+    return exitCodes.done
+  })
+}
+
+/** The meta group would accept the change while an older node is down, and would then refuse that node when it returns. */
+function requireUpgradedNodes({ older, unreachable }: FeatureLevels): void {
+  if (older.length > 0)
+    throw new QuorateError('MIXED_VERSIONS', 'not-done', `${older.join(', ')} must be upgraded first`, {
+      hint: 'upgrade the remaining nodes, one at a time',
+    })
+  if (unreachable.length > 0)
+    throw new QuorateError('UNSAFE', 'not-done', `cannot check the version of ${unreachable.join(', ')}`, {
+      hint: 'start the missing nodes; remove a node that is gone for good with: quorate node remove',
+    })
+}

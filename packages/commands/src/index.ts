@@ -1,5 +1,6 @@
 // The package's entry point. A node needs only `ProgramRunner` and the host's types; the rest serves the Redis port.
 export * from './arguments.ts'
+export { collectionCommands, leftOutCommands } from './collections/table.ts'
 export { acceptsCount, type CommandSpec, keysIn } from './command.ts'
 export * from './databases.ts'
 export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'

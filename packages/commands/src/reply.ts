@@ -51,6 +51,11 @@ export class MapReply {
   }
 }
 
+/** Encoded as a map in RESP3, and as an array of pairs in RESP2. */
+export class NestedMapReply extends MapReply {
+  readonly isNested = true
+}
+
 /** Encoded as a set in RESP3, and as an array in RESP2. */
 export class SetReply {
   readonly members: readonly Reply[]

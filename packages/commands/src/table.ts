@@ -1,4 +1,5 @@
 // Lists the commands, and calls one.
+import { collectionCommands } from './collections/table.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
 import { keylessCommands } from './keyless.ts'
 import { copyCommands } from './keys/copy.ts'
@@ -22,6 +23,7 @@ export const keyCommands: KeyCommands = {
   ...bitCommands,
   ...bitCountCommands,
   ...bitFieldCommands,
+  ...collectionCommands,
 }
 
 export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(

@@ -34,9 +34,9 @@ export interface ScriptCall {
   readonly seed?: number
   /**
    * Runs a command, and may keep the buffers. An `{ error }` reply is an error that the script can catch. Lua cannot catch an
-   * exception: it ends the run and leaves through the generator.
+   * exception: it ends the run and leaves through the generator. `resp` is the version that `redis.setresp` has chosen.
    */
-  call(argv: readonly Buffer[]): LuaReply
+  call(argv: readonly Buffer[], resp: 2 | 3): LuaReply
   /** Answers `redis.acl_check_cmd`, with `null` for an unknown command. Without this method, every command is allowed. */
   mayCall?(argv: readonly Buffer[]): boolean | null
 }

@@ -1,9 +1,11 @@
 // RENAME, RENAMENX and COPY. The target gets the source's value and deadline, but does not become a lock.
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
+import { copyCollection, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { parseDatabase, storedKey } from '../databases.ts'
 import { CommandError } from '../errors.ts'
 import { OK, type Reply } from '../reply.ts'
+import { isString } from '../strings/access.ts'
 
 function rename(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER]: readonly Buffer[],
@@ -16,6 +18,7 @@ function rename(
   if (entry === null) throw new CommandError('ERR no such key')
   if (keepsTarget && draft.get(target) !== null) return 0
   if (!source.equals(target)) {
+    if (!isString(entry.value)) transferPages(context, source, target)
     draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
     draft.delete(source)
   }
@@ -35,7 +38,12 @@ function copy(
   if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
   const entry = draft.get(source)
   if (entry === null || (!options.has('REPLACE') && draft.get(target) !== null)) return 0
-  draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+  if (isString(entry.value))
+    draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+  else {
+    copyCollection(context, source, target)
+    if (entry.expiresAt > 0) draft.expire(target, entry.expiresAt - context.host.now)
+  }
   return 1
 }
 

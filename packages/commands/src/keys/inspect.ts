@@ -1,8 +1,9 @@
 // OBJECT and MEMORY, which report how data is stored. Most tools and libraries only check that these commands succeed.
 import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError, unsupported } from '../arguments.ts'
-import { type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import { describeCollection } from '../collections/whole-key.ts'
+import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import type { Reply } from '../reply.ts'
-import { readString } from '../strings/access.ts'
+import { isString, stringOf } from '../strings/access.ts'
 import { parseInteger } from '../values.ts'
 
 /** The memory overhead of an entry, excluding its key and value. */
@@ -10,11 +11,25 @@ const ENTRY_BYTES = 100
 /** Redis uses the `embstr` encoding for strings up to this length, and `raw` for longer strings. */
 const EMBEDDED_BYTES_MAX = 44
 
+interface Description {
+  readonly encoding: string
+  readonly bytes: number
+}
+
+function describe(context: CommandContext, key: Buffer): Description | null {
+  const entry = context.draft.get(key)
+  if (entry === null) return null
+  if (!isString(entry.value)) return describeCollection(context, key)
+  const text = stringOf(context, entry.value)
+  const encoding = parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int'
+  return { encoding, bytes: text.length }
+}
+
 /** Builds the handler for a command whose subcommands each take a key as their first argument. */
 const keySubcommands =
   (
     command: string,
-    subcommands: Readonly<Record<string, (text: Buffer, key: Buffer) => Reply>>,
+    subcommands: Readonly<Record<string, (value: Description, key: Buffer) => Reply>>,
   ): KeyCommand['run'] =>
   ([subcommand = EMPTY_BUFFER, key, ...rest], context) => {
     const name = keywordOf(subcommand)
@@ -24,8 +39,8 @@ const keySubcommands =
         `ERR unknown subcommand or wrong number of arguments for '${subcommand.toString('latin1')}'. Try ${command} HELP.`,
       )
     if (rest.length > 0 && (keywordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
-    const text = readString(context, keyOf(context, key))
-    return text === null ? null : handler(text, key)
+    const value = describe(context, keyOf(context, key))
+    return value === null ? null : handler(value, key)
   }
 
 export const inspectingCommands: KeyCommands = {
@@ -34,8 +49,7 @@ export const inspectingCommands: KeyCommands = {
     isReadOnly: true,
     arguments: [1, 2],
     run: keySubcommands('OBJECT', {
-      ENCODING: (text) =>
-        parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int',
+      ENCODING: ({ encoding }) => encoding,
       REFCOUNT: () => 1,
       // Access times are not recorded. Report every key as just used, so that no tool deletes it for being idle.
       IDLETIME: () => 0,
@@ -45,6 +59,6 @@ export const inspectingCommands: KeyCommands = {
     keyAt: 1,
     isReadOnly: true,
     arguments: [1, 4],
-    run: keySubcommands('MEMORY', { USAGE: (text, key) => key.length + text.length + ENTRY_BYTES }),
+    run: keySubcommands('MEMORY', { USAGE: ({ bytes }, key) => key.length + bytes + ENTRY_BYTES }),
   },
 }

@@ -5,6 +5,7 @@ import {
   DoubleReply,
   ErrorReply,
   MapReply,
+  NestedMapReply,
   NULL_ARRAY,
   OK,
   pairsOf,
@@ -59,6 +60,7 @@ const tags = {
   double: 14,
   bigNumber: 15,
   verbatim: 16,
+  nestedMap: 17,
 } as const
 
 export function encodeProgramReply(reply: ProgramReply): Uint8Array {
@@ -133,7 +135,12 @@ function writeObject(writer: ByteWriter, reply: Extract<Reply, object>): void {
   else if (reply instanceof DoubleReply) writeText(tagged(writer, tags.double), reply.printed)
   else if (reply instanceof BigNumberReply) writeText(tagged(writer, tags.bigNumber), reply.digits)
   else if (reply instanceof VerbatimReply) writeBytes(tagged(writer, tags.verbatim), reply.formatted)
-  else if (reply instanceof MapReply) writeList(tagged(writer, tags.map), reply.entries.flat(), writeReply)
+  else if (reply instanceof MapReply)
+    writeList(
+      tagged(writer, reply instanceof NestedMapReply ? tags.nestedMap : tags.map),
+      reply.entries.flat(),
+      writeReply,
+    )
   else if (reply instanceof PairsReply) writeList(tagged(writer, tags.pairs), reply.pairs.flat(), writeReply)
   else if (reply instanceof SetReply) writeList(tagged(writer, tags.set), reply.members, writeReply)
   else writeList(tagged(writer, tags.array), reply, writeReply)
@@ -152,6 +159,7 @@ const readers: Readonly<Record<number, (reader: ByteReader) => Reply>> = {
   [tags.error]: (reader) => new ErrorReply(readText(reader)),
   [tags.unsupported]: (reader) => new UnsupportedReply(readText(reader)),
   [tags.map]: (reader) => new MapReply(pairsOf(readList(reader, readReply))),
+  [tags.nestedMap]: (reader) => new NestedMapReply(pairsOf(readList(reader, readReply))),
   [tags.set]: (reader) => new SetReply(readList(reader, readReply)),
   [tags.pairs]: (reader) => new PairsReply(pairsOf(readList(reader, readReply))),
   [tags.double]: (reader) => new DoubleReply(readText(reader)),

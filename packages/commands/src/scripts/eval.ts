@@ -1,6 +1,7 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
 import { type LuaEngine, type LuaReply, scriptFlags } from '@quorate/lua'
 import { integerOf } from '../arguments.ts'
+import { leftOutCommands } from '../collections/table.ts'
 import {
   acceptsCount,
   type CommandContext,
@@ -84,7 +85,7 @@ export function* runScript(
     args: context.scriptArgs,
     budget,
     seed,
-    call: (argv) => call(argv, context, isReadOnly),
+    call: (argv, resp) => call(argv, context, isReadOnly, resp),
     mayCall: (argv) => mayCall(argv, context, host),
   })
   const reply = fromLua(result.reply)
@@ -92,14 +93,14 @@ export function* runScript(
   return reply
 }
 
-function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: boolean): LuaReply {
+function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: boolean, resp: 2 | 3): LuaReply {
   const name = commandNameOf(argv)
   const command = commandsInScripts.get(name)
   if (command === undefined)
     return {
       error: notInScripts.has(name)
         ? 'ERR This Redis command is not allowed from script'
-        : 'ERR Unknown Redis command called from script',
+        : (leftOutCommands.get(name) ?? 'ERR Unknown Redis command called from script'),
     }
   const args = argv.slice(1)
   if (!acceptsCount(command, args))
@@ -109,7 +110,7 @@ function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: bool
   const { draft, budget } = context
   draft.save()
   try {
-    const reply = toLua(callCommand(command, args, context))
+    const reply = toLua(callCommand(command, args, context), resp)
     draft.release()
     return reply
   } catch (error) {

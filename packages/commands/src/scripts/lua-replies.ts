@@ -5,6 +5,7 @@ import {
   DoubleReply,
   ErrorReply,
   MapReply,
+  NestedMapReply,
   NULL_ARRAY,
   pairsOf,
   PairsReply,
@@ -14,7 +15,7 @@ import {
   VerbatimReply,
 } from '../reply.ts'
 
-export function toLua(reply: Reply): LuaReply {
+export function toLua(reply: Reply, resp: 2 | 3): LuaReply {
   if (typeof reply === 'string') return Buffer.from(reply)
   if (reply === NULL_ARRAY) return null
   if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
@@ -24,9 +25,12 @@ export function toLua(reply: Reply): LuaReply {
   if (reply instanceof BigNumberReply) return { bigNumber: reply.digits }
   if (reply instanceof VerbatimReply)
     return { format: reply.formatted.toString('latin1', 0, 3), verbatim: reply.formatted.subarray(4) }
-  if (reply instanceof MapReply) return { map: reply.entries.flat().map(toLua) }
-  if (reply instanceof SetReply) return { set: reply.members.map(toLua) }
-  return (reply instanceof PairsReply ? reply.pairs.flat() : reply).map(toLua)
+  const convert = (each: Reply): LuaReply => toLua(each, resp)
+  if (reply instanceof NestedMapReply && resp === 2) return reply.entries.map(convert)
+  if (reply instanceof MapReply) return { map: reply.entries.flat().map(convert) }
+  if (reply instanceof SetReply) return { set: reply.members.map(convert) }
+  if (reply instanceof PairsReply) return convert(resp === 2 ? reply.pairs.flat() : reply.pairs)
+  return reply.map(convert)
 }
 
 export function fromLua(reply: LuaReply): Reply {

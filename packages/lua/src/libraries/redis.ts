@@ -98,9 +98,9 @@ function callCommand({ lua, meter, threads, state }: RedisLibraryDeps, L: Thread
   return threads.canYield(L) ? meter.exempt(step) : step()
 }
 
-function execute({ script }: RunState, argv: readonly Buffer[]): LuaReply {
+function execute({ script, resp }: RunState, argv: readonly Buffer[]): LuaReply {
   try {
-    return script.call(argv)
+    return script.call(argv, resp)
   } catch (cause) {
     throw new CallerException('a command threw', { cause })
   }

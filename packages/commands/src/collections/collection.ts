@@ -1,0 +1,159 @@
+// One collection, from its opening by a command until the command saves it (docs/internals/collections.md).
+import type { CollectionType } from '@quorate/protocol'
+import { CommandError, wrongType } from '../errors.ts'
+import { decodeHead, emptyHead, encodeHead, type Head, totalBytes } from './head.ts'
+import type { CollectionHost } from './host.ts'
+import { checkCollectionSize, checkPageSize } from './limits.ts'
+import { NO_PAGES, StoredPages } from './stored-pages.ts'
+import { EMPTY_LEAF, heightOf, itemOf } from './tree/page.ts'
+import { Tree } from './tree/tree.ts'
+
+// A removal of most members is cheaper as a new collection of the others, if these fit well into one log entry.
+const REBUILD_REMOVED_PAGES_MIN = 64
+const REBUILD_KEPT_BYTES_MAX = 1_048_576
+
+export class Collection {
+  readonly type: CollectionType
+  /** False for a missing key, which commands see as an empty collection. */
+  readonly exists: boolean
+  /** The average stored size of a member when the collection was opened; at least 1. */
+  readonly memberBytes: number
+  readonly tree: Tree
+  /** The second tree of a hashed sorted set. Empty otherwise. */
+  readonly index: Tree
+  /** Only a stream has counters. */
+  counters: Buffer
+  seed: number
+  readonly #host: CollectionHost
+  readonly #key: Buffer
+  readonly #opened: Head
+  #pages: StoredPages
+
+  private constructor(host: CollectionHost, key: Buffer, head: Head, exists: boolean) {
+    this.type = head.type
+    this.exists = exists
+    this.memberBytes = (head.pages.bytes + head.root.length) / Math.max(1, head.length)
+    this.seed = head.seed
+    this.counters = head.trailer
+    this.#host = host
+    this.#key = key
+    this.#opened = head
+    this.#pages = new StoredPages(host, key, head.pages, this.memberBytes)
+    this.tree = new Tree(this.#pages, head.root, head.length)
+    this.index = this.#hasIndex
+      ? new Tree(this.#pages, head.trailer, head.length)
+      : new Tree(this.#pages, EMPTY_LEAF, 0)
+  }
+
+  /** Opens a collection of any type. Returns null if the key is missing. */
+  static at(host: CollectionHost, key: Buffer): Collection | null {
+    const bytes = host.readHead(key)
+    return bytes === null ? null : new Collection(host, key, decodeHead(bytes), true)
+  }
+
+  /** Answers WRONGTYPE unless the key is missing or has one of the types. */
+  static open(
+    host: CollectionHost,
+    name: Buffer,
+    type: CollectionType,
+    otherType: CollectionType = type,
+  ): Collection {
+    const key = host.keyOf(name)
+    const collection = Collection.at(host, key) ?? new Collection(host, key, emptyHead(type), false)
+    if (collection.type !== type && collection.type !== otherType) throw new CommandError(wrongType)
+    return collection
+  }
+
+  /** Starts an empty collection, which replaces the key's value and deadline when it is saved. */
+  static replace(host: CollectionHost, name: Buffer, type: CollectionType): Collection {
+    return new Collection(host, host.keyOf(name), emptyHead(type), false)
+  }
+
+  get openedBytes(): number {
+    return totalBytes(this.#opened)
+  }
+
+  get isHashed(): boolean {
+    return this.seed !== 0
+  }
+
+  get #hasIndex(): boolean {
+    return this.type === 'zset' && this.isHashed
+  }
+
+  charge(work: number): void {
+    this.#host.charge(work)
+  }
+
+  randomBelow(end: number): number {
+    return this.#host.randomBelow(end)
+  }
+
+  /** Returns true if the tree can grow by this many bytes without needing a page. */
+  fitsHead(growth: number): boolean {
+    return heightOf(this.tree.root) === 0 && this.tree.root.length + growth <= this.#host.pageBytes
+  }
+
+  startHashing(): void {
+    this.seed = 1 + this.randomBelow(2 ** 32 - 1)
+  }
+
+  /** Returns true if `clear` and adding the other members again costs less than removing this many. */
+  prefersRebuild(removed: number): boolean {
+    const removedBytes = removed * this.memberBytes
+    const keptBytes = (this.tree.length - removed) * this.memberBytes
+    return (
+      removedBytes > REBUILD_REMOVED_PAGES_MIN * this.#host.pageBytes &&
+      keptBytes <= Math.min(removedBytes / 4, REBUILD_KEPT_BYTES_MAX)
+    )
+  }
+
+  /** Leaves all pages to the garbage collector. The seed stays, so that a running scan can go on. */
+  clear(): void {
+    this.#pages = new StoredPages(this.#host, this.#key, NO_PAGES, this.memberBytes)
+    this.tree.reset(this.#pages)
+    this.index.reset(this.#pages)
+  }
+
+  /** Keeps only the ranks `[from, to)` of a list or stream. */
+  trim(from: number, to: number): void {
+    const { tree } = this
+    if (this.prefersRebuild(tree.length - (to - from))) {
+      const kept = tree.slice(from, to, itemOf)
+      this.clear()
+      tree.insert(0, kept)
+    } else {
+      tree.remove(to, tree.length)
+      tree.remove(0, from)
+    }
+  }
+
+  /** Writes the pages and the head. The head is written even if its bytes are the same, because WATCH looks only at its version. */
+  save(): void {
+    const { type, seed, tree } = this
+    const host = this.#host
+    const { length, root } = tree
+    if (length < this.#opened.length) host.noteRemoval()
+    const trailer = this.#hasIndex ? this.index.root : this.counters
+    const head: Head = { type, length, pages: this.#pages.save(), seed, root, trailer }
+    if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
+    if (totalBytes(head) > this.openedBytes) checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key))
+    const bytes = encodeHead(head)
+    checkPageSize(bytes)
+    host.writeHead(this.#key, bytes, this.exists)
+  }
+
+  transferPagesTo(key: Buffer): void {
+    this.#pages.transferTo(key)
+  }
+
+  /** Saves a copy with pages of its own. */
+  copyTo(key: Buffer): void {
+    const copy = new Collection(this.#host, key, emptyHead(this.type), false)
+    copy.seed = this.seed
+    copy.counters = this.counters
+    copy.tree.insert(0, this.tree.slice(0, this.tree.length, itemOf))
+    copy.index.insert(0, this.index.slice(0, this.index.length, itemOf))
+    copy.save()
+  }
+}

@@ -1,0 +1,96 @@
+// The commands of hashes.
+import { notInteger } from '../../arguments.ts'
+import type { KeyCommands } from '../../command.ts'
+import { CommandError, overflow } from '../../errors.ts'
+import { formatDecimal, parseDecimal } from '../../strings/decimal.ts'
+import { MapReply, OK, PairsReply } from '../../reply.ts'
+import { Collection } from '../collection.ts'
+import { type Handler, reading, writing } from '../command.ts'
+import { Dictionary } from '../dictionary.ts'
+import type { CollectionHost } from '../host.ts'
+import { parseScore } from '../score.ts'
+import { type Item, NO_BYTES } from '../tree/page.ts'
+import { fieldsOf, parseLong, refuse } from './parsing.ts'
+import { parseSample, sample } from './sampling.ts'
+
+const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Dictionary =>
+  new Dictionary(Collection.open(host, key, 'hash'))
+
+function setFields(fields: readonly Item[], hash: Dictionary): number {
+  const added = hash.set(fields)
+  hash.collection.save()
+  return added
+}
+
+const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], host) => {
+  const increment = parseLong(given) ?? notInteger()
+  const hash = openHash(host, key)
+  const old = hash.get(field)
+  const sum = increment + (old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')))
+  if (BigInt.asIntN(64, sum) !== sum) throw new CommandError(overflow)
+  setFields([{ key: field, value: Buffer.from(String(sum)) }], hash)
+  return Number.isSafeInteger(Number(sum)) ? Number(sum) : sum
+}
+
+const isInfinite = (text: Buffer): boolean => Math.abs(parseScore(text) ?? 0) === Infinity
+
+function storedDecimal(text: Buffer): bigint {
+  try {
+    return parseDecimal(text)
+  } catch (error) {
+    throw error instanceof CommandError && !isInfinite(text)
+      ? new CommandError('ERR hash value is not a float')
+      : error
+  }
+}
+
+const incrementDecimal: Handler = ([key, field = NO_BYTES, given = NO_BYTES], host) => {
+  if (isInfinite(given)) refuse('ERR value is NaN or Infinity')
+  const increment = parseDecimal(given)
+  const hash = openHash(host, key)
+  const old = hash.get(field)
+  const value = Buffer.from(formatDecimal(increment + (old === null ? 0n : storedDecimal(old))))
+  host.charge(value.length / 8)
+  setFields([{ key: field, value }], hash)
+  return value
+}
+
+export const hashCommands: KeyCommands = {
+  hset: writing(3, Infinity, (args, host) => setFields(fieldsOf(args, 1, 'hset'), openHash(host, args[0]))),
+  hmset: writing(3, Infinity, (args, host) => {
+    setFields(fieldsOf(args, 1, 'hmset'), openHash(host, args[0]))
+    return OK
+  }),
+  hsetnx: writing(3, 3, ([key, field = NO_BYTES, value = NO_BYTES], host) => {
+    const hash = openHash(host, key)
+    return hash.get(field) === null ? setFields([{ key: field, value }], hash) : 0
+  }),
+  hincrby: writing(3, 3, incrementInteger),
+  hincrbyfloat: writing(3, 3, incrementDecimal),
+  hdel: writing(2, Infinity, ([key, ...fields], host) => {
+    const hash = openHash(host, key)
+    const deleted = hash.delete(fields)
+    if (deleted > 0) hash.collection.save()
+    return deleted
+  }),
+  hget: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)),
+  hmget: reading(2, Infinity, ([key, ...fields], host) => openHash(host, key).getAll(fields)),
+  hexists: reading(2, 2, ([key, field = NO_BYTES], host) => Number(openHash(host, key).get(field) !== null)),
+  hstrlen: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)?.length ?? 0),
+  hlen: reading(1, 1, ([key], host) => openHash(host, key).length),
+  hkeys: reading(1, 1, ([key], host) => openHash(host, key).names()),
+  hvals: reading(1, 1, ([key], host) => {
+    const { tree } = openHash(host, key)
+    return tree.slice(0, tree.length, ({ value }) => value)
+  }),
+  hgetall: reading(1, 1, ([key], host) => {
+    const { tree, entryOf } = openHash(host, key)
+    return new MapReply(tree.slice(0, tree.length, entryOf))
+  }),
+  hrandfield: reading(1, Infinity, ([key, ...options], host) => {
+    const { count, hasOption } = parseSample(options, 'WITHVALUES')
+    const { collection, nameOf, entryOf } = openHash(host, key)
+    if (count === null) return sample(collection, 1, nameOf)[0] ?? null
+    return hasOption ? new PairsReply(sample(collection, count, entryOf)) : sample(collection, count, nameOf)
+  }),
+}

@@ -1,0 +1,89 @@
+// HSCAN, SSCAN and ZSCAN.
+import { Glob } from '@quorate/protocol'
+import { syntaxError } from '../../arguments.ts'
+import type { KeyCommands } from '../../command.ts'
+import type { Reply } from '../../reply.ts'
+import { Collection } from '../collection.ts'
+import { type Handler, reading } from '../command.ts'
+import { Dictionary } from '../dictionary.ts'
+import { formatScore } from '../score.ts'
+import { SortedSet } from '../sorted-set.ts'
+import { NO_BYTES } from '../tree/page.ts'
+import { choiceOf, longOf, refuse } from './parsing.ts'
+
+const COUNT_DEFAULT = 10
+/** COUNT is only a hint, so a scan returns fewer members instead of exceeding a limit of one command. */
+const COUNT_MAX = 2000
+const REPLY_BYTES_TARGET = 524_288
+const PATTERN_BYTE_WORK = 0.5
+const MATCHED_BYTES_PER_WORK = 200
+
+type Member = readonly [name: Buffer, value?: Buffer | string]
+
+function membersAt(
+  collection: Collection,
+  cursor: number,
+  count: number,
+): { members: Member[]; next: number } {
+  if (collection.type === 'zset') {
+    const { members, next } = new SortedSet(collection).scan(cursor, count)
+    return { members: members.map(({ name, score }) => [name, formatScore(score)]), next }
+  }
+  const dictionary = new Dictionary(collection)
+  const { from, to, next } = dictionary.scan(cursor, count)
+  const entries = dictionary.tree.slice(from, to, dictionary.entryOf)
+  return { members: collection.type === 'hash' ? entries : entries.map(([name]) => [name]), next }
+}
+
+function scanStep(
+  collection: Collection,
+  cursor: number,
+  count: number,
+): { members: Member[]; next: number } {
+  const step = membersAt(collection, cursor, count)
+  let bytes = 0
+  const fitting = step.members.findIndex(
+    ([name, value = '']) => (bytes += name.length + value.length) > REPLY_BYTES_TARGET,
+  )
+  return fitting === -1 ? step : membersAt(collection, cursor, Math.max(1, fitting))
+}
+
+function matching(collection: Collection, members: Member[], pattern: Buffer): Member[] {
+  collection.charge(pattern.length * PATTERN_BYTE_WORK)
+  const glob = new Glob(pattern)
+  // The part of the pattern after its first star can be tried at each byte of a name.
+  const attempts = pattern.includes('*') ? pattern.length - pattern.indexOf('*') : 1
+  return members.filter(([name]) => {
+    collection.charge((name.length * Math.min(attempts, name.length)) / MATCHED_BYTES_PER_WORK)
+    return glob.matches(name)
+  })
+}
+
+const scan =
+  (type: 'hash' | 'set' | 'zset'): Handler =>
+  ([key = NO_BYTES, given = NO_BYTES, ...options], host) => {
+    const text = given.toString('latin1')
+    if (!/^(?:[+-]?\d{1,20})?$/.test(text)) refuse('ERR invalid cursor')
+    const collection = Collection.open(host, key, type)
+    if (!collection.exists) return ['0', []]
+    let count = COUNT_DEFAULT
+    let pattern: Buffer | null = null
+    for (let at = 0; at < options.length; at += 2) {
+      const value = options[at + 1] ?? syntaxError()
+      if (choiceOf(options[at], ['MATCH', 'COUNT']) === 'MATCH') pattern = value
+      else count = longOf(value)
+      if (count < 1) syntaxError()
+    }
+    count = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
+    const { members, next } = scanStep(collection, Math.abs(Number(text)), count)
+    return [
+      String(next),
+      (pattern === null ? members : matching(collection, members, pattern)).flat() as Reply[],
+    ]
+  }
+
+export const scanCommands: KeyCommands = {
+  hscan: reading(2, Infinity, scan('hash')),
+  sscan: reading(2, Infinity, scan('set')),
+  zscan: reading(2, Infinity, scan('zset')),
+}

@@ -1,0 +1,26 @@
+// What the commands of sorted sets share.
+import { DoubleReply, PairsReply, type Reply } from '../../reply.ts'
+import { Collection } from '../collection.ts'
+import type { CollectionHost } from '../host.ts'
+import { formatScore } from '../score.ts'
+import { type ScoredMember, SortedSet } from '../sorted-set.ts'
+import { NO_BYTES } from '../tree/page.ts'
+
+export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
+  new SortedSet(Collection.open(host, key, 'zset'))
+
+export const scoreReply = (score: number | null): Reply =>
+  score === null ? null : new DoubleReply(formatScore(score))
+
+export const pairOf = ({ name, score }: ScoredMember): [Buffer, Reply] => [name, scoreReply(score)]
+
+export const membersReply = (members: readonly ScoredMember[], hasScores: boolean): Reply =>
+  hasScores ? new PairsReply(members.map(pairOf)) : members.map(({ name }) => name)
+
+/** Replaces the key, whatever its type, by a sorted set of these members. Returns their number. */
+export function storeMembers(host: CollectionHost, key: Buffer, members: readonly ScoredMember[]): number {
+  const set = new SortedSet(Collection.replace(host, key, 'zset'))
+  set.set(members)
+  set.collection.save()
+  return set.length
+}

@@ -1,0 +1,152 @@
+// The commands of sets.
+import { syntaxError } from '../../arguments.ts'
+import { countedKeys, type KeyCommands } from '../../command.ts'
+import { SetReply } from '../../reply.ts'
+import { Collection } from '../collection.ts'
+import { type Handler, reading, writing } from '../command.ts'
+import { Dictionary, distinct } from '../dictionary.ts'
+import type { CollectionHost } from '../host.ts'
+import { readAll } from '../tree/page-store.ts'
+import { NO_BYTES } from '../tree/page.ts'
+import { choiceOf, countOf, keyCountOf, limitOf, parseLong, refuse } from './parsing.ts'
+import { drawRanks, sample, signedCountOf } from './sampling.ts'
+
+/** Redis keeps a set of up to this many integers in ascending order, and programs come to rely on that. */
+const SORTED_INTEGERS_MAX = 512
+const UNION_WORK = 0.5
+
+type Combine = (sets: readonly Dictionary[]) => readonly Buffer[]
+
+const openSet = (host: CollectionHost, key: Buffer = NO_BYTES): Dictionary =>
+  new Dictionary(Collection.open(host, key, 'set'))
+
+const openSets = (host: CollectionHost, keys: readonly Buffer[]): Dictionary[] =>
+  readAll(keys, (key) => openSet(host, key))
+
+const add = (set: Dictionary, names: readonly Buffer[]): number =>
+  set.set(names.map((key) => ({ key, value: NO_BYTES })))
+
+function membersReply(names: readonly Buffer[]): SetReply {
+  if (names.length > SORTED_INTEGERS_MAX) return new SetReply(names)
+  const integers: bigint[] = []
+  for (const name of names) {
+    const integer = parseLong(name)
+    if (integer === null) return new SetReply(names)
+    integers.push(integer)
+  }
+  return new SetReply(Array.from(BigInt64Array.from(integers).toSorted(), String))
+}
+
+/** Keeps the names that are in all of the sets, or in none. */
+function filter(names: Buffer[], sets: readonly Dictionary[], wanted: 'all' | 'none'): Buffer[] {
+  return sets.reduce((kept, set) => {
+    if (set.length === 0) return wanted === 'all' ? [] : kept
+    const values = set.getAll(kept)
+    return kept.filter((_, index) => (values[index] === null) === (wanted === 'none'))
+  }, names)
+}
+
+/** With a limit, stops soon after it has found that many members. */
+function intersection(sets: readonly Dictionary[], limit = Infinity): Buffer[] {
+  const [smallest, ...others] = sets.toSorted((left, right) => left.length - right.length)
+  if (smallest === undefined) return []
+  let common: Buffer[] = []
+  for (let from = 0, to = limit; from < smallest.length && common.length < limit; from = to, to *= 2)
+    common = common.concat(
+      filter(smallest.tree.slice(from, Math.min(to, smallest.length), smallest.nameOf), others, 'all'),
+    )
+  return common
+}
+
+const difference: Combine = ([first, ...others]) => filter(first?.names() ?? [], others, 'none')
+
+const union: Combine = (sets) => {
+  for (const { collection, length } of sets) collection.charge(length * UNION_WORK)
+  return distinct(readAll(sets, (set) => set.names()).flat(), (name) => name)
+}
+
+const combine =
+  (operation: Combine): Handler =>
+  (keys, host) =>
+    membersReply(operation(openSets(host, keys)))
+
+const combineInto =
+  (operation: Combine): Handler =>
+  ([destination = NO_BYTES, ...keys], host) => {
+    const names = operation(openSets(host, keys))
+    const set = new Dictionary(Collection.replace(host, destination, 'set'))
+    add(set, names)
+    set.collection.save()
+    return set.length
+  }
+
+const countIntersection: Handler = (args, host) => {
+  const end = 1 + keyCountOf(args[0])
+  if (end > args.length) refuse("ERR Number of keys can't be greater than number of args")
+  let limit = Infinity
+  for (let at = end; at < args.length; at += 2) {
+    choiceOf(args[at], ['LIMIT'])
+    limit = limitOf(args[at + 1]) || Infinity
+  }
+  return Math.min(limit, intersection(openSets(host, args.slice(1, end)), limit).length)
+}
+
+const pop: Handler = ([key, given, extra], host) => {
+  if (extra !== undefined) syntaxError()
+  const count = given === undefined ? 1 : countOf(given)
+  const { collection, tree, nameOf } = openSet(host, key)
+  const ranks = drawRanks(collection, count)
+  const names = readAll(ranks, (rank) => tree.at(rank, nameOf))
+  if (tree.removeEach(ranks) > 0) collection.save()
+  return given === undefined ? (names[0] ?? null) : new SetReply(names)
+}
+
+const move: Handler = ([from = NO_BYTES, to = NO_BYTES, name = NO_BYTES], host) => {
+  const source = openSet(host, from)
+  if (source.length === 0) return 0
+  if (from.equals(to)) return Number(source.get(name) !== null)
+  const destination = openSet(host, to)
+  if (source.delete([name]) === 0) return 0
+  source.collection.save()
+  if (add(destination, [name]) > 0) destination.collection.save()
+  return 1
+}
+
+export const setCommands: KeyCommands = {
+  sadd: writing(2, Infinity, ([key, ...names], host) => {
+    const set = openSet(host, key)
+    const added = add(set, names)
+    if (added > 0) set.collection.save()
+    return added
+  }),
+  srem: writing(2, Infinity, ([key, ...names], host) => {
+    const set = openSet(host, key)
+    const removed = set.delete(names)
+    if (removed > 0) set.collection.save()
+    return removed
+  }),
+  spop: writing(1, Infinity, pop),
+  smove: writing(3, 3, move, 'first two'),
+  scard: reading(1, 1, ([key], host) => openSet(host, key).length),
+  sismember: reading(2, 2, ([key, name = NO_BYTES], host) => Number(openSet(host, key).get(name) !== null)),
+  smismember: reading(2, Infinity, ([key, ...names], host) =>
+    openSet(host, key)
+      .getAll(names)
+      .map((value) => Number(value !== null)),
+  ),
+  smembers: reading(1, 1, ([key], host) => membersReply(openSet(host, key).names())),
+  srandmember: reading(1, Infinity, ([key, given, extra], host) => {
+    if (extra !== undefined) syntaxError()
+    const count = given === undefined ? 1 : signedCountOf(given)
+    const { collection, nameOf } = openSet(host, key)
+    const names = sample(collection, count, nameOf)
+    return given === undefined ? (names[0] ?? null) : names
+  }),
+  sinter: reading(1, Infinity, combine(intersection), 'all'),
+  sunion: reading(1, Infinity, combine(union), 'all'),
+  sdiff: reading(1, Infinity, combine(difference), 'all'),
+  sintercard: reading(2, Infinity, countIntersection, countedKeys(0)),
+  sinterstore: writing(2, Infinity, combineInto(intersection), 'all'),
+  sunionstore: writing(2, Infinity, combineInto(union), 'all'),
+  sdiffstore: writing(2, Infinity, combineInto(difference), 'all'),
+}

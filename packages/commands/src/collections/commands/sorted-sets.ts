@@ -1,0 +1,154 @@
+// The commands that add, find and pop members of a sorted set. A blocking command tries once here; the Redis port does the waiting.
+import { keywordOf, syntaxError } from '../../arguments.ts'
+import { countedKeys, type KeyCommands } from '../../command.ts'
+import { NULL_ARRAY } from '../../reply.ts'
+import { type Handler, reading, writing } from '../command.ts'
+import type { CollectionHost } from '../host.ts'
+import { parseScore } from '../score.ts'
+import { type ScoreChange, type ScoredMember, scoredMemberOf } from '../sorted-set.ts'
+import { NO_BYTES } from '../tree/page.ts'
+import { countOf, fieldsOf, parseMultiPop, parseTimeout, refuse, takeRanks } from './parsing.ts'
+import { parseSample, sample } from './sampling.ts'
+import { membersReply, openSortedSet, pairOf, scoreReply } from './scored-members.ts'
+
+const sides = ['MIN', 'MAX'] as const
+type Side = (typeof sides)[number]
+
+const addFlags: ReadonlySet<string> = new Set(['NX', 'XX', 'GT', 'LT', 'CH', 'INCR'])
+
+function parseAdd(
+  args: readonly Buffer[],
+  implied: readonly string[],
+): { flags: Set<string>; members: ScoredMember[] } {
+  const flags = new Set(implied)
+  let at = 1
+  for (; addFlags.has(keywordOf(args[at])); at += 1) flags.add(keywordOf(args[at]))
+  if (at === args.length || (args.length - at) % 2 === 1) syntaxError()
+  if (flags.has('NX') && flags.has('XX')) refuse('ERR XX and NX options at the same time are not compatible')
+  if (['GT', 'LT', 'NX'].filter((flag) => flags.has(flag)).length > 1)
+    refuse('ERR GT, LT, and/or NX options at the same time are not compatible')
+  if (flags.has('INCR') && args.length - at > 2)
+    refuse('ERR INCR option supports a single increment-element pair')
+  const members = fieldsOf(args, at, 'zadd').map(({ key: score, value: name }) => ({
+    name,
+    score: parseScore(score) ?? refuse('ERR value is not a valid float'),
+  }))
+  return { flags, members }
+}
+
+/** Returns null if the flags leave the member as it is. */
+function nextScore(flags: ReadonlySet<string>, current: number | null, given: number): number | null {
+  if (current === null) return flags.has('XX') ? null : given
+  if (flags.has('NX')) return null
+  const score = flags.has('INCR') ? current + given : given
+  if (Number.isNaN(score)) refuse('ERR resulting score is not a number (NaN)')
+  return (flags.has('GT') && score <= current) || (flags.has('LT') && score >= current) ? null : score
+}
+
+const add =
+  (...implied: string[]): Handler =>
+  (args, host) => {
+    const { flags, members } = parseAdd(args, implied)
+    const set = openSortedSet(host, args[0])
+    const stored = set.scoresOf(members.map(({ name }) => name))
+    // A name may occur more than once, and each occurrence sees the score that the one before has set.
+    const changes = new Map<string, ScoreChange>()
+    let counted = 0
+    let score: number | null = null
+    for (const [index, { name, score: given }] of members.entries()) {
+      const text = name.toString('latin1')
+      const previous = stored[index] ?? null
+      const current = changes.get(text)?.score ?? previous
+      score = nextScore(flags, current, given)
+      if (score === null || score === current) continue
+      if (current === null || flags.has('CH')) counted += 1
+      changes.set(text, { name, score, previous })
+    }
+    if (changes.size > 0) {
+      set.set([...changes.values()].filter((change) => change.score !== change.previous))
+      set.collection.save()
+    }
+    return flags.has('INCR') ? scoreReply(score) : counted
+  }
+
+/** Pops from the first of the sets that exists. */
+function popFirst(
+  host: CollectionHost,
+  keys: readonly Buffer[],
+  side: Side,
+  count: number,
+): { key: Buffer; members: ScoredMember[] } | null {
+  for (const key of keys) {
+    const set = openSortedSet(host, key)
+    if (set.length === 0 || count === 0) continue
+    const [from, to] = takeRanks([0, set.length], count, side === 'MAX')
+    const members = set.slice(from, to)
+    set.remove(from, to)
+    set.collection.save()
+    return { key, members: side === 'MIN' ? members : members.toReversed() }
+  }
+  return null
+}
+
+const pop =
+  (side: Side): Handler =>
+  ([key = NO_BYTES, count, extra], host) => {
+    if (extra !== undefined) syntaxError()
+    const members = popFirst(host, [key], side, count === undefined ? 1 : countOf(count))?.members ?? []
+    return count === undefined ? members.flatMap(pairOf) : membersReply(members, true)
+  }
+
+const blockingPop =
+  (side: Side): Handler =>
+  (args, host) => {
+    parseTimeout(args.at(-1))
+    const popped = popFirst(host, args.slice(0, -1), side, 1)
+    return popped === null ? NULL_ARRAY : [popped.key, ...popped.members.flatMap(pairOf)]
+  }
+
+const multiPop =
+  (countAt: number): Handler =>
+  (args, host) => {
+    const { keys, side, count } = parseMultiPop(args.slice(countAt), sides)
+    if (countAt > 0) parseTimeout(args[0])
+    const popped = popFirst(host, keys, side, count)
+    return popped === null ? NULL_ARRAY : [popped.key, popped.members.map(pairOf)]
+  }
+
+const rank =
+  (side: Side): Handler =>
+  ([key, name = NO_BYTES], host) => {
+    const set = openSortedSet(host, key)
+    const score = set.scoreOf(name)
+    if (score === null) return null
+    return side === 'MIN' ? set.rankOf(score, name) : set.length - 1 - set.rankOf(score, name)
+  }
+
+export const sortedSetCommands: KeyCommands = {
+  zadd: writing(3, Infinity, add()),
+  zincrby: writing(3, 3, add('INCR')),
+  zrem: writing(2, Infinity, ([key, ...names], host) => {
+    const set = openSortedSet(host, key)
+    const removed = set.delete(names)
+    if (removed > 0) set.collection.save()
+    return removed
+  }),
+  zpopmin: writing(1, Infinity, pop('MIN')),
+  zpopmax: writing(1, Infinity, pop('MAX')),
+  bzpopmin: writing(2, Infinity, blockingPop('MIN'), 'all but the last'),
+  bzpopmax: writing(2, Infinity, blockingPop('MAX'), 'all but the last'),
+  zmpop: writing(3, Infinity, multiPop(0), countedKeys(0)),
+  bzmpop: writing(4, Infinity, multiPop(1), countedKeys(1)),
+  zcard: reading(1, 1, ([key], host) => openSortedSet(host, key).length),
+  zscore: reading(2, 2, ([key, name = NO_BYTES], host) => scoreReply(openSortedSet(host, key).scoreOf(name))),
+  zmscore: reading(2, Infinity, ([key, ...names], host) =>
+    openSortedSet(host, key).scoresOf(names).map(scoreReply),
+  ),
+  zrank: reading(2, 2, rank('MIN')),
+  zrevrank: reading(2, 2, rank('MAX')),
+  zrandmember: reading(1, Infinity, ([key, ...options], host) => {
+    const { count, hasOption } = parseSample(options, 'WITHSCORES')
+    const members = sample(openSortedSet(host, key).collection, count ?? 1, scoredMemberOf)
+    return count === null ? (members[0]?.name ?? null) : membersReply(members, hasOption)
+  }),
+}

@@ -1,0 +1,64 @@
+// The entry at a collection's own key: `header | seed u32 | nextPage u48 | rootLength u32 | root | trailer`.
+import {
+  COLLECTION_HEADER_BYTES,
+  type CollectionType,
+  decodeCollectionHeader,
+  writeCollectionHeader,
+} from '@quorate/protocol'
+import { NO_PAGES, type PageSummary } from './stored-pages.ts'
+import { EMPTY_LEAF, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
+
+export interface Head {
+  readonly type: CollectionType
+  readonly length: number
+  readonly pages: PageSummary
+  /** Seeds the hash of names; 0 while names are not hashed. It is independent of the id, which a restore changes. */
+  readonly seed: number
+  readonly root: Buffer
+  /** The root of a sorted set's index, or the counters of a stream. */
+  readonly trailer: Buffer
+}
+
+const SEED_AT = COLLECTION_HEADER_BYTES
+const NEXT_PAGE_AT = SEED_AT + 4
+const ROOT_LENGTH_AT = NEXT_PAGE_AT + 6
+const ROOT_AT = ROOT_LENGTH_AT + 4
+
+export const emptyHead = (type: CollectionType): Head => ({
+  type,
+  length: 0,
+  pages: NO_PAGES,
+  seed: 0,
+  root: EMPTY_LEAF,
+  trailer: NO_BYTES,
+})
+
+export function decodeHead(bytes: Buffer): Head {
+  const header = decodeCollectionHeader(bytes)
+  if (header === null || bytes.length < ROOT_AT) throw UNREADABLE_PAGE
+  const rootEnd = ROOT_AT + bytes.readUInt32LE(ROOT_LENGTH_AT)
+  if (rootEnd === ROOT_AT || rootEnd > bytes.length) throw UNREADABLE_PAGE
+  return {
+    type: header.type,
+    length: header.length,
+    pages: { id: header.id, bytes: header.pageBytes, nextNumber: bytes.readUIntLE(NEXT_PAGE_AT, 6) },
+    seed: bytes.readUInt32LE(SEED_AT),
+    root: bytes.subarray(ROOT_AT, rootEnd),
+    trailer: rootEnd === bytes.length ? NO_BYTES : bytes.subarray(rootEnd),
+  }
+}
+
+export function encodeHead({ type, length, pages, seed, root, trailer }: Head): Buffer {
+  const bytes = Buffer.allocUnsafe(ROOT_AT + root.length + trailer.length)
+  writeCollectionHeader(bytes, { type, id: pages.id, length, pageBytes: pages.bytes })
+  bytes.writeUInt32LE(seed, SEED_AT)
+  bytes.writeUIntLE(pages.nextNumber, NEXT_PAGE_AT, 6)
+  bytes.writeUInt32LE(root.length, ROOT_LENGTH_AT)
+  bytes.set(root, ROOT_AT)
+  bytes.set(trailer, ROOT_AT + root.length)
+  return bytes
+}
+
+/** Returns the size of the head and all pages. */
+export const totalBytes = ({ pages, root, trailer }: Head): number =>
+  ROOT_AT + root.length + trailer.length + pages.bytes

@@ -1,0 +1,121 @@
+// What one command on collections may use of its program. All of its reads and work pass through here, and count towards its limits.
+import { isCollectionHead, type Value } from '@quorate/protocol'
+import { type CommandContext, keyOf } from '../command.ts'
+import { CommandError, wrongType } from '../errors.ts'
+import { bufferOf } from '../values.ts'
+import { checkPagesRead, checkWork } from './limits.ts'
+import { UNREADABLE_PAGE } from './tree/page.ts'
+
+const HEAD_WORK = 1
+const READ_BYTES_PER_WORK = 1024
+/** After this many uses of keys and pages, a script is probably in a loop over members. */
+const LOOP_ACCESSES = 200
+
+function bytesOf(value: Value | undefined): Buffer | null {
+  if (value?.type !== 'bytes') return null
+  return value.bytes instanceof Buffer ? value.bytes : bufferOf(value.bytes)
+}
+
+/** A *name* is a key as the command gives it. A *key* includes the prefix of the database. */
+export class CollectionHost {
+  readonly now: number
+  readonly slot: number
+  readonly pageBytes: number
+  readonly #context: CommandContext
+  readonly #workBefore: number
+  #pagesRead = 0
+
+  constructor(context: CommandContext) {
+    this.now = context.host.now
+    this.slot = context.host.slot
+    this.pageBytes = context.host.pageBytes
+    this.#context = context
+    this.#workBefore = context.budget.spent
+  }
+
+  get isInScript(): boolean {
+    return this.#context.scriptArgs !== null
+  }
+
+  /** A script ends at its first missing page. Fetching one page for each run, a long script would use up the fetches of its batch. */
+  get readsAhead(): boolean {
+    return this.isInScript && this.#context.draft.accesses > LOOP_ACCESSES
+  }
+
+  keyOf(name: Buffer): Buffer {
+    return keyOf(this.#context, name)
+  }
+
+  bytesMaxOf(key: Buffer): number {
+    return this.#context.draft.isInPinnedDatabase(key) ? Infinity : this.#context.host.collectionBytesMax
+  }
+
+  randomBelow(end: number): number {
+    return Math.floor(this.#context.host.random() * end)
+  }
+
+  /** Call this before the work, because it refuses work beyond the command's limit. */
+  charge(work: number): void {
+    const { budget } = this.#context
+    checkWork(budget.spent - this.#workBefore + work)
+    budget.charge(work)
+  }
+
+  /** Answers WRONGTYPE for a string. */
+  readHead(key: Buffer): Buffer | null {
+    this.charge(HEAD_WORK)
+    const entry = this.#context.draft.get(key)
+    if (entry === null) return null
+    const bytes = bytesOf(entry.value)
+    if (bytes === null || !isCollectionHead(bytes)) throw new CommandError(wrongType)
+    return bytes
+  }
+
+  /** Null deletes the key. */
+  writeHead(key: Buffer, bytes: Buffer | null, keepsDeadline: boolean): void {
+    const { draft } = this.#context
+    const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
+    if (bytes === null) draft.delete(key)
+    else draft.put(key, { value: { type: 'bytes', bytes }, expiresAt, pinned: false })
+  }
+
+  /** A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
+  readPage(key: Buffer, expectedBytes: number): Buffer | null {
+    this.#pagesRead += 1
+    checkPagesRead(this.#pagesRead)
+    const page = this.readInternal(key)
+    this.charge((page?.length ?? expectedBytes) / READ_BYTES_PER_WORK)
+    return page
+  }
+
+  /** Reads a page or an owner record. */
+  readInternal(key: Buffer): Buffer | null {
+    return bytesOf(this.#context.draft.getInternal(key)?.value)
+  }
+
+  /** Writes a page or an owner record, or deletes it with null. */
+  writeInternal(headKey: Buffer, key: Buffer, bytes: Uint8Array | null): void {
+    const { draft } = this.#context
+    const pinned = draft.isInPinnedDatabase(headKey)
+    draft.setInternal(key, bytes === null ? null : { value: { type: 'bytes', bytes }, expiresAt: 0, pinned })
+  }
+
+  noteRemoval(): void {
+    this.#context.draft.noteRemoval()
+  }
+}
+
+/**
+ * Runs a command. If a page was only missing from memory, no client sees the error, because the leader runs the program again. The error
+ * does not abort a transaction, so that one run finds the missing pages of all its commands.
+ */
+export function withHost<Result>(context: CommandContext, run: (host: CollectionHost) => Result): Result {
+  try {
+    return run(new CollectionHost(context))
+  } catch (error) {
+    if (error !== UNREADABLE_PAGE) throw error
+    throw new CommandError(
+      'ERR the collection is damaged: a page is missing or malformed, or belongs to another key. DEL removes it',
+    )
+  }
+}

@@ -1,0 +1,125 @@
+// The pages of one collection during one command. Changes wait here until `save`, so a page that changes often is written once.
+import {
+  COLLECTION_ID_BYTES,
+  decodeOwnerRecord,
+  encodeOwnerRecord,
+  ownerKey,
+  pageKey,
+} from '@quorate/protocol'
+import type { CollectionHost } from './host.ts'
+import { checkPageSize } from './limits.ts'
+import type { PageStore } from './tree/page-store.ts'
+import { UNREADABLE_PAGE } from './tree/page.ts'
+
+/** What a head records about its pages. */
+export interface PageSummary {
+  /** Meaningless while `bytes` is 0. */
+  readonly id: Uint8Array
+  readonly bytes: number
+  readonly nextNumber: number
+}
+
+export const NO_PAGES: PageSummary = { id: new Uint8Array(COLLECTION_ID_BYTES), bytes: 0, nextNumber: 0 }
+
+/** A shard counts this much for an entry beside its key and value. */
+const ENTRY_OVERHEAD_BYTES = 1 + 64
+
+const entryBytes = (key: Buffer, page: Buffer | null): number =>
+  page === null ? 0 : key.length + page.length + ENTRY_OVERHEAD_BYTES
+
+export class StoredPages implements PageStore {
+  readonly pageBytes: number
+  readonly #host: CollectionHost
+  readonly #key: Buffer
+  readonly #summary: PageSummary
+  readonly #memberBytes: number
+  readonly #pages = new Map<number, { readonly stored: Buffer | null; current: Buffer | null }>()
+  #nextNumber: number
+  #isOwnerChecked = false
+
+  constructor(host: CollectionHost, key: Buffer, summary: PageSummary, memberBytes: number) {
+    this.pageBytes = host.pageBytes
+    this.#host = host
+    this.#key = key
+    this.#summary = summary
+    this.#memberBytes = memberBytes
+    this.#nextNumber = summary.nextNumber
+  }
+
+  get readsAhead(): boolean {
+    return this.#host.readsAhead && this.#memberBytes < this.pageBytes
+  }
+
+  read(number: number): Buffer | null {
+    const known = this.#pages.get(number)
+    if (known !== undefined) return known.current
+    const stored = this.#host.readPage(pageKey(this.#host.slot, this.#summary.id, number), this.#memberBytes)
+    this.#checkOwner()
+    this.#pages.set(number, { stored, current: stored })
+    return stored
+  }
+
+  add(page: Buffer): number {
+    this.#pages.set(this.#nextNumber, { stored: null, current: page })
+    this.#nextNumber += 1
+    return this.#nextNumber - 1
+  }
+
+  write(number: number, page: Buffer | null): void {
+    this.#pages.set(number, { stored: this.#pages.get(number)?.stored ?? null, current: page })
+  }
+
+  charge(work: number): void {
+    this.#host.charge(work)
+  }
+
+  /** Writes the changed pages, and adds or deletes the owner record. Call it at most once. */
+  save(): PageSummary {
+    if (this.#pages.size === 0) return this.#summary
+    const host = this.#host
+    let { bytes } = this.#summary
+    const wasPaged = bytes > 0
+    if (wasPaged) this.#checkOwner()
+    const id = wasPaged ? this.#summary.id : this.#unusedId()
+    for (const [number, { stored, current }] of this.#pages) {
+      if (current === stored || (stored !== null && current?.equals(stored) === true)) continue
+      if (current !== null) checkPageSize(current)
+      const key = pageKey(host.slot, id, number)
+      bytes += entryBytes(key, current) - entryBytes(key, stored)
+      host.writeInternal(this.#key, key, current)
+    }
+    if (wasPaged !== bytes > 0) this.#writeOwner(id, wasPaged ? null : this.#key)
+    return bytes > 0 ? { id, bytes, nextNumber: this.#nextNumber } : NO_PAGES
+  }
+
+  /** Hands the pages to the head at another key. */
+  transferTo(key: Buffer): void {
+    if (this.#summary.bytes === 0) return
+    this.#checkOwner()
+    this.#writeOwner(this.#summary.id, key)
+  }
+
+  /** Pages have no rights of their own. Without this check, a head that was copied to another key would reach the original's pages. */
+  #checkOwner(): void {
+    if (this.#isOwnerChecked) return
+    const host = this.#host
+    const record = host.readInternal(ownerKey(host.slot, this.#summary.id))
+    const owner = record === null ? null : decodeOwnerRecord(record)
+    if (owner === null || owner.isDead || !this.#key.equals(owner.key)) throw UNREADABLE_PAGE
+    this.#isOwnerChecked = true
+  }
+
+  #writeOwner(id: Uint8Array, key: Buffer | null): void {
+    const host = this.#host
+    const record = key === null ? null : encodeOwnerRecord({ key, isDead: false, keepUntil: 0 })
+    host.writeInternal(this.#key, ownerKey(host.slot, id), record)
+  }
+
+  #unusedId(): Uint8Array {
+    const host = this.#host
+    const id = Buffer.allocUnsafe(COLLECTION_ID_BYTES)
+    do for (let at = 0; at < id.length; at += 4) id.writeUInt32LE(host.randomBelow(2 ** 32), at)
+    while (host.readInternal(ownerKey(host.slot, id)) !== null)
+    return id
+  }
+}

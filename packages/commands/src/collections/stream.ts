@@ -1,0 +1,110 @@
+// A stream is a tree ordered by id. Its head also holds counters that outlive its entries.
+import type { Collection } from './collection.ts'
+import { readAll } from './tree/page-store.ts'
+import { appendItems, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
+import type { Tree } from './tree/tree.ts'
+
+/** The time in the upper 64 bits, and the sequence number in the lower 64. */
+export type StreamId = bigint
+export type StreamEntry = [id: string, fields: Buffer[]]
+
+export const SEQUENCE_MAX: bigint = 2n ** 64n - 1n
+export const ID_MAX: StreamId = 2n ** 128n - 1n
+
+const ID_BYTES = 16
+/** `lastId | maxDeletedId | entriesAdded u64`. */
+const COUNTERS_BYTES = 2 * ID_BYTES + 8
+
+const scratch = Buffer.alloc(COUNTERS_BYTES)
+const scratchView = new DataView(scratch.buffer, scratch.byteOffset)
+
+export const formatId = (id: StreamId): string => `${id >> 64n}-${id & SEQUENCE_MAX}`
+
+// A DataView converts bigints several times faster than the methods of Buffer.
+const readId = (at: number): StreamId =>
+  (scratchView.getBigUint64(at) << 64n) | scratchView.getBigUint64(at + 8)
+
+function writeId(at: number, id: StreamId): void {
+  scratchView.setBigUint64(at, id >> 64n)
+  scratchView.setBigUint64(at + 8, id)
+}
+
+function keyOf(id: StreamId): Buffer {
+  writeId(0, id)
+  return Buffer.from(scratch.subarray(0, ID_BYTES))
+}
+
+function idOf({ key }: ItemCursor): StreamId {
+  if (key.length !== ID_BYTES) throw UNREADABLE_PAGE
+  scratch.set(key)
+  return readId(0)
+}
+
+const ENTRY_WORK = 1
+const FIELD_WORK = 0.5
+
+export class Stream {
+  readonly collection: Collection
+  readonly tree: Tree
+  /** Invariant: no entry has a greater id. */
+  lastId: StreamId = 0n
+  maxDeletedId: StreamId = 0n
+  entriesAdded = 0n
+
+  constructor(collection: Collection) {
+    this.collection = collection
+    this.tree = collection.tree
+    if (!collection.exists) return
+    if (collection.counters.length !== COUNTERS_BYTES) throw UNREADABLE_PAGE
+    scratch.set(collection.counters)
+    this.lastId = readId(0)
+    this.maxDeletedId = readId(ID_BYTES)
+    this.entriesAdded = scratchView.getBigUint64(2 * ID_BYTES)
+  }
+
+  /** Returns the number of entries with a smaller id. */
+  rankOf(id: StreamId): number {
+    if (id === 0n) return 0
+    return id > this.lastId ? this.tree.length : this.tree.seek(keyOf(id)).rank
+  }
+
+  idAt(rank: number): StreamId {
+    return this.tree.at(rank, idOf)
+  }
+
+  slice(from: number, to: number): StreamEntry[] {
+    return this.tree.slice(from, to, (entry) => {
+      const fields: Buffer[] = []
+      for (const field = new ItemCursor(entry.value, 0); field.next();) fields.push(field.key, field.value)
+      this.collection.charge(ENTRY_WORK + (fields.length / 2) * FIELD_WORK)
+      return [formatId(idOf(entry)), fields]
+    })
+  }
+
+  /** The id must be greater than `lastId`. */
+  append(id: StreamId, fields: readonly Item[]): void {
+    this.tree.insert(this.tree.length, [{ key: keyOf(id), value: appendItems(NO_BYTES, fields) }])
+    this.lastId = id
+    this.entriesAdded += 1n
+  }
+
+  /** Returns the number of entries that existed. */
+  delete(ids: readonly StreamId[]): number {
+    const ranks: number[] = []
+    readAll(ids, (id) => {
+      const { rank, value } = this.tree.seek(keyOf(id))
+      if (value === null) return
+      ranks.push(rank)
+      if (id > this.maxDeletedId) this.maxDeletedId = id
+    })
+    return this.tree.removeEach(ranks)
+  }
+
+  save(): void {
+    writeId(0, this.lastId)
+    writeId(ID_BYTES, this.maxDeletedId)
+    scratchView.setBigUint64(2 * ID_BYTES, this.entriesAdded)
+    this.collection.counters = Buffer.from(scratch)
+    this.collection.save()
+  }
+}

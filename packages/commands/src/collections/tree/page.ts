@@ -1,0 +1,180 @@
+// The bytes of one page of a tree (docs/internals/collections.md, "Pages"). A page is never changed in place, so views of it stay valid.
+
+export interface Item {
+  readonly key: Buffer
+  readonly value: Buffer
+}
+
+/** Replaces the bytes `[from, to)` of a page, which are whole items. */
+export interface Patch {
+  readonly from: number
+  readonly to: number
+  readonly item: Item | null
+}
+
+/** Thrown for a page that is missing or malformed. */
+export class UnreadablePageError extends Error {}
+
+/** Shared, because a command on a collection that is still on disk can miss thousands of pages, and a stack trace costs microseconds. */
+export const UNREADABLE_PAGE: UnreadablePageError = new UnreadablePageError('a page is missing or malformed')
+
+export const NO_BYTES: Buffer = Buffer.alloc(0)
+/** The items follow one byte with the page's height, which is 0 for a leaf. */
+export const ITEMS_AT = 1
+export const EMPTY_LEAF: Buffer = Buffer.of(0)
+
+const PAGE_NUMBER_BYTES = 6
+const CHILD_BYTES = PAGE_NUMBER_BYTES + 4
+/** Up to this length, a loop is faster than a call into Node. */
+const SHORT_BYTES = 48
+
+export const heightOf = (page: Buffer): number => page[0] ?? 0
+
+/** Steps through the items of a page without allocating. An item is `keyLength varint | valueLength varint | key | value`. */
+export class ItemCursor {
+  readonly page: Buffer
+  at = 0
+  keyAt = 0
+  valueAt = 0
+  end = 0
+
+  /** The first `next()` moves to the item at the offset `start`. */
+  constructor(page: Buffer, start: number = ITEMS_AT) {
+    this.page = page
+    this.end = start
+  }
+
+  next(): boolean {
+    const { page, end } = this
+    if (end >= page.length) return false
+    let keyLength = page[end] ?? 0
+    let valueLength = page[end + 1] ?? 0
+    this.at = end
+    this.keyAt = end + 2
+    if ((keyLength | valueLength) >= 0x80) {
+      this.keyAt = end
+      keyLength = this.#readLength()
+      valueLength = this.#readLength()
+    }
+    this.valueAt = this.keyAt + keyLength
+    this.end = this.valueAt + valueLength
+    if (this.end > page.length) throw UNREADABLE_PAGE
+    return true
+  }
+
+  get key(): Buffer {
+    return this.keyAt === this.valueAt ? NO_BYTES : this.page.subarray(this.keyAt, this.valueAt)
+  }
+
+  get value(): Buffer {
+    return this.valueAt === this.end ? NO_BYTES : this.page.subarray(this.valueAt, this.end)
+  }
+
+  /** In an inner page: the child's page number. */
+  get child(): number {
+    if (this.end - this.valueAt !== CHILD_BYTES) throw UNREADABLE_PAGE
+    return this.page.readUIntLE(this.valueAt, PAGE_NUMBER_BYTES)
+  }
+
+  /** In an inner page: the number of items in the leaves below the child. */
+  get count(): number {
+    const { page, end } = this
+    const low = (page[end - 4] ?? 0) | ((page[end - 3] ?? 0) << 8) | ((page[end - 2] ?? 0) << 16)
+    return low + (page[end - 1] ?? 0) * 0x1_00_00_00
+  }
+
+  /** Returns a negative number if the item's key sorts before `key`, and 0 if they are equal. */
+  compareKey(key: Buffer): number {
+    return compareRange(this.page, this.keyAt, this.valueAt, key)
+  }
+
+  /** Returns true if the item's key, without its first `skipped` bytes, equals `key`. */
+  hasKey(key: Buffer, skipped: number): boolean {
+    const from = this.keyAt + skipped
+    return this.valueAt - from === key.length && compareRange(this.page, from, this.valueAt, key) === 0
+  }
+
+  hasValue(value: Buffer): boolean {
+    return (
+      this.end - this.valueAt === value.length && compareRange(this.page, this.valueAt, this.end, value) === 0
+    )
+  }
+
+  #readLength(): number {
+    let length = 0
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.page[this.keyAt] ?? 0
+      this.keyAt += 1
+      length |= (byte & 0x7f) << shift
+      if (byte < 0x80) return length
+    }
+    throw UNREADABLE_PAGE
+  }
+}
+
+export const itemOf = ({ key, value }: ItemCursor): Item => ({ key, value })
+
+/** Makes the item of an inner page. No key below the child sorts before `separator`, unless the child is the page's first. */
+export function childItem(separator: Buffer, number: number, count: number): Item {
+  const value = Buffer.allocUnsafe(CHILD_BYTES)
+  value.writeUIntLE(number, 0, PAGE_NUMBER_BYTES)
+  value.writeUInt32LE(count, PAGE_NUMBER_BYTES)
+  return { key: separator, value }
+}
+
+export const itemBytes = ({ key, value }: Item): number =>
+  lengthBytes(key.length) + lengthBytes(value.length) + key.length + value.length
+
+/** Returns a changed copy of the page. The patches are in order and do not overlap. */
+export function patchPage(page: Buffer, patches: readonly Patch[]): Buffer {
+  let length = page.length
+  for (const { from, to, item } of patches) length += (item === null ? 0 : itemBytes(item)) - (to - from)
+  const patched = Buffer.allocUnsafe(length)
+  let read = 0
+  let written = 0
+  for (const { from, to, item } of patches) {
+    written = copyRange(page, read, from, patched, written)
+    if (item !== null) written = writeItem(item, patched, written)
+    read = to
+  }
+  copyRange(page, read, page.length, patched, written)
+  return patched
+}
+
+/** Returns `start` followed by the items. */
+export const appendItems = (start: Buffer, items: readonly Item[]): Buffer =>
+  patchPage(
+    start,
+    items.map((item) => ({ from: start.length, to: start.length, item })),
+  )
+
+export const compareBytes = (left: Buffer, right: Buffer): number => compareRange(left, 0, left.length, right)
+
+function compareRange(bytes: Buffer, from: number, to: number, other: Buffer): number {
+  const common = Math.min(to - from, other.length)
+  for (let index = 0; index < common; index += 1) {
+    const difference = (bytes[from + index] ?? 0) - (other[index] ?? 0)
+    if (difference !== 0) return difference
+    if (index === SHORT_BYTES) return bytes.compare(other, 0, other.length, from, to)
+  }
+  return to - from - other.length
+}
+
+/** Returns the offset in `target` after the copied bytes. */
+export function copyRange(source: Buffer, from: number, to: number, target: Buffer, at: number): number {
+  if (to - from > SHORT_BYTES) source.copy(target, at, from, to)
+  else for (let index = from; index < to; index += 1) target[at + index - from] = source[index] ?? 0
+  return at + to - from
+}
+
+function writeItem({ key, value }: Item, page: Buffer, at: number): number {
+  const keyAt = writeLength(value.length, page, writeLength(key.length, page, at))
+  return copyRange(value, 0, value.length, page, copyRange(key, 0, key.length, page, keyAt))
+}
+
+const lengthBytes = (length: number): number => (length < 0x80 ? 1 : 1 + lengthBytes(length >>> 7))
+
+function writeLength(length: number, page: Buffer, at: number): number {
+  page[at] = length < 0x80 ? length : (length & 0x7f) | 0x80
+  return length < 0x80 ? at + 1 : writeLength(length >>> 7, page, at + 1)
+}

@@ -1,0 +1,153 @@
+// A B+tree that finds items by key or by rank (docs/internals/collections.md, "Pages"). Keys are ordered by their bytes. A tree whose keys
+// are all empty is a plain sequence.
+import { type Edit, editRoot } from './edit.ts'
+import { type PageStore, readAll, readChild } from './page-store.ts'
+import {
+  compareBytes,
+  EMPTY_LEAF,
+  heightOf,
+  type Item,
+  ItemCursor,
+  NO_BYTES,
+  UNREADABLE_PAGE,
+} from './page.ts'
+
+export interface Position {
+  /** The number of items before the key. */
+  readonly rank: number
+  /** Null if the key is absent. */
+  readonly value: Buffer | null
+}
+
+const SEARCH_WORK = 0.6
+const VISIT_WORK = 0.03
+const DECODE_WORK = 0.3
+const EDIT_WORK = 0.4
+
+export class Tree {
+  #store: PageStore
+  root: Buffer
+  /** The number of items in all leaves. */
+  length: number
+
+  constructor(store: PageStore, root: Buffer, length: number) {
+    this.#store = store
+    this.root = root
+    this.length = length
+  }
+
+  /** Empties the tree without deleting its pages, and goes on in another store. */
+  reset(store: PageStore): void {
+    this.#store = store
+    this.root = EMPTY_LEAF
+    this.length = 0
+  }
+
+  seek(key: Buffer): Position {
+    let page = this.root
+    let rank = 0
+    this.#store.charge(SEARCH_WORK * (heightOf(page) + 1))
+    while (heightOf(page) > 0) {
+      const cursor = new ItemCursor(page)
+      cursor.next()
+      let { at, count } = cursor
+      while (cursor.next() && cursor.compareKey(key) <= 0) {
+        rank += count
+        at = cursor.at
+        count = cursor.count
+      }
+      const chosen = new ItemCursor(page, at)
+      chosen.next()
+      page = readChild(this.#store, page, chosen.child)
+    }
+    for (const cursor = new ItemCursor(page); cursor.next(); rank += 1) {
+      const order = cursor.compareKey(key)
+      if (order >= 0) return { rank, value: order === 0 ? cursor.value : null }
+    }
+    return { rank, value: null }
+  }
+
+  /** Visits the items with the ranks `[from, to)`, which must exist. The cursor is valid only during the call. */
+  forEach(from: number, to: number, visit: (cursor: ItemCursor, rank: number) => void): void {
+    if (from >= to) return
+    this.#store.charge((to - from) * VISIT_WORK)
+    this.#visit(this.root, 0, from, to, visit)
+  }
+
+  slice<Decoded>(from: number, to: number, decode: (cursor: ItemCursor) => Decoded): Decoded[] {
+    const decoded: Decoded[] = []
+    this.#store.charge(Math.max(0, to - from) * DECODE_WORK)
+    this.forEach(from, to, (cursor) => decoded.push(decode(cursor)))
+    return decoded
+  }
+
+  at<Decoded>(rank: number, decode: (cursor: ItemCursor) => Decoded): Decoded {
+    const [decoded] = this.slice(rank, rank + 1, decode)
+    if (decoded === undefined) throw UNREADABLE_PAGE
+    return decoded
+  }
+
+  /** Applies edits that do not overlap, and are in the order of `compareEdits`. After an exception, discard the tree and its store. */
+  edit(edits: readonly Edit[]): void {
+    if (edits.length === 0) return
+    this.#store.charge(edits.length * EDIT_WORK)
+    const growth = edits[0]?.rank === this.length ? 'end' : edits.at(-1)?.rank === 0 ? 'start' : 'middle'
+    this.root = editRoot(this.#store, this.root, edits, growth)
+    for (const { removed, item } of edits) this.length += (item === null ? 0 : 1) - removed
+  }
+
+  insert(rank: number, items: readonly Item[]): void {
+    this.edit(items.map((item) => ({ rank, removed: 0, item })))
+  }
+
+  remove(from: number, to: number): void {
+    if (from < to) this.edit([{ rank: from, removed: to - from, item: null }])
+  }
+
+  /** Removes the items at the ranks, which may repeat and be in any order. Returns how many it removed. */
+  removeEach(ranks: readonly number[]): number {
+    const edits = [...new Set(ranks)].map(removalAt).toSorted(compareEdits)
+    this.edit(edits)
+    return edits.length
+  }
+
+  #visit(
+    page: Buffer,
+    start: number,
+    from: number,
+    to: number,
+    visit: (cursor: ItemCursor, rank: number) => void,
+  ): void {
+    this.#store.charge(SEARCH_WORK)
+    const cursor = new ItemCursor(page)
+    let rank = start
+    if (heightOf(page) === 0) {
+      for (; rank < to && cursor.next(); rank += 1) if (rank >= from) visit(cursor, rank)
+    } else {
+      const children: { number: number; start: number; end: number }[] = []
+      while (rank < to && cursor.next()) {
+        const end = rank + cursor.count
+        if (end > from) children.push({ number: cursor.child, start: rank, end })
+        rank = end
+      }
+      readAll(children, (child) =>
+        this.#visit(
+          readChild(this.#store, page, child.number),
+          child.start,
+          from,
+          Math.min(to, child.end),
+          visit,
+        ),
+      )
+    }
+    if (rank < to) throw UNREADABLE_PAGE
+  }
+}
+
+/** Orders edits by rank. At one rank, insertions come first, in the order of their keys. */
+export const compareEdits = (left: Edit, right: Edit): number =>
+  left.rank - right.rank ||
+  left.removed - right.removed ||
+  compareBytes(left.item?.key ?? NO_BYTES, right.item?.key ?? NO_BYTES)
+
+export const removalAt = (rank: number): Edit => ({ rank, removed: 1, item: null })

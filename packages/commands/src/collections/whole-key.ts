@@ -1,0 +1,36 @@
+// What RENAME, COPY, OBJECT and MEMORY need to know about a collection. Keys include the prefix of their database, and hold heads.
+import type { CommandContext } from '../command.ts'
+import { Collection } from './collection.ts'
+import { withHost } from './host.ts'
+
+/** The closest encodings of Redis 7.0, for a collection without and with hashed names. */
+const encodings = {
+  hash: ['listpack', 'hashtable'],
+  set: ['hashtable', 'hashtable'],
+  zset: ['listpack', 'skiplist'],
+  list: ['quicklist', 'quicklist'],
+  stream: ['stream', 'stream'],
+} as const
+
+/** Gives the pages to the target. The caller then moves the head like any other value. */
+export function transferPages(context: CommandContext, source: Buffer, target: Buffer): void {
+  withHost(context, (host) => Collection.at(host, source)?.transferPagesTo(target))
+}
+
+/** The copy has no deadline. */
+export function copyCollection(context: CommandContext, source: Buffer, target: Buffer): void {
+  withHost(context, (host) => Collection.at(host, source)?.copyTo(target))
+}
+
+export function describeCollection(
+  context: CommandContext,
+  key: Buffer,
+): { encoding: string; bytes: number } | null {
+  const collection = withHost(context, (host) => Collection.at(host, key))
+  return (
+    collection && {
+      encoding: encodings[collection.type][collection.isHashed ? 1 : 0],
+      bytes: collection.openedBytes,
+    }
+  )
+}

@@ -1,0 +1,253 @@
+// What the commands of collections store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.txt.
+import { createHash } from 'node:crypto'
+import {
+  collectionIdOf,
+  decodeCollectionHeader,
+  decodeOwnerRecord,
+  encodeOwnerRecord,
+  isCollectionKey,
+  isOwnerKey,
+  ownerKey,
+  type ProgramEntry,
+  writeCollectionHeader,
+} from '@quorate/protocol'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { bytes, MemoryHost } from '../memory-host.ts'
+
+const range = (length: number, from = 0): string[] =>
+  Array.from({ length }, (_, index) => String(from + index))
+const twice = (words: readonly string[]): string[] => words.flatMap((word) => [word, word])
+const valueOf = ({ value }: ProgramEntry): Buffer => Buffer.from(value.type === 'bytes' ? value.bytes : [])
+const entryOf = (value: Uint8Array): ProgramEntry => ({
+  value: { type: 'bytes', bytes: value },
+  version: 1,
+  expiresAt: 0,
+  pinned: false,
+})
+const rowsOf = (host: MemoryHost) =>
+  [...host.entries].map(([name, entry]) => ({ name, key: bytes(name), value: valueOf(entry) }))
+const hostWith = (settings: Partial<MemoryHost> = {}): MemoryHost =>
+  Object.assign(new MemoryHost(), { pageBytes: 64 }, settings)
+
+/** Fails unless each head counts its pages exactly, and each page has an owner record. Returns the pages that no head uses. */
+function checkRows(host: MemoryHost): number {
+  const rows = rowsOf(host)
+  let pages = rows.filter(({ key }) => isCollectionKey(key) && !isOwnerKey(key))
+  for (const owner of rows.filter(({ key }) => isOwnerKey(key))) {
+    const id = Buffer.from(collectionIdOf(owner.key))
+    expect(pages.some(({ key }) => id.equals(collectionIdOf(key)))).toBe(true)
+  }
+  expect(pages.filter(({ key }) => host.read(ownerKey(host.slot, collectionIdOf(key))) === null)).toEqual([])
+  for (const head of rows) {
+    const header = decodeCollectionHeader(head.value)
+    if (header === null || header.pageBytes === 0) continue
+    const own = pages.filter(({ key }) => Buffer.compare(collectionIdOf(key), header.id) === 0)
+    expect(own.reduce((sum, { key, value }) => sum + key.length + value.length + 1 + 64, 0)).toBe(
+      header.pageBytes,
+    )
+    const owner = host.read(ownerKey(host.slot, header.id))
+    expect(owner && decodeOwnerRecord(valueOf(owner))?.key).toEqual(head.key)
+    pages = pages.filter((page) => !own.includes(page))
+  }
+  return pages.length
+}
+
+it('the size of pages changes no reply, and heads account for every page', () => {
+  const name = fc.nat(59).map((number) => `m${number}`)
+  const number = fc.integer({ min: -20, max: 20 }).map(String)
+  const parts: Record<string, fc.Arbitrary<string | string[]>> = {
+    name,
+    number,
+    names: fc.array(name, { minLength: 1, maxLength: 30, size: 'max' }),
+    pairs: fc
+      .array(fc.tuple(number, name), { minLength: 1, maxLength: 30, size: 'max' })
+      .map((pairs) => pairs.flat()),
+  }
+  const commands = [
+    'HSET h pairs|HDEL h number number number|HMGET h number number|HLEN h|SADD s names|SREM s names|SMISMEMBER s names',
+    'SMOVE s t name|SINTERCARD 2 s t|ZADD z CH pairs|ZREM z names|ZRANK z name|ZREMRANGEBYSCORE z number number|ZRANGE z 0 -1',
+    'ZPOPMIN z 3|ZMSCORE z names|LPUSH l names|RPUSH l names|LREM l number name|LTRIM l number number|RPOPLPUSH l l|LPOS l name',
+    'LRANGE l 0 -1|RENAMENX l k|LPOP k 40|XADD x * pairs|XTRIM x MAXLEN 2|XRANGE x - +',
+  ].flatMap((line) => line.split('|'))
+  const command = fc.oneof(
+    ...commands.map((line) => fc.tuple(...line.split(' ').map((word) => parts[word] ?? fc.constant(word)))),
+  )
+  fc.assert(
+    fc.property(
+      fc.array(fc.tuple(command, fc.constantFrom(64, 64, 200)), { minLength: 100, maxLength: 150 }),
+      (steps) => {
+        const paged = hostWith({ database: 16 })
+        const flat = hostWith({ database: 16, pageBytes: 1_000_000 })
+        for (const [words, pageBytes] of steps) {
+          paged.pageBytes = pageBytes
+          expect(paged.send(...words.flat())).toEqual(flat.send(...words.flat()))
+        }
+        expect(checkRows(paged)).toBe(0)
+        expect([...paged.entries.values()].every(({ pinned }) => pinned)).toBe(true)
+      },
+    ),
+    { seed: 1, numRuns: 15 },
+  )
+})
+
+it('the stored form stays as it was released', () => {
+  const host = hostWith()
+  host.send('HSET', '{a}h', ...twice(range(20)))
+  host.send('SADD', '{a}s', 'b', 'a')
+  host.send('ZADD', '{a}z', ...twice(range(20, -10)))
+  host.send('RPUSH', '{a}l', ...range(40), 'x'.repeat(200))
+  host.send('XADD', '{a}x', '5-7', 'field', 'value')
+  const stored = Buffer.concat(rowsOf(host).flatMap(({ key, value }) => [key, value]))
+  expect(createHash('sha1').update(stored).digest('hex')).toMatchInlineSnapshot(`"0c5e8e1df79ba58d806e270f526a8d607e3f1884"`)
+})
+
+it('a change of one leaf rewrites the head too, and keeps its deadline', () => {
+  const host = hostWith()
+  host.send('HSET', '{a}', ...twice(range(200)))
+  host.send('PEXPIRE', '{a}', '500')
+  expect(host.run([['HSET', '{a}', '7', '8']]).effects).toMatchObject([
+    { op: 'put', expiresAt: 0, pinned: false },
+    { op: 'put', key: bytes('{a}'), expiresAt: host.now + 500 },
+  ])
+})
+
+it.each([
+  ['LTRIM', 'RPUSH', '-3', '-1'],
+  ['ZREMRANGEBYRANK', 'ZADD', '1', '-2'],
+])(
+  '%s of nearly everything writes only the head, and leaves the pages to the collector',
+  (remove, add, start, stop) => {
+    const host = hostWith()
+    host.send(add, '{a}', ...twice(range(1000)))
+    expect(host.run([[remove, '{a}', start, stop]]).effects).toHaveLength(1)
+    expect(host.send(add === 'ZADD' ? 'ZRANGE' : 'LRANGE', '{a}', '0', '-1')).toEqual(
+      add === 'ZADD' ? ['0', '999'] : ['998', '999', '999'],
+    )
+    expect(checkRows(host)).toBeGreaterThan(100)
+  },
+)
+
+it('a copy has pages of its own, and a renamed collection keeps its pages', () => {
+  const host = hostWith()
+  host.send('ZADD', '{a}', ...twice(range(50)))
+  host.send('PEXPIRE', '{a}', '500')
+  host.send('COPY', '{a}', '{a}copy')
+  expect(host.run([['RENAME', '{a}', '{a}renamed']]).effects).toHaveLength(3)
+  expect(host.send('ZREM', '{a}renamed', ...range(50))).toBe(50)
+  expect([host.send('ZRANK', '{a}copy', '30'), host.send('PTTL', '{a}copy'), checkRows(host)]).toEqual([
+    30, 500, 0,
+  ])
+})
+
+it('a collection is readable after a restore has changed its id', () => {
+  const [host, restored, id] = [hostWith(), hostWith(), bytes('restored')]
+  host.send('HSET', '{a}', ...twice(range(50)))
+  for (const { key, value } of rowsOf(host)) {
+    const header = decodeCollectionHeader(value)
+    if (header === null) collectionIdOf(key).set(id)
+    else writeCollectionHeader(value, { ...header, id })
+    restored.entries.set(key.toString('latin1'), entryOf(value))
+  }
+  expect(restored.send('HMGET', '{a}', ...range(50))).toEqual(range(50))
+})
+
+it('a head reaches pages only while their owner record is alive and names its key', () => {
+  const host = hostWith()
+  host.send('RPUSH', '{a}', ...range(50))
+  for (const { name, value } of rowsOf(host)) if (name === '{a}') host.entries.set('{a}other', entryOf(value))
+  expect(host.send('LPOP', '{a}other')).toContain('belongs to another key')
+  expect(host.send('RENAME', '{a}other', '{a}third')).toContain('belongs to another key')
+  expect(host.send('LPOP', '{a}')).toBe('0')
+  const dead = entryOf(encodeOwnerRecord({ key: bytes('{a}'), isDead: true, keepUntil: 0 }))
+  for (const { name, key } of rowsOf(host)) if (isOwnerKey(key)) host.entries.set(name, dead)
+  expect(host.send('LPOP', '{a}')).toContain('damaged')
+})
+
+it('a scan returns each lasting member once while other members come and go', () => {
+  const host = hostWith()
+  host.send('SADD', '{a}', ...range(300))
+  const seen: string[] = []
+  for (let cursor = '0', step = 1; step === 1 || cursor !== '0'; step += 1) {
+    const [next, members] = host.send('SSCAN', '{a}', cursor, 'COUNT', '7') as [string, string[]]
+    cursor = next
+    seen.push(...members)
+    host.send(step % 2 === 0 ? 'SADD' : 'SREM', '{a}', ...range(100, 1000))
+  }
+  expect(seen.filter((member) => Number(member) < 1000).toSorted()).toEqual(range(300).toSorted())
+})
+
+it('a move between lists counts as a removal, so that it works in a full database', () => {
+  const host = hostWith()
+  expect(host.run([['RPUSH', '{a}', ...range(50)]]).removesFirst).toBe(false)
+  expect(host.run([['RPOPLPUSH', '{a}', '{a}active']]).removesFirst).toBe(true)
+})
+
+describe('a collection that is only on disk', () => {
+  const loop = "for i = 0, 499 do redis.call('ZREM', KEYS[1], i) end return 1"
+  it.each([
+    { fetchesMax: 5, words: ['ZRANGE', '{a}', '0', '-1'] },
+    { fetchesMax: 10, words: ['ZREM', '{a}', ...range(1500)] },
+    { fetchesMax: 10, words: ['ZREMRANGEBYSCORE', '{a}', '100', '1000'] },
+    { fetchesMax: 40, words: ['EVAL', loop, '1', '{a}'] },
+  ])('needs few fetches for $words.0', ({ fetchesMax, words }) => {
+    const disk = hostWith({ pageBytes: 400 })
+    disk.send('ZADD', '{a}', ...twice(range(2000)))
+    const fetched = new Set<string>()
+    for (let fetches = 0; fetches <= fetchesMax; fetches += 1) {
+      const guessed: string[] = []
+      const read = (key: Uint8Array): ProgramEntry | null => {
+        if (fetched.has(key.join())) return disk.read(key)
+        guessed.push(key.join())
+        return null
+      }
+      const reply = hostWith({ pageBytes: 400, read }).send(...words)
+      if (guessed.length === 0) return checkSameReply(reply, disk.send(...words))
+      for (const name of guessed) fetched.add(name)
+    }
+    expect.unreachable(`more than ${fetchesMax} fetches`)
+  })
+})
+
+const checkSameReply = (reply: unknown, expected: unknown): void => expect(reply).toEqual(expected)
+
+describe('limits', () => {
+  function expectRefusal(host: MemoryHost, words: readonly string[], text: string): void {
+    const { replies, effects } = host.run([words])
+    expect([replies, effects.length]).toEqual([[expect.stringContaining(text)], 0])
+  }
+
+  it('the largest members are stored, and larger ones are refused', () => {
+    const host = new MemoryHost()
+    for (const index of range(9)) expect(host.send('ZADD', '{a}z', '0', index.padStart(262_144, 'x'))).toBe(1)
+    expectRefusal(host, ['ZADD', '{a}z', '0', 'x'.repeat(262_145)], 'must not exceed 262144 bytes')
+    expect(host.send('HSET', '{a}h', 'small', '1', 'large', 'x'.repeat(1_048_500))).toBe(2)
+    expectRefusal(host, ['HSET', '{a}h', 'small', '2', 'large', 'x'.repeat(1_048_576)], 'smaller than 1 MiB')
+  })
+
+  it('a command that would read or work too much is refused', () => {
+    const host = hostWith()
+    host.send('RPUSH', '{a}', ...range(4100).map((index) => index.padEnd(40)))
+    expectRefusal(host, ['LREM', '{a}', '0', 'absent'], 'at most 4096 pages')
+    host.send('SADD', '{a}s', 'one')
+    expectRefusal(host, ['SRANDMEMBER', '{a}s', '-600000'], 'would block its node')
+  })
+
+  it('an evictable collection beyond its size limit can only shrink', () => {
+    const host = hostWith()
+    host.send('RPUSH', '{a}', ...range(500))
+    host.collectionBytesMax = 1000
+    expectRefusal(host, ['RPUSH', '{a}', 'more'], '-OOM')
+    expect(host.send('LPOP', '{a}')).toBe('0')
+    host.database = 16
+    expect(host.send('RPUSH', 'queue', ...range(500))).toBe(500)
+  })
+
+  it('a feature that is left out is named, also in a script', () => {
+    expectRefusal(
+      hostWith(),
+      ['EVAL', "return redis.call('PFADD', '{a}', 1)", '0'],
+      'does not support HyperLogLog',
+    )
+  })
+})

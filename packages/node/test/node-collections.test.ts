@@ -30,7 +30,7 @@ const write = async (world: ProgramWorld, key: string, effects) =>
   expect(await world.wait(world.write(key, (host) => ({ effects: effects(host) })))).toBe('OK')
 
 /** Waits until the shard has this many entries, and checks that no more are removed. */
-async function settlesAt(world: ProgramWorld, keys: number): Promise<void> {
+async function expectEntries(world: ProgramWorld, keys: number): Promise<void> {
   await world.cluster.until(`${keys} entries are left`, () => world.shard.keys <= keys, 3_000)
   await world.cluster.run(200)
   expect(world.shard.keys).toBe(keys)
@@ -41,19 +41,19 @@ it('the pages of a collection are freed however its head disappears, and those o
   await write(world, '{t}', () => collection('{t}kept', 1, 8))
   const create = async (number: number, pages = 5) => {
     await write(world, '{t}', () => collection('{t}c', number, pages))
-    await settlesAt(world, 12 + pages)
+    await expectEntries(world, 12 + pages)
   }
   await create(2, 600)
   await world.wait(world.native.del('{t}c'))
-  await settlesAt(world, 10)
+  await expectEntries(world, 10)
   await create(3)
   await create(4)
   await world.wait(world.native.set('{t}c', 'a string'))
-  await settlesAt(world, 11)
+  await expectEntries(world, 11)
   await write(world, '{t}', ({ now }) => collection('{t}c', 5, 5, { expiresAt: now + 300 }))
-  await settlesAt(world, 10)
+  await expectEntries(world, 10)
   await write(world, '{t}', () => collection('{t}never', 6, 5).slice(1))
-  await settlesAt(world, 10)
+  await expectEntries(world, 10)
   await world.cluster.converged()
 })
 
@@ -64,16 +64,16 @@ it('a renamed collection keeps its pages', async () => {
     { op: 'delete', key: bytes('{t}old') },
     ...collection('{t}new', 1, 8).slice(0, 2),
   ])
-  await settlesAt(world, 10)
+  await expectEntries(world, 10)
 })
 
 it('the pages of an unfinished restore stay until their time, and a later leader frees them', async () => {
   const world = await ProgramWorld.start()
   await write(world, 'c', ({ now }) => collection('c', 1, 8, { keepUntil: now + 6_000 }).slice(1))
   await world.restart()
-  await settlesAt(world, 9)
+  await expectEntries(world, 9)
   await world.cluster.run(4_000)
-  await settlesAt(world, 0)
+  await expectEntries(world, 0)
 })
 
 it('a scan shows the head only, and does not walk through the pages', async () => {
@@ -99,7 +99,7 @@ it.each(['memory', 'disk'])(
     await world.cluster.run(100)
     await world.wait(world.native.set('new', 'x'))
     await world.wait(world.native.set('new', 'x'.repeat(25_000)))
-    await settlesAt(world, 2 * 602 + 1)
+    await expectEntries(world, 2 * 602 + 1)
     expect(world.shard.evictions).toBe(1)
     expect(valueIn(await world.wait(world.native.get('new')))).toHaveLength(25_000)
   },

@@ -43,7 +43,7 @@ it.each([false, true])(
     const fetched = rows.rowKeys(keys).map((row) => replica.get(row))
     replica.append(commandsEntry(2, put(replica, 'a', 2)))
     if (checkpoints) replica.checkpoint()
-    rows.fill(keys, fetched)
+    rows.complete(keys, fetched)
     expect(rows.isCurrent ? rows.read(keys[0], 'a').value.integer : 'outdated').toBe(
       checkpoints ? 'outdated' : 2,
     )

@@ -67,7 +67,7 @@ export class ProgramRows {
   }
 
   /** Adds the store's rows for `keys`. Throws `BadStateError` on an invalid row. */
-  fill(keys: readonly Uint8Array[], rows: readonly (Uint8Array | undefined)[]): void {
+  complete(keys: readonly Uint8Array[], rows: readonly (Uint8Array | undefined)[]): void {
     if (!this.isCurrent) return
     for (const [at, key] of keys.entries()) {
       const hash = this.#known.hash(key)

@@ -135,6 +135,8 @@ export class ShardModel {
       )
     }
     switch (section.kind) {
+      case 'effects':
+        throw new Error('the scenarios have no programs')
       case 'found':
         for (let slot = 0; slot < 16_384; slot++) {
           const bit = ((section.slots[Math.floor(slot / 8)] ?? 0) >> (slot % 8)) & 1

@@ -19,6 +19,6 @@ export async function fetchRows(
     const some = keys.slice(at, at + ROWS_PER_READ)
     const found = await store.getMany(group, generation, rows.rowKeys(some))
     if (replica.condition !== 'live' || replica.state !== state) return
-    rows.fill(some, found)
+    rows.complete(some, found)
   }
 }

@@ -39,7 +39,7 @@ export class ShardPrograms {
   constructor(deps: ShardProgramsDeps) {
     const { host, replica } = deps
     const settings = (): ProgramSettings => ({
-      random: host.draw,
+      random: () => host.draw(),
       pageBytes: host.settings.pageBytes,
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
     })

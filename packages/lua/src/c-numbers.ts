@@ -26,6 +26,15 @@ export function formatFuel(value: number): number {
 /** Prints like `%.{precision}g`. */
 export function formatDouble(value: number, precision: number): string {
   if (value !== 0 && Number.isSafeInteger(value) && Math.abs(value) < 10 ** precision) return String(value)
+  // The shortest form is also the rounded one if it is short enough, and either exact or within the 15 digits that every double keeps.
+  if (
+    Math.abs(value) >= 1e-4 &&
+    Math.abs(value) < 1e6 &&
+    (precision <= 15 || Number.isInteger(value * 256))
+  ) {
+    const shortest = String(value)
+    if (shortest.length <= precision) return shortest
+  }
   const sign = hasSignBit(value) ? '-' : ''
   if (value === 0) return `${sign}0`
   if (!Number.isFinite(value)) return sign + (Number.isNaN(value) ? 'nan' : 'inf')
@@ -55,6 +64,7 @@ function withPoint(digits: string, position: number): string {
 function roundHalfToEven(value: number, precision: number): string {
   // Only a number with at most 18 significant digits can be an exact half, and it has few binary places.
   if (value < 1e40 && Number.isInteger(value * 2 ** 30)) {
+    // oxlint-disable-next-line oxc/number-arg-out-of-range -- The language allows 100 digits.
     const exact = value.toExponential(45)
     const kept = exact.slice(0, precision + 1)
     const half = /^50*(e.*)/.exec(exact.slice(precision + 1))

@@ -3,6 +3,7 @@ import { compile, installLoaders } from './compile.ts'
 import { openBit } from './libraries/bit.ts'
 import { openCjson } from './libraries/cjson.ts'
 import { openCmsgpack } from './libraries/cmsgpack.ts'
+import { installConversions } from './libraries/conversions.ts'
 import { installRandom } from './libraries/random.ts'
 import { openRedis } from './libraries/redis.ts'
 import { openStruct } from './libraries/struct.ts'
@@ -28,7 +29,6 @@ export class LuaInterpreter {
   readonly threads: ThreadStack
   readonly meter: WorkMeter
   readonly #main: Thread
-  readonly #stackPointer: number
   readonly #debugRecord: number
   /** The registry's references to compiled scripts, by SHA-1. They go with the interpreter, once they make its memory grow. */
   readonly #compiled = new Map<string, number>()
@@ -39,7 +39,6 @@ export class LuaInterpreter {
     this.threads = new ThreadStack(this.lua)
     this.meter = new WorkMeter(this.lua, this.threads)
     const { api } = this.lua
-    this.#stackPointer = api.stackSave()
     this.#debugRecord = api.malloc(debugLayout.bytes)
     this.#main = api.luaL_newstate()
     this.#openLibraries(this.#main)
@@ -57,7 +56,7 @@ export class LuaInterpreter {
     const { lua } = this
     const main = this.#main
     this.meter.beginSlice(budget)
-    lua.api.stackRestore(this.#stackPointer)
+    lua.api.stackRestore(lua.stackBase)
     lua.api.lua_settop(main, slot.last)
     const known = this.#compiled.get(sha)
     if (known !== undefined) return known
@@ -90,7 +89,8 @@ export class LuaInterpreter {
       if (status !== luaStatus.ok)
         return { reply: { error: this.#describeError(L, script.sha) }, failed: true }
       lua.api.lua_settop(L, 1)
-      return { reply: new ResultReader(lua, L, this.#state.resp).pop(), failed: false }
+      const reader = new ResultReader(lua, L, this.#state.resp)
+      return { reply: meter.exempt(() => reader.pop()), failed: false }
     } finally {
       meter.flush()
       threads.reset()
@@ -122,6 +122,7 @@ export class LuaInterpreter {
       lua.setField(main, name)
     }
     widenIntegers(lua, main)
+    installConversions(lua, main)
     installLoaders(lua, main)
     this.threads.install(main)
     api.lua_pushvalue(main, GLOBALS_INDEX)

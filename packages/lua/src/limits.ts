@@ -4,7 +4,7 @@ export const scriptLimits = {
   /** A script yields at its next instruction after this much work. */
   sliceWork: 5_000,
   /** A script cannot yield inside a library function or a metamethod, and the whole node waits meanwhile. */
-  workWithoutYield: 60_000,
+  workWithoutYield: 50_000,
   /** The memory that all running scripts of an engine may add. Joining a string of `replyBytes` takes over three times its size. */
   memoryBytes: 268_435_456,
   replyBytes: 67_108_864,

@@ -50,7 +50,8 @@ class Sandbox {
 
     api.lua_createtable(main, 0, 2)
     lua.setFields(main, { __index: (L) => this.#refuseUnknownGlobal(L) })
-    api.lua_pushvalue(main, -1)
+    api.lua_createtable(main, 0, 1)
+    lua.setFields(main, { __index: (L) => this.#refuseUnknownGlobal(L) })
     this.#replaceWithProxy(main)
     lua.setField(main, '__metatable')
     api.lua_setmetatable(main, -2)

@@ -36,7 +36,7 @@ export class WorkMeter {
 
   /** Moves the used fuel to the budget. */
   flush(): void {
-    this.#budget.charge((FUEL_PER_CHECK - this.#lua.fuel) / FUEL_PER_WORK)
+    this.#budget.charge(((FUEL_PER_CHECK - this.#lua.fuel) * this.#lua.slowdown) / FUEL_PER_WORK)
     this.#lua.fuel = FUEL_PER_CHECK
   }
 
@@ -47,12 +47,12 @@ export class WorkMeter {
       throw new ScriptLimitError(`it takes more than ${budget.limit / 1_000} ms of work`)
     if (budget.spent > this.#failAt)
       throw new ScriptLimitError(
-        `a single operation, such as a pattern match or a sort, takes more than ${scriptLimits.workWithoutYield / 1_000} ms of work`,
+        `a single operation, such as matching a pattern or growing a table, takes more than ${scriptLimits.workWithoutYield / 1_000} ms of work`,
       )
     if (this.isYieldDue) this.#threads.requestYield()
   }
 
-  /** Lifts `workWithoutYield` for a step that has limits of its own. The script must be able to yield right after the step. */
+  /** Lifts `workWithoutYield` for a step that has limits of its own. The script must end or be able to yield right after the step. */
   exempt<T>(step: () => T): T {
     const allowed = this.#failAt - this.#budget.spent
     this.#failAt = Infinity

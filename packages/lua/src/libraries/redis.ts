@@ -24,6 +24,8 @@ const CONSTANTS = {
   REDIS_VERSION: '7.0.15',
   REDIS_VERSION_NUM: 0x07_00_0f,
 }
+/** The errors for a command that was not started. Redis adds a field to every other error, and scripts can see that field. */
+const REFUSAL = /redis lib|from (?:read-only )?script/
 const COMMAND_FUEL = 300
 const HASH_FUEL = 2_000
 const BYTE_FUEL = 2
@@ -63,7 +65,7 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
     },
     // Replicas must be equal, so every write is replicated whatever the script asks for.
     set_repl: (L) => {
-      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.set_repl() requires one argument.')
+      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.set_repl() requires two arguments.')
       if ((api.lua_tonumber(L, 1) & ~CONSTANTS.REPL_ALL) === 0) return 0
       return raise(
         lua,
@@ -93,7 +95,12 @@ function callCommand({ lua, meter, threads, state }: RedisLibraryDeps, L: Thread
     const reply = Array.isArray(argv) ? execute(state, argv) : argv
     pushReply(lua, L, reply, state.resp)
     meter.check()
-    return typeof reply !== 'object' || reply === null || !('error' in reply)
+    if (typeof reply !== 'object' || reply === null || !('error' in reply)) return true
+    if (!REFUSAL.test(reply.error)) {
+      lua.api.lua_pushboolean(L, 1)
+      lua.setField(L, 'ignore_error_stats_update')
+    }
+    return false
   }
   return threads.canYield(L) ? meter.exempt(step) : step()
 }

@@ -1,24 +1,19 @@
 // C's `long` has 32 bits in WebAssembly and 64 in Redis. These wrappers give Lua's functions the results that they have in Redis.
 // For example, `string.format('%d', time)` would garble a time in milliseconds.
 import { toInt32, toInt64, toUint64 } from '../c-numbers.ts'
-import { type CFunction, type Thread, luaType } from '../wasm/c-api.ts'
+import { type Thread, luaType } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 
 const INT32_MAX = 0x7fff_ffff
-const UINT64_MAX = 2n ** 64n - 1n
 /** The arguments that are positions in a string. */
 const POSITIONS = { sub: [2, 3], byte: [2, 3], find: [3], match: [3] }
 const DIRECTIVE = /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.)/gs
 const RADIXES: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
 const DIRECTIVE_FUEL = 300
-const DIGIT_FUEL = 100
 
 /** Wraps functions in the table of globals on top. */
 export function widenIntegers(lua: LuaInstance, main: Thread): void {
   const { api } = lua
-  lua.wrap(main, 'tonumber', (L, original) =>
-    api.lua_gettop(L) < 2 ? original(L) : parseWithBase(lua, L, original),
-  )
   lua.wrap(main, 'unpack', (L, original) => {
     if (api.lua_gettop(L) > 1) checkUnpackRange(lua, L)
     return original(L)
@@ -55,23 +50,6 @@ function checkUnpackRange(lua: LuaInstance, L: Thread): void {
   if (last - first >= INT32_MAX) lua.raise(L, 'too many results to unpack')
   replaceNumber(lua, L, 2, first)
   replaceNumber(lua, L, 3, last)
-}
-
-/** Lets Lua check the syntax, and then computes the value as a 64-bit `strtoul` does. */
-function parseWithBase(lua: LuaInstance, L: Thread, original: CFunction): number {
-  const base = toInt32(lua.api.luaL_optnumber(L, 2, 10))
-  original(L)
-  if (base === 10 || lua.isAbsent(L, -1)) return 1
-  const text = lua.cText(L, 1).trim()
-  lua.charge(text.length * DIGIT_FUEL)
-  let value = 0n
-  for (const digit of text.replace(base === 16 ? /^[-+]?(?:0x)?/i : /^[-+]/, '')) {
-    value = value * BigInt(base) + BigInt(Number.parseInt(digit, base))
-    if (value > UINT64_MAX) break
-  }
-  const signed = text.startsWith('-') ? -value : value
-  lua.api.lua_pushnumber(L, Number(value > UINT64_MAX ? UINT64_MAX : BigInt.asUintN(64, signed)))
-  return 1
 }
 
 /** Replaces each integer argument that Lua would garble with its text, and its directive with `%s`. */

@@ -3,6 +3,7 @@ import { ScriptLimitError, scriptLimits } from '../limits.ts'
 import { type CFunction, type LuaApi, type Thread, luaType } from './c-api.ts'
 import { FUEL_ADDRESS, OUT_OF_FUEL_IMPORT } from './metering.ts'
 import { instantiate, toWasmFunction } from './module.ts'
+import { MEMCMP_IMPORT } from './patches.ts'
 
 const PAGE_BYTES = 65_536
 const GROWTH_BYTES = 8_388_608
@@ -10,9 +11,14 @@ const SCRATCH_BYTES = 65_536
 /** Up to this length, a loop copies faster than a call into Node. */
 const SHORT_BYTES = 32
 const COPIED_BYTES_PER_FUEL = 4
+/** A comparison is charged piece by piece, as it may end early. It costs a quarter of a copy, which often touches new pages. */
+const COMPARED_BYTES = 16_384
 const HOST_CALL_FUEL = 60
 const STRING_FUEL = 60
-const THROW_FUEL = 8_000
+const THROW_FUEL = 4_000
+/** Unwinding takes longer from a deep C stack. */
+const THROW_FUEL_PER_STACK_BYTE = 12
+const SLOWDOWN_MAX = 12
 const FUEL_MAX = 0x7fff_ffff
 
 /** Emscripten's `longjmp`, and thus each Lua error, is an exception that `invoke_vii` catches. */
@@ -26,10 +32,14 @@ export interface MemoryUse {
 /** A "text" is a JavaScript string with one character for each byte of a Lua string. */
 export class LuaInstance {
   readonly api: LuaApi
+  /** The pointer of the empty C stack, which grows downwards. */
+  readonly stackBase: number
   /** Any call that allocates can replace this view, so read the field again after such a call. */
   heap: Buffer
   /** This instance's part of its engine's `MemoryUse`. */
   grownBytes = 0
+  /** Fuel counts this many times, because the same code is slower in a large heap, where it misses the processor's caches. */
+  slowdown = 1
   /** Must set `fuel` or throw. It is called in the middle of C code, where only `lua_sethook` is safe. */
   onOutOfFuel: () => void = () => {
     this.fuel = FUEL_MAX
@@ -45,7 +55,7 @@ export class LuaInstance {
       environ_sizes_get: () => 1,
       invoke_vii: (pointer, first, second) => this.#invoke(pointer, first, second),
       _emscripten_throw_longjmp: () => {
-        this.charge(THROW_FUEL)
+        this.charge(THROW_FUEL + (this.stackBase - this.api.stackSave()) * THROW_FUEL_PER_STACK_BYTE)
         throw LONGJMP
       },
       emscripten_memcpy_js: (to, from, length) => {
@@ -53,11 +63,13 @@ export class LuaInstance {
         this.heap.copyWithin(to, from, from + length)
       },
       emscripten_resize_heap: (bytes) => this.#grow(bytes >>> 0, memoryUse),
+      [MEMCMP_IMPORT]: (left, right, length) => this.#compare(left, right, length),
       [OUT_OF_FUEL_IMPORT]: () => this.onOutOfFuel(),
     })
     this.heap = Buffer.from(this.api.memory.buffer)
     this.#words = new Int32Array(this.heap.buffer)
     this.api['__wasm_call_ctors']()
+    this.stackBase = this.api.stackSave()
     this.#scratch = this.api.malloc(SCRATCH_BYTES)
     this.#lengthPointer = this.api.malloc(4)
   }
@@ -228,8 +240,19 @@ export class LuaInstance {
     if (this.api.lua_checkstack(L, slots) === 0) this.raise(L, `stack overflow (${message})`)
   }
 
+  /** A copy is sequential, so the slowdown does not apply to it. */
   #chargeCopy(bytes: number): void {
-    this.charge(STRING_FUEL + Math.floor(bytes / COPIED_BYTES_PER_FUEL))
+    this.charge(STRING_FUEL + Math.floor(bytes / COPIED_BYTES_PER_FUEL / this.slowdown))
+  }
+
+  #compare(left: number, right: number, length: number): number {
+    for (let start = 0; start < length; start += COMPARED_BYTES) {
+      const end = Math.min(start + COMPARED_BYTES, length)
+      this.#chargeCopy((end - start) / 4)
+      const order = this.heap.compare(this.heap, right + start, right + end, left + start, left + end)
+      if (order !== 0) return order
+    }
+    return 0
   }
 
   #functionAt(pointer: number): (...values: number[]) => number {
@@ -257,6 +280,7 @@ export class LuaInstance {
     this.api.memory.grow(bytes / PAGE_BYTES)
     memoryUse.bytes += bytes
     this.grownBytes += bytes
+    this.slowdown = Math.min(Math.max(this.grownBytes / GROWTH_BYTES - 1, 1), SLOWDOWN_MAX)
     this.heap = Buffer.from(this.api.memory.buffer)
     this.#words = new Int32Array(this.heap.buffer)
     return true

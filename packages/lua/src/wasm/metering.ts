@@ -1,5 +1,6 @@
 // Rewrites the module so that each function call and each turn of a loop uses up fuel. Lua's own count hook would miss the loops of
 // patterns, sorting and the collector. The format is that of the WebAssembly Core Specification, chapter 5.
+import { patchFunction } from './patches.ts'
 
 /** The address of the remaining fuel, in estimated nanoseconds. The module uses no memory below 1,024. */
 export const FUEL_ADDRESS = 32
@@ -80,8 +81,9 @@ export function addMetering(file: Uint8Array): Uint8Array {
 function meterCode(section: Uint8Array): Uint8Array {
   const reader = new WasmReader(section)
   const parts = [leb128(reader.leb128())]
-  while (reader.offset < section.length) {
-    const body = meterFunction(reader.take(reader.leb128()))
+  for (let index = 0; reader.offset < section.length; index++) {
+    const original = reader.take(reader.leb128())
+    const body = meterFunction(patchFunction(index, original))
     parts.push(leb128(body.length), body)
   }
   return Buffer.concat(parts)

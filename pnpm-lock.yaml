@@ -438,6 +438,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/lua':
+        specifier: workspace:*
+        version: link:../lua
       '@quorate/node':
         specifier: workspace:*
         version: link:../node

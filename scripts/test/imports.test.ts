@@ -23,7 +23,18 @@ const allowed: Record<string, readonly string[]> = {
   // It runs in a browser.
   page: [],
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
-  cli: ['certificates', 'client', 'node', 'page', 'protocol', 'redis', 'runtime', 'storage', 'transport'],
+  cli: [
+    'certificates',
+    'client',
+    'lua',
+    'node',
+    'page',
+    'protocol',
+    'redis',
+    'runtime',
+    'storage',
+    'transport',
+  ],
   // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
   bench: ['client', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.

@@ -61,6 +61,8 @@ export const addDev: AddCommand = (program, context, finish) => {
       const directory = path.resolve(data)
       finish(
         await reportFailure(context, { output: 'table' }, async () => {
+          const { verifyLuaModule } = await import('@quorate/lua')
+          verifyLuaModule()
           const stored = readCluster(directory)
           const chosen = chooseOptions(explicit, fresh ? null : stored)
           const redisPorts = redisPortsOf(chosen)

@@ -1,4 +1,5 @@
 // Builds a node with its real dependencies and runs it in this process.
+import { verifyLuaModule } from '@quorate/lua'
 import {
   createNode,
   type NodeEvent,
@@ -25,6 +26,7 @@ import { networkTlsOf, tlsOf } from './tls-options.ts'
 
 /** @throws UsageError for settings that contradict each other, before anything is opened. */
 export async function serve(flags: ServeFlags, context: CliContext): Promise<ExitCode> {
+  verifyLuaModule()
   const { id, data, listen, peerListen, advertise, peerAdvertise } = flags
   const { http, bootstrap, join, shards, maxBytes, memory, replaceAfter } = flags
   const { errIsTerminal } = context.screen

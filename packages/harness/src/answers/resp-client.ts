@@ -48,12 +48,13 @@ function parseReply(bytes: Buffer, start: number, isApproximate: boolean): Parse
   const length = Number(line)
   if (type === ':') return { text: `:${isApproximate ? Number(length.toPrecision(2)) : line}`, end }
   if (length === -1 && (type === '$' || type === '*')) return { text: type === '$' ? 'nil' : 'nil list', end }
-  if (type === '$') {
+  if (type === '$' || type === '=') {
     const text = bytes.subarray(end, end + length)
-    return bytes.length < end + length + 2 ? null : { text: quoted(text), end: end + length + 2 }
+    const kind = type === '=' ? 'verbatim ' : ''
+    return bytes.length < end + length + 2 ? null : { text: kind + quoted(text), end: end + length + 2 }
   }
   // Escape a trailing space, because an editor might strip it from the transcript.
-  if (!'*%>'.includes(type)) return { text: (type + line).replace(/ $/, String.raw`\x20`), end }
+  if (!'*%>~'.includes(type)) return { text: (type + line).replace(/ $/, String.raw`\x20`), end }
   const parts: string[] = []
   let next = end
   for (let left = type === '%' ? 2 * length : length; left > 0; left -= 1) {
@@ -63,6 +64,7 @@ function parseReply(bytes: Buffer, start: number, isApproximate: boolean): Parse
     next = part.end
   }
   const text = (isApproximate ? parts.toSorted() : parts).join(', ')
+  if (type === '~') return { text: `set [${text}]`, end: next }
   return { text: type === '%' ? `{${text}}` : `${type === '>' ? 'push ' : ''}[${text}]`, end: next }
 }
 

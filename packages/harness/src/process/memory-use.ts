@@ -5,3 +5,8 @@ import { readFileSync } from 'node:fs'
 export function anonymousBytes(pid: number | null): number {
   return Number(/^RssAnon:\s*(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) * 1_024
 }
+
+/** Returns `VmHWM`: the highest resident memory since the process started. */
+export function peakResidentBytes(pid: number | null): number {
+  return Number(/^VmHWM:\s*(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) * 1_024
+}

@@ -10,6 +10,8 @@ import { files } from './files.ts'
 import { firstStart } from './first-start.ts'
 import { fuzzRun } from './fuzz.ts'
 import { install } from './install.ts'
+import { luaAnswers } from './lua/lua-answers.ts'
+import { luaRunaways } from './lua/lua-runaways.ts'
 import { sharedMachines } from './machines/machines.ts'
 import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
@@ -40,6 +42,8 @@ const checks = [
   redisAnswers,
   redisSuite,
   redisPackages,
+  luaAnswers,
+  luaRunaways,
   simulatedDrain,
   nearControls,
   slowClock,

@@ -1,0 +1,68 @@
+// Sends generated scripts to a node and to redis-server, and compares the replies (docs/guide/scripts.md, "Differences from Redis").
+import { redisPackage, startRedisServer } from '../../answers/redis-server.ts'
+import { RespClient, splitArgs } from '../../answers/resp-client.ts'
+import { checkRun } from '../../command/check-run.ts'
+import { count } from '../../command/flags.ts'
+import type { NamedRun } from '../../command/named-run.ts'
+import { FuzzRandom } from '../../fuzz/fuzz-random.ts'
+import { freePorts } from '../../process/free-ports.ts'
+import { printLine } from '../../process/report.ts'
+import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { PRELUDE, generateBytes, generateScript } from './generated-scripts.ts'
+
+const SERVED_TIMEOUT_MS = 30_000
+const LIBRARIES = ['cjson', 'cmsgpack', 'struct', 'bit']
+
+export const luaAnswers: NamedRun = checkRun({
+  name: 'lua-answers',
+  about: 'compare the replies to generated Lua scripts with those of redis-server',
+  flags: { scripts: count('number of scripts', 10_000), seed: count('seed of the first script', 1) },
+  packages: redisPackage,
+  check: async ({ scripts, seed }, directory) => {
+    const redis = await startRedisServer()
+    const [port = 0] = await freePorts(1)
+    const cluster = await QuorateCluster.open({
+      nodes: 1,
+      shards: 1,
+      directory,
+      flags: { redis: `127.0.0.1:${port}` },
+    })
+    try {
+      await cluster.start(SERVED_TIMEOUT_MS)
+      return await compare([redis.port, port], seed, scripts)
+    } finally {
+      await Promise.all([cluster.kill(), redis.stop()])
+    }
+  },
+})
+
+async function compare(ports: readonly number[], firstSeed: number, scripts: number): Promise<string[]> {
+  const clients = await Promise.all(ports.map((port) => RespClient.open(port)))
+  const send = (command: readonly Buffer[]): Promise<string[]> =>
+    Promise.all(clients.map((client) => client.request(command)))
+  const violations: string[] = []
+  const counts = new Map<string, number>()
+  const note = (what: string): void => void counts.set(what, (counts.get(what) ?? 0) + 1)
+  for (let seed = firstSeed; seed < firstSeed + scripts; seed++) {
+    const random = new FuzzRandom(seed, 'lua', 0)
+    const script = generateScript(random)
+    // Each script has its own keys, because Redis keeps the writes of a script that fails.
+    const keys = splitArgs(`2 {${seed}}a {${seed}}b`)
+    await send(splitArgs(`hello ${2 + (seed % 2)}`))
+    const [expected = '', found = ''] = await send([
+      Buffer.from('eval'),
+      Buffer.from(PRELUDE + script),
+      ...keys,
+      generateBytes(random),
+      generateBytes(random),
+    ])
+    for (const library of LIBRARIES) if (script.includes(`${library}.`)) note(`use ${library}`)
+    if (expected.startsWith('-')) note('end with an error')
+    if (found === expected) note('have the same reply')
+    else violations.push(`seed ${seed}: ${script}\n  Redis:   ${expected}\n  Quorate: ${found}`)
+  }
+  for (const client of clients) client.close()
+  for (const what of [...counts.keys()].toSorted())
+    printLine(`${counts.get(what)} of ${scripts} scripts ${what}`)
+  return violations
+}

@@ -5,7 +5,7 @@ import { checkedDuration, type Duration } from './duration.ts'
 import type { OperationOptions } from './options.ts'
 
 /** Options of `limit`. */
-export interface LimitOptions extends OperationOptions {
+export interface LimitOptions extends OperationOptions<Duration> {
   /** The highest total cost that is allowed within any window. An integer of 0 or more. */
   readonly max: number
   /** How long an allowed call counts against `max`, in ms or as text such as `'1m'`. */

@@ -17,6 +17,7 @@ import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from '.
 import { conditionOf } from './api/condition.ts'
 import { CountingCache } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
+import { warnOfIgnoredTags } from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -194,6 +195,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
     return promiseTry(() => {
+      warnOfIgnoredTags(options, 'transact')
       const wanted = wireChanges(changes, this.#codec)
       if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
       const [{ key }] = wanted as [WireChange]
@@ -329,6 +331,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   ): Promise<Updated<V>> {
     const { attempts, evict } = options
     this.#tagged.refuseUntagged('update')
+    warnOfIgnoredTags(options, 'update')
     // Validate all options before `change` runs.
     const checked = { ttl: ttlOf(options) || undefined, attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)

@@ -114,6 +114,12 @@ export class TaggedWrites {
 
   async invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration>): Promise<void> {
     const list = checkedTags(typeof tags === 'string' ? [tags] : tags)
+    // Otherwise `invalidate('a', 'b')` would resolve and leave the entries of `b` alive.
+    if (typeof options !== 'object' || options === null || Array.isArray(options))
+      throw argumentInvalid(
+        'the second argument of invalidate must be an object of options',
+        "pass several tags as one array: invalidate(['user:1', 'news'])",
+      )
     const { stale = false, ...rest } = options
     checkedFlag(stale, 'stale')
     return this.#withDeadline(options, (deadline) =>

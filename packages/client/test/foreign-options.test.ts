@@ -15,6 +15,12 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['"ex": use "ttl"', (cache) => cache.keyspace('k', { ttl: '1h' }).set('ey', 1, { ex: 1 } as never)],
   ['"PX": use "ttl"', (cache) => cache.incr('key', 1, { PX: 1 } as never)],
   ['"stdTTL": use "ttl"', (cache) => cache.keyspace('k', { stdTTL: 1 } as never).get('ey')],
+  ['"tags" in incr', (cache) => cache.incr('key', 1, { tags: ['a'] } as never)],
+  ['"tags" in update', (cache) => cache.keyspace('k').update('ey', () => 1, { tags: ['a'] } as never)],
+  [
+    '"tags" in transact',
+    (cache) => cache.transact([{ op: 'set', key: 'key', value: 1, tags: ['a'] } as never]),
+  ],
   ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
 ])('a call succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])

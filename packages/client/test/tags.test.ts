@@ -305,6 +305,8 @@ test('bad tags, moments and scopes are refused before any request', () =>
       expect(await Promise.all(calls.map(ending))).toEqual(calls.map(() => invalid))
     }
     expect(await ending(cache.invalidate(undefined as never))).toEqual(invalid)
+    for (const second of ['news', ['news'], null])
+      expect(await ending(cache.invalidate('user:1', second as never))).toEqual(invalid)
     expect(await ending(cache.set('a', 1, { since: 7 as never }))).toEqual(invalid)
     expect(() => cache.keyspace('a', { tagScope: 'a{}' })).toThrow('hash tags')
     expect(events).toEqual([])

@@ -2,6 +2,7 @@
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
+import { warnOfIgnoredTags } from './foreign-options.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
 import { limitCommand, type LimitOptions, type LimitResult, limitResultOf } from './limit.ts'
@@ -67,6 +68,7 @@ function increment(
   // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
   const count = { op: 'incr', by: by + 0 } as const
   const ttl = ttlOf(options)
+  warnOfIgnoredTags(options, 'incr')
   const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }
   return runner.run(key, body, options, ({ result }) => {
     if (result.type === 'counted') return result.integer

@@ -10,7 +10,7 @@ const counterparts = new Map(
   }).flatMap(([own, names]) => names.map((name) => [name, own] as const)),
 )
 
-/** The mistakes that this process has reported: at most the names above, and the types that are not objects. */
+/** The mistakes that this process has reported: at most the names above, three operations, and the types that are not objects. */
 const reported = new Set<string>()
 
 /** Warns once per process of each mistake in the options of a write. Correct options cause no allocation. */
@@ -30,6 +30,12 @@ export function warnOfForeignOptions(options: unknown): void {
     const unit = own.startsWith('if') ? '' : ", in ms or as in '10m'"
     warnOnce(name, `Quorate ignores the option "${name}": use "${own}"${unit}`)
   }
+}
+
+/** Warns if a write that cannot store tags is given some, because no invalidation would ever end its entry. */
+export function warnOfIgnoredTags(options: object, operation: 'incr' | 'update' | 'transact'): void {
+  if ((options as { readonly tags?: unknown }).tags === undefined) return
+  warnOnce(operation, `Quorate ignores the option "tags" in ${operation}: use set, setMany or getOrSet`)
 }
 
 function warnOnce(mistake: string, message: string): void {

@@ -5,6 +5,7 @@ import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { conditionOf } from './condition.ts'
 import type { Duration } from './duration.ts'
+import { warnOfIgnoredTags } from './foreign-options.ts'
 import { keyBytes } from './key.ts'
 import type { EvictOption, Key, SetOptions, TtlOption } from './options.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
@@ -88,6 +89,7 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): WireChange
   const common = { key: keyBytes(change.key), condition: conditionOf(change) }
   switch (change.op) {
     case 'set': {
+      warnOfIgnoredTags(change, 'transact')
       const set = {
         op: 'set',
         ...common,

@@ -163,7 +163,7 @@ describe('a restore that changes nothing', () => {
       0,
       expect.objectContaining({ whole: true, entries: 1, wanted: 1 }),
     ])
-    expect((await terminal.type('restore', '--check', file)).out).toMatch(/^backup is complete: 1 entry, /)
+    expect((await terminal.type('restore', '--check', file)).out).toMatch(/^whole: 1 entry, /)
     writeFileSync(file, whole().subarray(0, -1))
     expect(await terminal.type('restore', '--check', file)).toMatchObject({
       code: exitCodes.failed,
@@ -182,7 +182,7 @@ describe('a restore that changes nothing', () => {
       return terminal.type('restore', '--check', '-')
     }
     const packed = Buffer.concat([gzipSync(whole().subarray(0, 50)), gzipSync(whole().subarray(50))])
-    expect((await check(packed)).out).toMatch(/^backup is complete: 1 entry, /)
+    expect((await check(packed)).out).toMatch(/^whole: 1 entry, /)
     expect((await check(packed.subarray(0, -4))).err).toMatch(/is truncated/)
     expect((await check(Buffer.from(packed).fill(0xff, packed.length - 8))).err).toMatch(
       /damaged: gzip reports/,

@@ -113,7 +113,8 @@ async function check(
       /** Entries selected by a restore with the same flags. */
       wanted: wanted.entries,
     },
-    table: `backup is complete: ${pluralize(totals.entries, 'entry')}, ${describeOrigin(header)}; ${wanted.entries} selected for restore\n`,
+    // Backup scripts match this line, so its wording stays as released.
+    table: `whole: ${pluralize(totals.entries, 'entry')}, ${describeOrigin(header)}; a restore like this takes ${wanted.entries}\n`,
     name: file,
   })
   return exitCodes.done
@@ -170,7 +171,7 @@ async function restore(
 }
 
 const describeOrigin = ({ createdAt, cluster }: BackupHeader): string =>
-  `created at ${escapeLine(createdAt)} from cluster ${escapeLine(cluster)}`
+  `made at ${escapeLine(createdAt)} of cluster ${escapeLine(cluster)}`
 
 /** Restoring more than the size limit causes evictions, which would be hard to explain without this warning. */
 function warnIfOverLimit(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {

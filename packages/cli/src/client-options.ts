@@ -20,7 +20,7 @@ export interface ClientOptions extends OutputOptions, AccessFlags {
   readonly endpoints: readonly string[]
   /** The timeout in ms. */
   readonly timeout: number
-  /** Only commands with `tagScopeOption` have it. */
+  /** The value of `--tag-scope`, for commands that declare that flag. */
   readonly tagScope?: string
 }
 

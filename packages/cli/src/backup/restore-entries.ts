@@ -43,7 +43,7 @@ export interface RestoreCounts {
   /** Keys that already existed and were kept. */
   present: number
   expired: number
-  /** Keyv entries cleared before the backup, or whose generation is not in the file. */
+  /** Skipped Keyv entries: their namespace was cleared before the backup, or the file lacks the namespace's generation key. */
   cleared: number
   /** Skipped entries by reason. The reason `keys` means excluded by `--prefix` or `--except`. */
   readonly leftOut: Record<SkipReason | 'loads', number>

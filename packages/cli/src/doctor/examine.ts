@@ -77,7 +77,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'upgrade is finalized': unfinalizedUpgrade,
   /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,
-  /** A shard with most of its copies in one zone, or with two copies on one machine. Also nodes on one machine without a label for it. */
+  /** A shard with most copies in one zone or two on one machine, or nodes that share a machine but no `host` label. */
   'copies are spread': sharedFailureDomains,
   /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,

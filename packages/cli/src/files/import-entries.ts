@@ -19,12 +19,12 @@ import { isLock, sizeOf } from './stored-value.ts'
 export interface ImportCounts {
   /** Lines in the file, excluding the header and empty lines. A CSV row is one line. */
   lines: number
-  /** With `--check`: the entries that an import would try to write. */
+  /** Entries that were written, or that would be attempted without `--check`. */
   written: number
   /** Existing keys that were kept. */
   present: number
   expired: number
-  /** Keyv entries cleared before the export, or whose generation is not in the file. */
+  /** Skipped Keyv entries: their namespace was cleared before the export, or the file lacks the namespace's generation key. */
   cleared: number
   /** Lines whose key reappears in a later line. */
   superseded: number

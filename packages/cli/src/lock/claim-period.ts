@@ -70,8 +70,8 @@ export async function claimPeriod(
 }
 
 /**
- * Adds context to an OVERLOADED error. A user of `--once` never requested an entry with `evict: false`, and would be confused by an error
- * about space for one.
+ * Explains an OVERLOADED error. `--once` records each start in an entry with `evict: false`. The user does not know of that entry, so the
+ * message names it.
  */
 function explained(error: unknown, key: string): unknown {
   if (!(error instanceof QuorateError) || error.code !== 'OVERLOADED') return error

@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import type { Cache, CacheEntry, CallOptions } from '../context.ts'
 import { formatValue, keyName } from '../output.ts'
 
-/** One more than the page displays, to detect whether more keys exist. */
+/** The scan fetches one key more than the page displays, to detect whether more keys exist. */
 const KEYS_MAX = 51
 /** A search scans this many slots per batch, and checks its time limit between batches. */
 const SLOT_BATCH_SIZE = 4096

@@ -79,7 +79,7 @@ export class RecentEvents {
     )
     const empty = JSON.stringify({
       node: this.#node,
-      /** The list is complete from this time on: the start of the process, or later if events were dropped. */
+      /** No event after this time is missing. It is the start of the process, unless old events were dropped. */
       since: isoTime(this.#completeSince),
       /** Pass this as the `since` parameter to get only newer events, without duplicates. */
       next: this.#cursor,

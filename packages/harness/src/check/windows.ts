@@ -42,7 +42,10 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
   return []
 }
 
-/** Returns the window after the operation and the number of unacknowledged increments that it implies, or an error message. */
+/**
+ * Applies one operation to the model of a counter. `unseen` is the number of increments with an unknown outcome that must have happened to
+ * explain the observed count. Returns a message instead if the observation is impossible.
+ */
 function nextWindow(
   { f, seen, position: { t }, expiresAt }: Positioned,
   window: CounterWindow | null,

@@ -23,7 +23,7 @@ const NO_SPACE = 'No space left on device'
  */
 const PIECE_BYTES = 4_096
 const FLIPS = 8
-/** One flip always hits the start of the file, because the rest of a log file may be stale data that is never read. */
+/** One corrupted bit is always at the start of the file, because the rest of a log file may be stale data that is never read. */
 const FIRST_BYTES = 256
 /** Matches logs, tables and snapshots. Stores read little else at startup. */
 const DATA = /\/(?:log|state|wal|snap)\/[^/]+\.(?:seg|log|ldb|wal|snap|db)$/

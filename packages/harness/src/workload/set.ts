@@ -8,7 +8,7 @@ import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
-/** At this size a new set is started. Otherwise reads would keep getting slower. */
+/** The workload starts a new set at this size, because reads of a growing set would keep getting slower. */
 const ELEMENTS_MAX = 10_000
 const READERS = 2
 const READ_EVERY_MS = 500

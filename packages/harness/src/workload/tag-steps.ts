@@ -35,7 +35,7 @@ export interface TagRun {
   readonly checker: TagChecker
   /** The stored bytes of earlier entries, as a backup holds them. */
   readonly saved: (readonly [key: string, bytes: Uint8Array])[]
-  /** The epochs in which the state's slot acknowledged an invalidation. Each move of the slot starts a new one. */
+  /** The slot epochs in which an invalidation was acknowledged. Each move of the slot with the tag state starts a new epoch. */
   readonly epochs: Set<number>
   restores: number
   deletions: number
@@ -136,7 +136,7 @@ export class TagSteps {
     if (type === 'ok' && applied) this.#run.deletions += 1
   }
 
-  /** Saves an entry's bytes, and writes back those of an earlier one. */
+  /** Imitates a backup and a restore: saves one entry's bytes, and writes a random saved entry back. */
   async restore(): Promise<void> {
     const [{ random }, { saved }] = [this.#worker, this.#run]
     const key = random.pick(KEYS)

@@ -33,7 +33,7 @@ export interface WriteAheadLog {
   readonly stats: LogStats
   /** A histogram of write latencies since startup, including the sync. */
   readonly durations: Durations
-  /** Syncs what is queued and releases the files. */
+  /** Syncs the queued records and closes the files. */
   close(): Promise<void>
 }
 

@@ -101,7 +101,7 @@ export class ReplicaTable {
   #applyRow(row: StoredRecord & { readonly kind: 'replica' }): ApplyResult {
     const known = this.#replicas.get(row.group)
     if (known !== undefined && known.incarnation > row.incarnation)
-      return refused(`${name(row)} is told behind its successor`)
+      return refused(`${name(row)} appears after a newer incarnation of that replica`)
     const replica =
       known?.incarnation === row.incarnation ? known : this.#replace(row, Uint8Array.from(row.configuration))
     if (replica.state === 'live') {

@@ -71,7 +71,7 @@ export async function deleteDatabase(directory: string): Promise<void> {
   }
 }
 
-/** The installation is broken. This must never count as damage, or an operator would delete a healthy directory. */
+/** Signals a broken installation. It must never be reported as damaged data, or an operator would delete a healthy directory. */
 class LevelLoadError extends Error {}
 
 /** Loads the native module at its first use, so that a node in memory runs without it. */

@@ -40,7 +40,7 @@ export function damageTests(create: CreateStateStoreWorld): void {
       }
     }))
 
-  it('a row that stands under another key is not believed', () =>
+  it('a row that is stored under the wrong key is rejected', () =>
     inWorld(create, 61, async (world) => {
       const generation = await twoGroups(world, 1)
       const [, sealed] = await storedRow(world, 1, 'a')
@@ -53,7 +53,7 @@ export function damageTests(create: CreateStateStoreWorld): void {
 }
 
 export function headDamageTests(create: CreateStateStoreWorld): void {
-  it('a flipped byte in a head takes out its replica and leaves the others', () =>
+  it('a corrupt byte in a head damages only that replica', () =>
     inWorld(create, 62, async (world) => {
       const generation = await twoGroups(world, 2)
       const key = headKey(1)
@@ -128,7 +128,7 @@ export function gapTests(create: CreateStateStoreWorld): void {
 }
 
 export function refusalTests(create: CreateStateStoreWorld): void {
-  it('a store is refused to another directory, to a second opener, to an older program and where its identity is gone', () =>
+  it('a store refuses to open in another directory, twice, in an older release, or without its identity', () =>
     inWorld(create, 80, async (world) => {
       const store = await world.open('mine')
       await expect(world.open('mine')).rejects.toMatchObject({ code: 'IN_USE' })
@@ -147,7 +147,7 @@ export function refusalTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('a data directory is locked once, until that ends, and its store opens under the lock', () =>
+  it('a data directory has one lock holder at a time, and its store opens under the lock', () =>
     inWorld(create, 82, async (world) => {
       const lock = await world.lock()
       await expect(world.lock()).rejects.toMatchObject({ code: 'IN_USE' })
@@ -157,7 +157,7 @@ export function refusalTests(create: CreateStateStoreWorld): void {
       await (await world.lock()).release()
     }))
 
-  it('a closed store answers nothing', () =>
+  it('a closed store rejects calls', () =>
     inWorld(create, 81, async (world) => {
       const store = await world.open()
       await store.close()

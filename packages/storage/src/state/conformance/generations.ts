@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { contents, type CreateStateStoreWorld, head, inWorld, row, valueOf } from './world.ts'
 
 export function generationTests(create: CreateStateStoreWorld): void {
-  it('C7: a half-installed generation is invisible after a crash, is listed as stray and can be dropped', () =>
+  it('C7: a half-installed generation is invisible after a crash, is listed as orphaned and can be dropped', () =>
     inWorld(create, 20, async (world) => {
       const store = await world.open()
       const old = await store.nextGeneration()
@@ -46,7 +46,7 @@ export function generationTests(create: CreateStateStoreWorld): void {
 }
 
 export function orphanTests(create: CreateStateStoreWorld): void {
-  it('a flip makes the new generation visible with its applied index and leaves the old one stray', () =>
+  it('a checkpoint that switches generations shows the new rows and applied index, and orphans the old rows', () =>
     inWorld(create, 22, async (world) => {
       const store = await world.open()
       const old = await store.nextGeneration()
@@ -63,7 +63,7 @@ export function orphanTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('strays of several groups are found one by one among larger live generations', () =>
+  it('every orphaned generation of several groups is found among larger live generations', () =>
     inWorld(create, 23, async (world) => {
       const store = await world.open()
       const live = await store.nextGeneration()
@@ -101,7 +101,7 @@ export function generationNumberTests(create: CreateStateStoreWorld): void {
       expect(seen).toEqual([...new Set(seen)].toSorted((a, b) => a - b))
     }))
 
-  it('a forgotten replica has no head after a restart, counts as a checkpoint, and its rows are stray', () =>
+  it('forgetting a replica counts as a checkpoint, removes its head durably, and orphans its rows', () =>
     inWorld(create, 25, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -122,7 +122,7 @@ export function generationNumberTests(create: CreateStateStoreWorld): void {
 }
 
 export function ruleTests(create: CreateStateStoreWorld): void {
-  it('a generation that is being dropped can be neither named nor filled nor dropped twice', () =>
+  it('a generation that is being dropped cannot be checkpointed, staged into or dropped again', () =>
     inWorld(create, 27, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -139,7 +139,7 @@ export function ruleTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('a snapshot that is closed while its page waits for other reads ends, and the store goes on', () =>
+  it('closing a snapshot ends its queued page read, and the store keeps working', () =>
     inWorld(create, 28, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()

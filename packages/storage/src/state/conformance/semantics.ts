@@ -16,7 +16,7 @@ const changeList = fc.array(
 )
 
 export function semanticTests(create: CreateStateStoreWorld): void {
-  it('a new store has no checkpoint, no head, no stray rows and no damage', () =>
+  it('a new store has no checkpoint, no head, no orphaned rows and no damage', () =>
     inWorld(create, 1, async (world) => {
       const store = await world.open()
       expect([store.checkpointNumber, store.checkpointPosition, store.damage]).toEqual([0, 0, null])
@@ -68,7 +68,7 @@ export function semanticTests(create: CreateStateStoreWorld): void {
 }
 
 export function scanTests(create: CreateStateStoreWorld): void {
-  it('a scan brings the first rows of its kind and slot from a key on, in order, and nothing of their neighbours', () =>
+  it('a scan returns the first rows of its kind and slot from a key on, in order, and nothing of their neighbours', () =>
     inWorld(create, 6, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -100,7 +100,7 @@ export function scanTests(create: CreateStateStoreWorld): void {
 export function snapshotTests(create: CreateStateStoreWorld): void {
   seekTest(create)
 
-  it('a snapshot brings rows in key order, in pages of about the bytes asked for and never an empty one before the end', () =>
+  it('a snapshot returns rows in key order, in non-empty pages of about the requested size', () =>
     inWorld(create, 4, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -160,7 +160,7 @@ export function snapshotTests(create: CreateStateStoreWorld): void {
 
 /** Tests `seek`, which a backup uses to skip the slots that it does not need. */
 function seekTest(create: CreateStateStoreWorld): void {
-  it('a snapshot goes on at a later place, near or far, and ends where nothing follows it', () =>
+  it('a snapshot can seek forward by any distance, and ends if no row follows the target', () =>
     inWorld(create, 6, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -186,7 +186,7 @@ function* brokenChanges(): Generator<StateChange> {
 }
 
 export function abandonTests(create: CreateStateStoreWorld): void {
-  it('a checkpoint whose changes throw writes nothing, and the store goes on', () =>
+  it('a checkpoint whose changes throw writes nothing, and the store keeps working', () =>
     inWorld(create, 6, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()

@@ -779,6 +779,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/commands':
+        specifier: workspace:*
+        version: link:../commands
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol

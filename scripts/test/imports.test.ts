@@ -39,7 +39,7 @@ const allowed: Record<string, readonly string[]> = {
   bench: ['client', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
-  redis: ['client', 'protocol'],
+  redis: ['client', 'commands', 'protocol'],
   keyv: ['client'],
   'express-session': ['client'],
   unstorage: ['client'],

@@ -56,9 +56,8 @@ it('only what a command is about changes: not the kind of a value, nor when it e
   await redis.append('hits', '0')
   await redis.incrbyfloat('hits', 0.5)
   expect(await cache.getEntry('hits')).toMatchObject({ value: '20.5', expiresAt: before })
-  // The script of rate-limit-redis.
-  const count = async (): Promise<unknown> =>
-    await redis.evalsha('895b92e1712734e1b464999be23953485475357b', 1, 'window', 50_000)
+  const limiter = `redis.call('set', KEYS[1], 0, 'NX', 'PX', ARGV[1]) return { redis.call('incr', KEYS[1]), redis.call('pttl', KEYS[1]) }`
+  const count = async (): Promise<unknown> => await redis.eval(limiter, 1, 'window', 50_000)
   await count()
   const windowEnd = (await cache.getEntry('window'))?.expiresAt
   expect(await count()).toEqual([2, expect.any(Number)])

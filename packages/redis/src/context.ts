@@ -1,22 +1,22 @@
 // The context that a command handler receives in addition to its arguments.
+import { type CommandSpec, type EvalSpec, storedKey } from '@quorate/commands'
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
-import type { ServerInfo, KnownClient } from './server/server-info.ts'
-import type { PendingPublishes } from './multi/pending-publishes.ts'
-import type { Reply, RespVersion } from './protocol/reply.ts'
-import type { Store, Watched } from './keyspace/store.ts'
-import type { Subscriber } from './pubsub/subscriber.ts'
 import { TimeSlice } from './dispatch/time-slice.ts'
-import type { HeldBytes } from './multi/transaction-memory.ts'
 import type { KeyMutex } from './keyspace/key-mutex.ts'
+import type { Store, Watched } from './keyspace/store.ts'
+import type { HeldBytes } from './programs/transaction-memory.ts'
+import type { PortReply, RespVersion } from './protocol/reply.ts'
+import type { Subscriber } from './pubsub/subscriber.ts'
+import type { KnownClient, ServerInfo } from './server/server-info.ts'
 
 /** The state of one client connection, which some commands modify. */
 export interface ClientState extends KnownClient {
   version: RespVersion
   name: string
   library: string
-  prefix: Buffer
+  database: number
   /** The CLIENT REPLY mode: `off` suppresses all replies, and `skip` suppresses the reply to the next command. */
   replies: 'on' | 'off' | 'skip'
   /** The commands queued since MULTI, or null outside a transaction. */
@@ -45,7 +45,7 @@ export const newClient = (
   version: 2,
   name: '',
   library: '',
-  prefix: prefixOf(0),
+  database: 0,
   queue: null,
   watched: new Map(),
   hasIndeterminateWrite: false,
@@ -54,7 +54,7 @@ export const newClient = (
 })
 
 export interface MultiQueue {
-  readonly commands: (readonly Buffer[])[]
+  readonly commands: Request[]
   /** The total size of all queued arguments. */
   bytes: number
   /** True if a command was rejected while queuing, so EXEC will discard the whole transaction. */
@@ -63,25 +63,21 @@ export interface MultiQueue {
 
 export interface Context {
   readonly cache: Store
-  /** Set if a Lua script issued the command. */
-  readonly isInScript?: true
   /**
-   * Resolves when the replies to all earlier commands have been sent. Present only for a script that runs concurrently with other commands
+   * Resolves when the replies to all earlier commands have been sent. Present only for a program that runs concurrently with other commands
    * in its pipeline.
    */
   readonly earlierAnswered?: () => Promise<void>
   readonly client: ClientState
   readonly subscriber: Subscriber
-  /** Buffers the messages that a transaction or script publishes, until it has committed. */
-  readonly publishes?: PendingPublishes
   /**
    * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
    * commands as they were at this command's position in the MULTI. Null means that the key did not exist then.
    */
-  readonly overlay?: ReadonlyMap<string, Buffer | null>
+  readonly overlay?: ReadonlyMap<string, ListedKey | null>
   /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
-  /** Serializes this server's read-modify-write operations on the same key. */
+  /** Serializes this server's writing programs on the same key in the fallback. */
   readonly keyMutex: KeyMutex
   readonly cursors: Cursors
   /** Returns this node's view of the slot map for cluster-mode clients. */
@@ -93,6 +89,11 @@ export interface Context {
   readonly now: () => number
 }
 
+export interface ListedKey {
+  readonly key: Buffer
+  readonly type: string
+}
+
 /** Stores unfinished scans between SCAN calls. */
 export interface Cursors {
   /** Stores a scan and returns its cursor. Only the same `owner` can resume it. */
@@ -102,37 +103,31 @@ export interface Cursors {
 }
 
 /** `args` excludes the command name. */
-export type CommandHandler = (args: readonly Buffer[], context: Context) => Promise<Reply> | Reply
+export type CommandHandler = (
+  args: readonly Buffer[],
+  context: Context,
+  request: Request,
+) => Promise<PortReply> | PortReply
 
-/** The definition of a command. `arguments` is the minimum and maximum number of arguments, excluding the name. */
-export interface Command {
-  readonly arguments: readonly [min: number, max: number]
+/** The definition of a command at the port. */
+export interface Command extends CommandSpec {
+  /** Set if the package `commands` implements the command, so that it can be a part of a program. */
+  readonly fitsProgram?: true
+  /** Set if `run` or `direct` usually needs no program. Pinned databases use programs all the same. */
+  readonly prefersNative?: true
+  /** For EVAL and its relatives, what the first argument is. */
+  readonly script?: EvalSpec['script']
+  /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */
+  readonly split?: 'count' | 'values' | 'ok'
   /**
-   * For a single-key command, the index of the key argument. Commands without a single key act as barriers in the pipeline: they wait for
-   * earlier commands, and later commands wait for them.
-   */
-  readonly keyAt?: number
-  /**
-   * For a multi-key command, which arguments are keys. `counted` means that the second argument is the number of keys that follow, as in
-   * EVAL.
-   */
-  readonly keys?: 'all' | 'all but the first' | 'every second' | 'first two' | 'counted'
-  /**
-   * For a command that MULTI splits by slot: whether it writes, and how to merge the per-slot replies (a total, one value per key, or OK).
-   */
-  readonly split?: { readonly writes: boolean; readonly reply: 'count' | 'values' | 'ok' }
-  /**
-   * Set for database-wide commands such as KEYS. If a MULTI has such a command between two commands on the same slot, this function runs at
-   * that point in the slot's transaction. It applies the command to the transaction's keys, and resolves with the keys that exist
-   * afterwards.
+   * Set for database-wide commands such as KEYS. If a MULTI has such a command between two commands on the same slot, that slot's program
+   * applies it to its own keys at that point. This function returns the command for these stored keys.
    */
   readonly databaseWide?: (
     keys: readonly Buffer[],
     args: readonly Buffer[],
-    context: Context,
-  ) => Promise<Buffer[]>
-  /** Called before any command of a MULTI runs, because the commands of different slots run in any order. Must not throw. */
-  readonly prepare?: (args: readonly Buffer[]) => void
+    database: number,
+  ) => readonly Buffer[]
   /**
    * The command's role in pub/sub. Pub/sub commands take effect in the order of their calls. Only their replies wait for other nodes to
    * acknowledge.
@@ -170,20 +165,11 @@ export interface Request {
 
 export type Commands = Readonly<Record<string, Command>>
 
-/** The functions that transactions and scripts use to run their inner commands. */
-export interface CommandExecutor {
-  /** Runs a command. A failure is returned as an error reply. */
-  readonly run: (command: readonly Buffer[], context: Context) => Promise<Reply>
-  readonly keysOf: (command: readonly Buffer[]) => readonly Buffer[]
-  readonly definitionOf: (command: readonly Buffer[]) => Command | undefined
-}
-
-/** Returns the key prefix of a database. Database 0 has no prefix, so its keys are shared with native Quorate clients. */
-export const prefixOf = (database: number): Buffer => Buffer.from(database === 0 ? '' : `\0db${database}\0`)
+/** Runs a command of a transaction by itself. A failure is returned as an error reply. */
+export type CommandExecutor = (request: Request, context: Context) => Promise<PortReply>
 
 /** Returns true if the stored key belongs to a database other than 0. */
 export const hasPrefix = (key: Buffer): boolean => /^\0db\d+\0/.test(key.toString('latin1', 0, 8))
 
 /** Returns the key as the cluster stores it, with the prefix of the selected database. */
-export const keyOf = ({ client: { prefix } }: Context, name: Buffer): Buffer =>
-  prefix.length === 0 ? name : Buffer.concat([prefix, name])
+export const keyOf = ({ client }: Context, name: Buffer): Buffer => storedKey(client.database, name)

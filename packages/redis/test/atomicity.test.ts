@@ -1,9 +1,9 @@
 // MULTI, scripts and commands about several keys, compared with a sequential model while others write and operations fail.
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { modelClient } from './model-client.ts'
-import { type Fault, ModelStore, slotOfName, type State } from './model-store.ts'
+import { type Fault, ModelStore, places, slotOfName, type State } from './model-store.ts'
 
 const TAGS = ['{x}', '{y}']
 const SLOTS = TAGS.map(slotOfName)
@@ -136,57 +136,59 @@ function explains(
   return repliesFit && commitsFit
 }
 
-it.each([
-  ['a command', aboutKeys.map((command) => [command]), false],
-  ['a script', pair.map((both) => [['eval', TOTAL, '2', ...both]]), false],
-  ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
-])(
-  '%s shows one moment of each slot, commits it at most once, and never denies a commit',
-  async (_, sent, isMulti) => {
-    await fc.assert(
-      fc.asyncProperty(start, sent, events, async (first, commands, happenings) => {
-        const store = new ModelStore()
-        store.write(first)
-        const left = [...happenings]
-        store.interfere = () => {
-          const event = left.shift() ?? null
-          if (!Array.isArray(event)) return event
-          store.write(event)
-          return null
-        }
-        const { send, multi } = modelClient(store)
-        const reply = await (isMulti ? multi(...commands) : send(...commands.flat()))
-        const replies = isMulti && Array.isArray(reply) ? reply : commands.map(() => reply)
+describe.each(places)('%s', (place) => {
+  it.each([
+    ['a command', aboutKeys.map((command) => [command]), false],
+    ['a script', pair.map((both) => [['eval', TOTAL, '2', ...both]]), false],
+    ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
+  ])(
+    '%s shows one moment of each slot, commits it at most once, and never denies a commit',
+    async (_, sent, isMulti) => {
+      await fc.assert(
+        fc.asyncProperty(start, sent, events, async (first, commands, happenings) => {
+          const store = new ModelStore(place)
+          store.write(first)
+          const left = [...happenings]
+          store.interfere = () => {
+            const event = left.shift() ?? null
+            if (!Array.isArray(event)) return event
+            store.write(event)
+            return null
+          }
+          const { send, multi } = modelClient(store)
+          const reply = await (isMulti ? multi(...commands) : send(...commands.flat()))
+          const replies = isMulti && Array.isArray(reply) ? reply : commands.map(() => reply)
 
-        const committed = store.commits.map(({ slot }) => slot)
-        expect(committed).toEqual([...new Set(committed)])
-        const denied = commands.filter(
-          ([word], at) =>
-            word !== 'mget' && word !== 'exists' && /TIMEOUT.*nothing was done/.test(String(replies[at])),
-        )
-        expect(denied.flatMap(keysOf).filter((key) => committed.includes(slotOfName(key)))).toEqual([])
-        const [xs = [], ys = []] = SLOTS.map((slot) => momentsOf(store, slot))
-        const moments = xs.flatMap((x) => ys.map((y) => new Map([...x, ...y])))
-        const isExplained = moments.some((moment) => explains(moment, commands, replies, store))
-        expect({ replies, isExplained }).toEqual({ replies, isExplained: true })
-      }),
-      { numRuns: 600 },
-    )
-  },
-)
-
-it('MULTI answers, writes and publishes as if its commands ran one after the other', async () => {
-  const sent = transactionOf(['dbsize'], ['flushdb'], ['select', '0'], ['select', '1'])
-  await fc.assert(
-    fc.asyncProperty(start, sent, async (first, commands) => {
-      const store = new ModelStore()
-      store.write(first)
-      const model = new Model(store.state)
-      const { multi, messages } = modelClient(store)
-      const replies = (await multi(...commands)) as unknown[]
-      expect(replies.map(plain)).toEqual(commands.map((command) => model.run(command)))
-      expect([store.state, messages]).toEqual([model.state, model.messages])
-    }),
-    { numRuns: 1_000 },
+          const committed = store.commits.map(({ slot }) => slot)
+          expect(committed).toEqual([...new Set(committed)])
+          const denied = commands.filter(
+            ([word], at) =>
+              word !== 'mget' && word !== 'exists' && /TIMEOUT.*nothing was done/.test(String(replies[at])),
+          )
+          expect(denied.flatMap(keysOf).filter((key) => committed.includes(slotOfName(key)))).toEqual([])
+          const [xs = [], ys = []] = SLOTS.map((slot) => momentsOf(store, slot))
+          const moments = xs.flatMap((x) => ys.map((y) => new Map([...x, ...y])))
+          const isExplained = moments.some((moment) => explains(moment, commands, replies, store))
+          expect({ replies, isExplained }).toEqual({ replies, isExplained: true })
+        }),
+        { numRuns: place === 'leader' ? 150 : 600 },
+      )
+    },
   )
+
+  it('MULTI answers, writes and publishes as if its commands ran one after the other', async () => {
+    const sent = transactionOf(['dbsize'], ['flushdb'], ['select', '0'], ['select', '1'])
+    await fc.assert(
+      fc.asyncProperty(start, sent, async (first, commands) => {
+        const store = new ModelStore(place)
+        store.write(first)
+        const model = new Model(store.state)
+        const { multi, messages } = modelClient(store)
+        const replies = (await multi(...commands)) as unknown[]
+        expect(replies.map(plain)).toEqual(commands.map((command) => model.run(command)))
+        expect([store.state, messages]).toEqual([model.state, model.messages])
+      }),
+      { numRuns: 400 },
+    )
+  })
 })

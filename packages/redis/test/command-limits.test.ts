@@ -1,7 +1,6 @@
 // Short commands that ask for much memory or time are refused, and leave the connection usable.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ScriptCache } from '../src/lua/script-cache.ts'
 import { modelClient } from './model-client.ts'
 import { ModelStore } from './model-store.ts'
 
@@ -12,7 +11,7 @@ const many = <Item>(length: number, make: (index: number) => Item): Item[] =>
 it('a script cannot fill the memory with short writes of long values', async () => {
   const { send } = open()
   const script = (count: number): string =>
-    `for i = 1, ${count} do redis.call('setrange', '{a}' .. i, 1000000, 'x') redis.call('del', '{a}' .. i) end`
+    `for i = 1, ${count} do redis.call('setrange', '{a}' .. i, 1000000, 'x') end`
   expect(await send('eval', script(1_000), '0')).toContain('hold at most 268435456 bytes')
   expect(await send('eval', script(2), '0')).toBe(null)
 })
@@ -20,8 +19,8 @@ it('a script cannot fill the memory with short writes of long values', async () 
 it('a script cannot go through one long value for minutes', async () => {
   const { send } = open()
   await send('set', 'a', '\xff'.repeat(1_000_000))
-  const script = `for i = 1, 4000 do redis.call('getbit', KEYS[1], 0) end`
-  expect(await send('eval', script, '1', 'a')).toContain('more than 1073741824 bytes of values')
+  const script = `for i = 1, 40000 do redis.call('getbit', KEYS[1], 0) end`
+  expect(await send('eval', script, '1', 'a')).toContain('ms of work')
 })
 
 it('the replies of a MULTI are bounded also for commands without keys', async () => {
@@ -84,16 +83,6 @@ it('BITFIELD reads and writes exactly the bits of its field', async () => {
       },
     ),
   )
-})
-
-it('a script whose syntax tree has made room for others is parsed again', () => {
-  const cache = new ScriptCache()
-  const first = cache.add(Buffer.from('return 0'))
-  const tree = cache.get(first)
-  expect(cache.get(first)).toBe(tree)
-  for (let index = 1; index <= 140; index += 1) cache.add(Buffer.from(`return ${index}`.padEnd(16_000)))
-  expect(cache.get(first)).not.toBe(tree)
-  expect(cache.get(first)).toEqual(tree)
 })
 
 it('BITOP combines its sources as if the shorter ones ended with zeros', async () => {

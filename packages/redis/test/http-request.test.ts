@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import type { Cache } from '@quorate/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { openRedisServer, type RedisServer } from '../src/index.ts'
+import { openRedisServer, type RedisServer } from '../src/server/server.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Requests that reached the cluster. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
-import { openRedisServer, type RedisServer, type RedisServerOptions } from '../src/index.ts'
+import { openRedisServer, type RedisServer, type RedisServerOptions } from '../src/server/server.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 const ends: (() => unknown)[] = []

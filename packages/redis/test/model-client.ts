@@ -1,12 +1,13 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
-import { executeCommand, requestOf } from '../src/dispatch/execute-command.ts'
+import { ErrorReply, NULL_ARRAY, StatusReply } from '@quorate/commands'
 import { type Context, newClient } from '../src/context.ts'
-import { ErrorReply, NULL_ARRAY, type Reply, StatusReply } from '../src/protocol/reply.ts'
+import { executeCommand, requestOf } from '../src/dispatch/execute-command.ts'
 import { KeyMutex } from '../src/keyspace/key-mutex.ts'
+import type { PortReply } from '../src/protocol/reply.ts'
 import type { ModelStore } from './model-store.ts'
 
 /** An error is a string that begins with a minus sign and its code. */
-function shown(reply: Reply): unknown {
+function shown(reply: PortReply): unknown {
   if (Array.isArray(reply)) return reply.map(shown)
   if (reply instanceof ErrorReply) return `-${reply.text}`
   if (reply instanceof StatusReply) return reply.text
@@ -15,14 +16,12 @@ function shown(reply: Reply): unknown {
 
 export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const messages: string[] = []
-  const prepare = async ({ payload }: { payload: Buffer }) => ({
-    receivers: 0,
-    send: async () => void messages.push(String(payload)),
-  })
+  const prepare = async () => ({ receivers: 0 })
+  const publish = async ({ payload }: { payload: Buffer }) => messages.push(String(payload))
   const context = {
     cache: store,
     client: newClient(1, 'test', 0),
-    subscriber: { isInSubscriberMode: false, client: { prepare } },
+    subscriber: { isInSubscriberMode: false, client: { prepare, publish } },
     keyMutex: new KeyMutex(),
     server: { isCluster: false },
     now: () => 0,

@@ -6,8 +6,9 @@ import {
   type OperationOptions,
   QuorateError,
 } from '@quorate/client'
-import { slotOf } from '@quorate/protocol'
-import type { StoreOptions } from '../src/keyspace/store.ts'
+import { decodeStored, ProgramRunner } from '@quorate/commands'
+import { type Program, type ProgramResult, slotOf, type Value } from '@quorate/protocol'
+import { redisCodec } from '../src/keyspace/codec.ts'
 
 export type State = ReadonlyMap<string, unknown>
 /** How an operation fails: before it takes effect, or with an unknown outcome before or after. */
@@ -16,7 +17,18 @@ export type Fault = 'refused' | 'request lost' | 'answer lost'
 export const slotOfName = (name: string): number => slotOf(Buffer.from(name, 'latin1'))
 const nameOf = (key: Key = ''): string => Buffer.from(key).toString('latin1')
 
+const storedOf = (value: unknown): Value =>
+  typeof value === 'number'
+    ? { type: 'integer', integer: value }
+    : { type: 'bytes', bytes: Uint8Array.from(redisCodec.encode(value ?? null)) }
+
+/** Where programs run. With `fallback`, the store is too old for them. */
+export const places = ['leader', 'fallback'] as const
+
+const runner = new ProgramRunner()
+
 export class ModelStore {
+  readonly #place: (typeof places)[number]
   /** Called before each operation. */
   interfere: () => Fault | null = () => null
   /** Every state so far. */
@@ -25,6 +37,10 @@ export class ModelStore {
   readonly commits: { readonly slot: number; readonly at: number }[] = []
   readonly failedSlots = new Set<number>()
   readonly #versions = new Map<string, number>()
+
+  constructor(place: (typeof places)[number] = 'leader') {
+    this.#place = place
+  }
 
   get state(): State {
     return this.history.at(-1) ?? new Map()
@@ -45,7 +61,7 @@ export class ModelStore {
     return this.#operate(key, () => {
       const [value, version] = [this.state.get(nameOf(key)), this.#versionOf(key)]
       const position = { epoch: 1, version: this.history.length - 1, t: 0 }
-      const stored = { type: 'integer', integer: 0 }
+      const stored = storedOf(value)
       const result =
         version === 0 ? { type: 'miss' } : { type: 'entry', version, expiresAt: 0, value: stored }
       observer?.({ position, result } as OperationEvent)
@@ -57,12 +73,7 @@ export class ModelStore {
     return (await this.getEntry(key))?.value
   }
 
-  async getMany(keys: readonly Buffer[]) {
-    const found = await Promise.all(keys.map(async (key) => [key, await this.get(key)] as const))
-    return new Map(found.filter(([, value]) => value !== undefined))
-  }
-
-  set(key: Buffer, value: unknown, options: StoreOptions = {}) {
+  set(key: Buffer, value: unknown, options: Pick<Change, 'ifAbsent'> = {}) {
     return this.transact([{ op: 'set', key, value, ...options }])
   }
 
@@ -92,6 +103,43 @@ export class ModelStore {
     })
   }
 
+  async runProgram({ key, body, isReadOnly }: Program): Promise<ProgramResult | null> {
+    if (this.#place === 'fallback') return null
+    return this.#operate(key, (): ProgramResult => {
+      const run = runner.run(body, {
+        now: 0,
+        slot: slotOf(key),
+        isReadOnly,
+        collectionBytesMax: Infinity,
+        pageBytes: 2_048,
+        read: (one) =>
+          this.#versionOf(one) === 0
+            ? null
+            : {
+                value: storedOf(this.state.get(nameOf(one))),
+                version: this.#versionOf(one),
+                expiresAt: 0,
+                pinned: false,
+              },
+        may: () => true,
+        receivers: () => 0,
+        random: () => 0,
+      })
+      let step = run.next()
+      while (step.done !== true) step = run.next()
+      const { reply, effects } = step.value
+      if (effects.length > 0)
+        this.#commit(
+          effects.map((effect) =>
+            effect.op === 'put'
+              ? { op: 'set', key: effect.key, value: decodeStored(effect.value) }
+              : { op: effect.op === 'delete' ? 'del' : 'check', key: effect.key },
+          ),
+        )
+      return { type: 'program', status: 'replied', reply }
+    })
+  }
+
   async *scan(prefix: Uint8Array, { slots: [first, last] = [0, Infinity] } = {}) {
     for (const [name, value] of this.state)
       if (name.startsWith(nameOf(prefix)) && first <= slotOfName(name) && slotOfName(name) <= last)
@@ -105,7 +153,12 @@ export class ModelStore {
   #commit(changes: readonly Change[]): void {
     this.commits.push({ slot: slotOfName(nameOf(changes[0]?.key)), at: this.history.length })
     const written = changes.filter(({ op }) => op !== 'check')
-    this.write(written.map((change) => [nameOf(change.key), 'value' in change ? change.value : undefined]))
+    this.write(
+      written.map((change) => [
+        nameOf(change.key),
+        'value' in change ? decodeStored(storedOf(change.value)) : undefined,
+      ]),
+    )
   }
 
   async #operate<Result>(key: Key | undefined, operation: () => Result): Promise<Result> {

@@ -18,7 +18,7 @@ const KEYS = ['a', 'b']
  * of its own. GETSET stands for the commands that read before they write.
  */
 const step = fc.record({
-  name: fc.constantFrom('SET', 'SET', 'INCRBY', 'INCRBY', 'GET', 'GET', 'DEL', 'EXPIRE', 'GETSET'),
+  name: fc.constantFrom('SET', 'SET', 'INCRBY', 'INCRBY', 'GET', 'GET', 'DEL', 'EXPIRE', 'GETSET', 'GETSET'),
   key: fc.constantFrom(...KEYS),
   pauseMs: fc.constantFrom(0, 0, 0, 0, 1, 3, 200),
 })

@@ -3,19 +3,22 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { requestOf } from '../src/dispatch/execute-command.ts'
 import { Job, Pipeline } from '../src/dispatch/pipeline.ts'
-import type { Reply } from '../src/protocol/reply.ts'
+import type { PortReply } from '../src/protocol/reply.ts'
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
 
+const slotOf = (key: Job['key']): number => (typeof key === 'number' ? key : Number(key === 'c'))
+
 /** Feeds a pipeline as a connection does. Resolves with the replies, of which each has `replyBytes`. */
 async function through(
-  keys: readonly (string | null)[],
-  run: (at: number) => Promise<Reply>,
+  keys: readonly Job['key'][],
+  run: (at: number) => Promise<PortReply>,
   replyBytes = 1,
-): Promise<Reply[]> {
-  const replies: Reply[] = []
+): Promise<PortReply[]> {
+  const replies: PortReply[] = []
   const pipeline: Pipeline = new Pipeline({
     start: (job) => void run(job.number - 1).then((reply) => pipeline.finish(job, reply)),
+    slotOfKey: ({ key }) => slotOf(key),
     send: (reply) => {
       replies.push(reply)
       return replyBytes
@@ -30,8 +33,8 @@ async function through(
   return replies
 }
 
-it('keeps the order of each key, lets others pass, and lets nothing pass a command about more', async () => {
-  const command = fc.record({ key: fc.option(fc.constantFrom('a', 'b', 'c')), turns: fc.nat(4) })
+it('keeps the order of each key and slot, lets others pass, and lets nothing pass a command about more', async () => {
+  const command = fc.record({ key: fc.option(fc.constantFrom('a', 'b', 'c', 0, 0, 1)), turns: fc.nat(4) })
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 12 }), async (commands) => {
       const ended: number[] = []
@@ -48,11 +51,19 @@ it('keeps the order of each key, lets others pass, and lets nothing pass a comma
       expect(answered).toEqual(commands.map((_, at) => at))
       for (const [at, { key }] of commands.entries()) {
         const needed = commands.flatMap((other, index) =>
-          index < at && (key === null || other.key === null || other.key === key) ? index : [],
+          index < at &&
+          (key === null ||
+            other.key === null ||
+            other.key === key ||
+            slotOf(other.key) === key ||
+            slotOf(key) === other.key)
+            ? index
+            : [],
         )
         expect(before[at]).toEqual(expect.arrayContaining(needed))
       }
     }),
+    { numRuns: 500 },
   )
 })
 

@@ -1,5 +1,6 @@
 // Commands are read as Redis clients meant them, however they are cut on their way, and the decoders of these clients read the answers.
 import fc from 'fast-check'
+import { DoubleReply, ErrorReply, MapReply, OK, type Reply } from '@quorate/commands'
 import { Command } from 'ioredis'
 import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
 import { describe, expect, it } from 'vitest'
@@ -10,15 +11,7 @@ import {
   CommandReader,
   unauthenticatedLimits,
 } from '../src/protocol/command-reader.ts'
-import {
-  DoubleReply,
-  encodeReply,
-  ErrorReply,
-  OK,
-  MapReply,
-  type Reply,
-  type RespVersion,
-} from '../src/protocol/reply.ts'
+import { encodeReply, type RespVersion } from '../src/protocol/reply.ts'
 
 /** Pushes the bytes in pieces, and returns the commands and, behind them, the words with which the connection ends. */
 function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimits): (Buffer[] | string)[] {
@@ -159,8 +152,8 @@ describe('replies', () => {
     ['a word', OK, 'OK', 'OK'],
     ['an error of one line', new ErrorReply('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
     ['yes or no', [true, false], [1, 0], [true, false]],
-    ['a fraction', new DoubleReply(0.5), Buffer.from('0.5'), 0.5],
-    ['no end', new DoubleReply(-Infinity), Buffer.from('-inf'), -Infinity],
+    ['a fraction', new DoubleReply('0.5'), Buffer.from('0.5'), 0.5],
+    ['no end', new DoubleReply('-inf'), Buffer.from('-inf'), -Infinity],
     ['pairs', new MapReply([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
   ])('%s', (_, reply, two, three) => {
     expect(decoded(encodeReply(reply, 2))).toEqual([two])

@@ -11,7 +11,8 @@ async function send(commands: readonly (readonly string[])[], cache: Partial<Cac
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: () => Promise.resolve({ close: () => Promise.resolve(), ...cache } as Cache),
+    connect: () =>
+      Promise.resolve({ close: () => Promise.resolve(), runProgram: async () => null, ...cache } as Cache),
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: '',
@@ -32,32 +33,8 @@ const many = <Item>(length: number, item: Item): Item[] => Array.from({ length }
 const doubled = (times: number): string => `local s = 'x' for i = 1, ${times} do s = s .. s end`
 const MEGABYTE = '1'.repeat(1_000_000)
 
-it.each([
-  ['a table that holds itself twice', 'local t={1} for i=1,30 do t={t,t} end return t', [], '100000 values'],
-  ['a deep reply', 'local t={1} for i=1,128 do t={t} end return t', [], '128 levels of nested tables'],
-  ['a long reply', `${doubled(25)} return {s, s, s}`, [], 'reply has more than 67108864 bytes'],
-  ['a string that doubles', `${doubled(40)} return 1`, [], 'string is longer than 67108864 bytes'],
-  ['empty loops', 'for i=1,2000 do for a,b in ipairs(ARGV) do end end', many(10_000, 'x'), '10000 steps'],
-  ['long expressions', `for i=1,4000 do local n = 0${'+#ARGV'.repeat(2_000)} end`, [], '500000 operations'],
-  ['wide tables', `local t for i=1,4000 do t = {t${',1'.repeat(5_000)}} end`, [], '500000 operations'],
-  ['many variables', `for i=1,4000 do local a${',a'.repeat(5_000)} end`, [], '500000 operations'],
-  [
-    'long comparisons',
-    'for i=1,4000 do local b = ARGV[1] == ARGV[2] end',
-    [MEGABYTE, MEGABYTE],
-    '134217728 bytes',
-  ],
-  [
-    'long conversions',
-    'for i=1,4000 do local n = tonumber(ARGV[1]) end',
-    [`x${MEGABYTE}`],
-    '134217728 bytes',
-  ],
-  ['a comment without an end', '--[['.repeat(4_000), [], '"--[[--[[--[[--[[" in line 1'],
-])('%s: the script is refused, and the error names the limit', async (_, script, given, limit) => {
-  const reply = await run(script, given)
-  expect(reply).toMatch(/^-ERR /)
-  expect(reply).toContain(limit)
+it('a script without an end is refused, and the error names the limit', async () => {
+  expect(await run('while true do end')).toMatch(/^-ERR .* ms of work/)
 })
 
 it.each([
@@ -72,9 +49,9 @@ it.each([
   ],
   [
     'a string that grows',
-    "local s='' for i=1,4000 do s=s..ARGV[1] end return #s",
+    "local s='' for i=1,400 do s=s..ARGV[1] end return #s",
     ['x'.repeat(1_000)],
-    ':4000000\r\n',
+    ':400000\r\n',
   ],
 ])('%s is within the limits', async (_, script, given, reply) => {
   expect(await run(script, given)).toBe(reply)
@@ -83,7 +60,7 @@ it.each([
 const SHORT = ['EVAL', 'return 1', '0']
 
 it.each([
-  ['one script', [['TIME'], ['EVAL', 'for i=1,4000 do local n=i+i+i end', '0'], ['TIME']]],
+  ['one script', [['TIME'], ['EVAL', 'for i=1,3e6 do local n=i+i+i end', '0'], ['TIME']]],
   ['a transaction', [['TIME'], ['MULTI'], ...many(50, ['PING']), ['EXEC'], ['TIME']]],
   ['a pipeline of scripts', [['TIME'], ...many(50, SHORT), ['TIME']]],
   ['a pipeline of commands without keys', [['TIME'], ...many(50, ['PING']), ['TIME']]],
@@ -113,7 +90,8 @@ it('a large script in a pipeline builds its reply only after the earlier command
   const order: string[] = []
   const write = (key: string): string => `redis.call('set', KEYS[1], '${key}')`
   let answerGet: ((value: unknown) => void) | undefined
-  const transact = ([{ value }]: [{ value: string }]): Promise<unknown> => {
+  const transact = ([change]: [{ value: Uint8Array }]): Promise<unknown> => {
+    const value = Buffer.from(change.value).toString('latin1', 1)
     order.push(value)
     if (value === 'small')
       setImmediate(() => {

@@ -1,10 +1,13 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
+import { decodeStored, storedValueOf, toRedisString } from '@quorate/commands'
 import { expect, it } from 'vitest'
 import { redisCodec } from '../src/keyspace/codec.ts'
 import { matcherOf } from '../src/keyspace/glob.ts'
+import { replyOfStored } from '../src/keyspace/values.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
-import { replyOfStored, storedValueOf, toRedisString, valueOf } from '../src/keyspace/values.ts'
+
+const valueOf = (text: Buffer): unknown => decodeStored(storedValueOf(text))
 
 it('any text comes back with the same bytes', () => {
   const text = fc.oneof(
@@ -70,7 +73,7 @@ it.each([
 })
 
 it('bytes that are no text stay bytes, and other values are JSON', () => {
-  expect(valueOf(Buffer.from([0xff]))).toEqual(new Uint8Array([0xff]))
+  expect(valueOf(Buffer.from([0xff]))).toEqual(Buffer.of(0xff))
   expect([0.5, true, null, { a: [1] }].map((value) => toRedisString(value).toString())).toEqual([
     '0.5',
     'true',

@@ -3,6 +3,7 @@
 import { valueLength } from '@quorate/protocol'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { decodeStored } from '../values.ts'
+import { typeOf } from './keys.ts'
 import { belongsToNativeLock } from './native-locks.ts'
 
 /** No record of a lock is longer, so longer values need no decoding. */
@@ -18,13 +19,14 @@ function kindOf(context: CommandContext, name: Buffer): 'missing' | 'lock' | 'da
     : 'data'
 }
 
-/** Both commands reply with the keys that a scan would list afterwards. */
+/** Both commands reply with the name and type of each key that a scan would list afterwards. */
 export const databaseWideCommands: KeyCommands = {
   listkeys: {
     keys: 'all',
     arguments: [0, Infinity],
     isReadOnly: true,
-    run: (names, context) => names.filter((name) => kindOf(context, name) === 'data'),
+    run: (names, context) =>
+      names.filter((name) => kindOf(context, name) === 'data').map((name) => [name, typeOf(context, name)]),
   },
   flushkeys: {
     keys: 'all',

@@ -20,11 +20,11 @@ const exists: KeyCommand = {
   run: (names, context) => names.filter((name) => context.draft.get(keyOf(context, name)) !== null).length,
 }
 
-function type([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+export function typeOf(context: CommandContext, name: Buffer): string {
   const value = context.draft.get(keyOf(context, name))?.value
-  if (value === undefined) return new StatusReply('none')
+  if (value === undefined) return 'none'
   const header = value.type === 'bytes' ? decodeCollectionHeader(value.bytes) : null
-  return new StatusReply(header?.type ?? 'string')
+  return header?.type ?? 'string'
 }
 
 function parseExpireOptions(rest: readonly Buffer[]): ReadonlyMap<string, unknown> {
@@ -84,7 +84,12 @@ export const genericCommands: KeyCommands = {
   unlink: del,
   exists,
   touch: exists,
-  type: { keyAt: 0, arguments: [1, 1], isReadOnly: true, run: type },
+  type: {
+    keyAt: 0,
+    arguments: [1, 1],
+    isReadOnly: true,
+    run: ([name = EMPTY_BUFFER], context) => new StatusReply(typeOf(context, name)),
+  },
   expire: expireCommand('EX', 'expire'),
   pexpire: expireCommand('PX', 'pexpire'),
   expireat: expireCommand('EXAT', 'expireat'),

@@ -116,7 +116,7 @@ function applyOperation(text: Buffer, { name, field, by, overflow }: Operation):
 
 function bitfield([name = EMPTY_BUFFER, ...args]: readonly Buffer[], context: CommandContext): Reply {
   const operations = parseOperations(args)
-  const written = operations.filter(({ name }) => name !== 'GET').map(({ field }) => field.at + field.bits)
+  const written = operations.filter((one) => one.name !== 'GET').map(({ field }) => field.at + field.bits)
   const length = Math.ceil(written.reduce((last, end) => Math.max(last, end), 0) / 8)
   const key = keyOf(context, name)
   const before = readString(context, key) ?? EMPTY_BUFFER

@@ -1,5 +1,5 @@
 // Turns the change of an entry into Redis's keyspace notifications.
-import { type ChannelMessage, isCollectionHead, keyspaceEvents } from '@quorate/protocol'
+import { type ChannelMessage, isCollectionHead, keyspaceEvents, pinnedDatabaseOf } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
 /** Maps each event to the configuration bit that enables it. */
@@ -42,7 +42,7 @@ export function notificationsOf(change: EntryChange, clock: number, wanted: numb
   if (events.length === 0) return []
   const key = Buffer.from(change.key)
   const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
-  const name = key.subarray(prefix.length)
+  const name = key.subarray((pinnedDatabaseOf(key)?.prefix ?? prefix).length)
   const messages: ChannelMessage[] = []
   for (const event of events) {
     if ((wanted & keyspaceEvents.keyspace) !== 0) {

@@ -2,9 +2,9 @@
 //
 // Client libraries reload the slot map only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would
 // never learn that a node is back, and would omit its keys from KEYS and SCAN forever.
+import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
-import { hasSlot, type Topology, type SlotRange, slotsIn } from './topology.ts'
-import { ErrorReply } from '../protocol/reply.ts'
+import { hasSlot, type SlotRange, slotsIn, type Topology } from './topology.ts'
 
 /**
  * Thresholds for detecting that a client routes by slot: how many distinct slots of this node it must use in a row. A non-routing client

@@ -1,9 +1,8 @@
 // The CLUSTER command, which reports to cluster-mode clients which node serves which slots.
+import { CommandError, keywordOf, MapReply, OK, type Reply, unsupported } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
+import { slotsIn, type Topology } from '../cluster/topology.ts'
 import type { Commands, Context } from '../context.ts'
-import { type Topology, slotsIn } from '../cluster/topology.ts'
-import { OK, MapReply, type Reply } from '../protocol/reply.ts'
-import { unsupported, CommandError, keywordOf } from './arguments.ts'
 
 const slots = ({ endpoints }: Topology): Reply =>
   endpoints
@@ -82,7 +81,7 @@ function cluster(
       return topology().own?.id ?? null
     default:
       return unsupported(
-        `ERR Unknown subcommand or wrong number of arguments for '${String(subcommand)}'. Try CLUSTER HELP.`,
+        `ERR Unknown subcommand or wrong number of arguments for '${subcommand?.toString('latin1')}'. Try CLUSTER HELP.`,
       )
   }
 }

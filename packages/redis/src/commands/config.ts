@@ -1,27 +1,34 @@
-// CONFIG. Clients can read and change only `notify-keyspace-events`. All other settings are startup flags of the node.
+// CONFIG. Clients can change only `notify-keyspace-events`. All other settings are startup flags of the node.
+import { CommandError, DATABASES, keywordOf, MapReply, OK, type Reply } from '@quorate/commands'
 import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
-import { OK, MapReply, type Reply } from '../protocol/reply.ts'
-import { CommandError, keywordOf } from './arguments.ts'
+import { evictionPolicyOf } from './info.ts'
 
 const EVENTS = 'notify-keyspace-events'
 
 const lowerOf = (word: Buffer | undefined): string => keywordOf(word).toLowerCase()
 
-async function config(
-  [subcommand, ...args]: readonly Buffer[],
-  { subscriber, client }: Context,
-): Promise<Reply> {
-  const wanted = keywordOf(subcommand)
-  if (wanted === 'GET') {
-    let isRequested = false
-    for (const pattern of args) {
-      await client.slice.yieldIfOver()
-      isRequested ||= matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS))
-    }
-    return new MapReply(isRequested ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
+const settings: Readonly<Record<string, (context: Context) => string | Promise<string>>> = {
+  databases: () => String(DATABASES),
+  'maxmemory-policy': evictionPolicyOf,
+  [EVENTS]: async ({ subscriber }) => formatKeyspaceEvents(await subscriber.client.events()),
+}
+
+async function configGet(patterns: readonly Buffer[], context: Context): Promise<Reply> {
+  const found = new Map<string, string>()
+  for (const pattern of patterns) {
+    await context.client.slice.yieldIfOver()
+    const matches = matcherOf(Buffer.from(lowerOf(pattern)))
+    for (const [name, read] of Object.entries(settings))
+      if (!found.has(name) && matches(Buffer.from(name))) found.set(name, await read(context))
   }
+  return new MapReply([...found])
+}
+
+async function config([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
+  const wanted = keywordOf(subcommand)
+  if (wanted === 'GET') return configGet(args, context)
   const [name, value] = args
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || args.length > 2)
     throw new CommandError(
@@ -33,7 +40,7 @@ async function config(
     throw new CommandError(
       `ERR CONFIG SET failed (possibly related to argument '${EVENTS}') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'.`,
     )
-  await subscriber.client.setEvents(events)
+  await context.subscriber.client.setEvents(events)
   return OK
 }
 

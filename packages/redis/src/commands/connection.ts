@@ -1,17 +1,23 @@
 // Connection and server commands. Client libraries send some of them when they connect, often just to see whether they succeed.
-import { topicKinds } from '@quorate/protocol'
-import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
-import type { ListedClient } from '../server/server-info.ts'
-import { OK, MapReply, type Reply, StatusReply } from '../protocol/reply.ts'
-import { info, modeOf, REDIS_VERSION } from './info.ts'
 import {
-  parseDatabase,
-  unsupported,
-  parseOptions,
   CommandError,
-  syntaxError,
+  EMPTY_BUFFER,
+  integerOf,
   keywordOf,
-} from './arguments.ts'
+  MapReply,
+  OK,
+  parseDatabase,
+  parseOptions,
+  type Reply,
+  StatusReply,
+  syntaxError,
+  timeReply,
+  unsupported,
+} from '@quorate/commands'
+import { topicKinds } from '@quorate/protocol'
+import { type Commands, type Context, newClient } from '../context.ts'
+import type { ListedClient } from '../server/server-info.ts'
+import { info, modeOf, REDIS_VERSION } from './info.ts'
 
 /** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
 function parseClientName(given: Buffer | undefined): string {
@@ -53,10 +59,9 @@ const typeOf = ({ count }: ListedClient): string =>
   topicKinds.some((kind) => count(kind) > 0) ? 'pubsub' : 'normal'
 
 function lineOf(client: ListedClient, now: number): string {
-  const { id, address, name, library, version, prefix, since, count } = client
+  const { id, address, name, library, version, database, since, count } = client
   const flags = typeOf(client) === 'pubsub' ? 'P' : 'N'
   const subscriptions = `sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')}`
-  const database = /\d+/.exec(prefix.toString('latin1'))?.[0] ?? '0'
   const age = Math.floor((now - since) / 1_000)
   return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${CONSTANT_CLIENT_FIELDS} resp=${version} lib-name=${library}\n`
 }
@@ -128,11 +133,17 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
     case 'CACHING':
     case 'GETREDIR':
       return unsupported(
-        `ERR unknown subcommand '${String(subcommand)}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
+        `ERR unknown subcommand '${subcommand?.toString('latin1')}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
       )
     default:
-      return unsupported(`ERR unknown subcommand '${String(subcommand)}'. Try CLIENT HELP.`)
+      return unsupported(`ERR unknown subcommand '${subcommand?.toString('latin1')}'. Try CLIENT HELP.`)
   }
+}
+
+/** Returns how many followers have a write on disk when it is acknowledged. This is constant, because every write waits for a majority. */
+function copiesOf({ cache }: Context): number {
+  const copies = (cache.shardMap?.().groups ?? []).map(({ replicas }) => replicas.length)
+  return Math.floor(Math.min(...copies) / 2)
 }
 
 export const connectionCommands: Commands = {
@@ -148,7 +159,7 @@ export const connectionCommands: Commands = {
   select: {
     arguments: [1, 1],
     run: ([args], { client }) => {
-      client.prefix = prefixOf(parseDatabase(args))
+      client.database = parseDatabase(args)
       return OK
     },
   },
@@ -163,11 +174,13 @@ export const connectionCommands: Commands = {
   client: { arguments: [1, Infinity], run: clientCommand },
   info: { arguments: [0, Infinity], run: info },
   role: { arguments: [0, 0], run: () => ['master', 0, []] },
-  time: {
-    arguments: [0, 0],
-    run: (_, { now }) => {
-      const ms = now()
-      return [String(Math.floor(ms / 1_000)), String((ms % 1_000) * 1_000)]
+  time: { arguments: [0, 0], run: (_, { now }) => timeReply(now()) },
+  wait: {
+    arguments: [2, 2],
+    run: ([count = EMPTY_BUFFER, timeout], context) => {
+      integerOf(count)
+      if (integerOf(timeout) < 0) throw new CommandError('ERR timeout is negative')
+      return copiesOf(context)
     },
   },
 }

@@ -1,10 +1,10 @@
 // Builds the INFO reply, which tools and libraries search for specific fields. Fields that do not apply to Quorate are omitted, or set to 0
 // if tools need a number.
 import process from 'node:process'
+import { CommandError, isPinnedDatabase } from '@quorate/commands'
+import { ownSlotFraction } from '../cluster/own-slots.ts'
 import type { Context } from '../context.ts'
 import type { ServerInfo } from '../server/server-info.ts'
-import { ownSlotFraction } from '../cluster/own-slots.ts'
-import { CommandError } from './arguments.ts'
 
 /** The Redis version that this server reports. Clients use it to decide which commands are available. */
 export const REDIS_VERSION = '7.0.15'
@@ -12,6 +12,10 @@ export const REDIS_VERSION = '7.0.15'
 type Lines = Readonly<Record<string, string | number>>
 
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
+
+/** Job queues check that their database is never evicted. */
+export const evictionPolicyOf = ({ client, topology }: Context): string =>
+  isPinnedDatabase(client.database) || topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
 
 /** The INFO sections, with the same names and order as in Redis. */
 const sections: Readonly<Record<string, (context: Context) => Lines>> = {
@@ -23,13 +27,14 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     uptime_in_seconds: Math.floor(process.uptime()),
   }),
   Clients: ({ server }) => ({ connected_clients: server.connections(), blocked_clients: 0 }),
-  Memory: ({ server, topology }) => {
+  Memory: (context) => {
+    const { server, topology } = context
     const { bytesMax } = topology()
     return {
       used_memory: server.numbers().bytes,
       used_memory_rss: process.memoryUsage.rss(),
       maxmemory: bytesMax,
-      maxmemory_policy: bytesMax === 0 ? 'noeviction' : 'allkeys-lru',
+      maxmemory_policy: evictionPolicyOf(context),
     }
   },
   Persistence: () => ({ loading: 0, aof_enabled: 1 }),

@@ -1,19 +1,19 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
-import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
-import type { Command, Commands, Context } from '../context.ts'
-import { failureOf } from '../dispatch/failure-of.ts'
-import { hasSlot } from '../cluster/topology.ts'
 import {
   bufferOf,
-  Confirmations,
-  encodeReply,
-  PushReply,
+  CommandError,
+  EMPTY_BUFFER,
+  keywordOf,
   type Reply,
   StatusReply,
-} from '../protocol/reply.ts'
-import { unsupported, CommandError, keywordOf } from './arguments.ts'
+  unsupported,
+} from '@quorate/commands'
+import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
+import { hasSlot } from '../cluster/topology.ts'
+import type { Command, Commands, Context } from '../context.ts'
+import { failureOf } from '../dispatch/failure-of.ts'
+import { Confirmations, encodeReply, PushReply } from '../protocol/reply.ts'
 
-const EMPTY_BUFFER = Buffer.alloc(0)
 const NAMES_PER_STEP = 500
 
 /**
@@ -42,7 +42,7 @@ async function changeSubscriptions(
   names: readonly Buffer[],
   context: Context,
   change: (some: readonly Buffer[]) => readonly number[],
-): Promise<Reply> {
+): Promise<Confirmations> {
   const { subscriber, client } = context
   const others = othersOf(kind, context)
   const parts: Buffer[] = []
@@ -86,13 +86,8 @@ const unsubscribe = (word: string, kind: TopicKind): Command => ({
 const publish = (kind: ChannelMessage['kind']): Command => ({
   arguments: [2, 2],
   pubsub: 'publish',
-  run: async ([channel = EMPTY_BUFFER, payload = EMPTY_BUFFER], { subscriber: { client }, publishes }) => {
-    const message = { kind, channel, payload, key: null }
-    if (publishes === undefined) return client.publish(message)
-    const prepared = await client.prepare(message)
-    publishes.add(prepared, channel.length + payload.length)
-    return prepared.receivers
-  },
+  run: ([channel = EMPTY_BUFFER, payload = EMPTY_BUFFER], { subscriber }) =>
+    subscriber.client.publish({ kind, channel, payload, key: null }),
 })
 
 /**
@@ -135,7 +130,7 @@ async function inspect([subcommand, ...args]: readonly Buffer[], context: Contex
     case 'SHARDCHANNELS':
       if (args.length <= 1) return channels(kind, args[0], context)
       throw new CommandError(
-        `ERR unknown subcommand or wrong number of arguments for '${String(subcommand)}'. Try PUBSUB HELP.`,
+        `ERR unknown subcommand or wrong number of arguments for '${subcommand?.toString('latin1')}'. Try PUBSUB HELP.`,
       )
     case 'NUMSUB':
     case 'SHARDNUMSUB':
@@ -147,7 +142,7 @@ async function inspect([subcommand, ...args]: readonly Buffer[], context: Contex
       if (word === 'HELP') return HELP.map((line) => new StatusReply(line))
       return (await context.subscriber.client.topics('pattern', null, scopeOf('pattern', context))).length
     default:
-      return unsupported(`ERR unknown subcommand '${String(subcommand)}'. Try PUBSUB HELP.`)
+      return unsupported(`ERR unknown subcommand '${subcommand?.toString('latin1')}'. Try PUBSUB HELP.`)
   }
 }
 

@@ -1,16 +1,28 @@
 // Commands that operate on all keys of a database.
 import { type OperationEvent, QuorateError } from '@quorate/client'
+import {
+  belongsToNativeLock,
+  bufferOf,
+  CommandError,
+  DATABASES,
+  EMPTY_BUFFER,
+  integerOf,
+  isPinnedDatabase,
+  keywordOf,
+  OK,
+  parseOptions,
+  prefixOf,
+  type Reply,
+  syntaxError,
+} from '@quorate/commands'
 import { isPlaceholder, isTagStateKey, limits, slotOf, startsWith } from '@quorate/protocol'
+import { ALL_SLOTS, hasSlot, rangesWithin } from '../cluster/topology.ts'
 import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
 import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
+import { typeOfDecoded } from '../keyspace/codec.ts'
 import { matcherOf } from '../keyspace/glob.ts'
-import { ALL_SLOTS, hasSlot, rangesWithin } from '../cluster/topology.ts'
 import { nameOf } from '../keyspace/key-read.ts'
-import { belongsToNativeLock } from '../keyspace/native-locks.ts'
-import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
-import { integerOf, parseOptions, CommandError, syntaxError, keywordOf } from './arguments.ts'
 
-const EMPTY_BUFFER = Buffer.alloc(0)
 /** The number of keys that FLUSHDB and FLUSHALL delete per batch. */
 const BATCH = 1_000
 const COUNT = 10
@@ -21,7 +33,7 @@ const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
 
 /** Reserves space for the database prefix within the maximum key length. */
-const PREFIX_BYTES_MAX = limits.keyBytes - 8
+const PREFIX_BYTES_MAX = limits.keyBytes - prefixOf(DATABASES - 1).length
 
 /**
  * Returns the pattern's prefix before its first wildcard. Scans are restricted to this prefix, because the token may have no access to
@@ -32,36 +44,56 @@ const literalPrefixOf = (pattern: Buffer): Buffer => {
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
 }
 
-/** Returns true for a stored key that belongs to the client's database. */
-const isInDatabase = ({ client: { prefix } }: Context, key: Buffer): boolean =>
-  prefix.length === 0 ? !hasPrefix(key) : startsWith(key, prefix)
+/** Returns true for a stored key that belongs to the database. */
+const isInDatabase = (database: number, key: Buffer): boolean =>
+  database === 0 ? !hasPrefix(key) : startsWith(key, prefixOf(database))
+
+/** Selects the keys of a scan. */
+interface KeyFilter {
+  readonly literalPrefix?: Buffer
+  readonly type?: string
+}
+
+/** Returns the first and last slot in which the database can have keys. */
+function slotsOf(database: number): readonly [number, number] {
+  const slot = slotOf(prefixOf(database))
+  return isPinnedDatabase(database) ? [slot, slot] : [0, limits.slots - 1]
+}
 
 /** Iterates over the keys of the client's database, without the database prefix. */
 async function* namesOf(
   context: Context,
-  literalPrefix: Buffer = EMPTY_BUFFER,
+  { literalPrefix = EMPTY_BUFFER, type }: KeyFilter = {},
   [from, to]: readonly [first: number, last: number] = [0, limits.slots - 1],
 ): AsyncGenerator<Buffer> {
   const { cache, overlay, clusterClient, topology } = context
-  const { prefix } = context.client
+  const { database } = context.client
+  const prefix = prefixOf(database)
+  const [lowest, highest] = slotsOf(database)
+  if (to < lowest || from > highest) return
   const start = new Uint8Array(Buffer.concat([prefix, literalPrefix]))
-  const ranges = rangesWithin(clusterClient?.listedRanges(topology()) ?? ALL_SLOTS, { first: from, last: to })
+  const ranges = rangesWithin(clusterClient?.listedRanges(topology()) ?? ALL_SLOTS, {
+    first: Math.max(from, lowest),
+    last: Math.min(to, highest),
+  })
   for (const { first, last } of ranges)
     for await (const entry of cache.scan(start, { slots: [first, last] })) {
       const key = bufferOf(entry.key)
       if (belongsToNativeLock(entry) || overlay?.has(nameOf(key)) === true) continue
-      if (prefix.length > 0 || !hasPrefix(key)) yield key.subarray(prefix.length)
+      if (type !== undefined && typeOfDecoded(entry.value) !== type) continue
+      if (isInDatabase(database, key)) yield key.subarray(prefix.length)
     }
-  for (const key of overlay?.values() ?? [])
-    if (key !== null && startsWith(key, start) && hasSlot(ranges, slotOf(key)) && isInDatabase(context, key))
+  for (const listed of overlay?.values() ?? []) {
+    if (listed === null || (type ?? listed.type) !== listed.type) continue
+    const { key } = listed
+    if (startsWith(key, start) && hasSlot(ranges, slotOf(key)) && isInDatabase(database, key))
       yield key.subarray(prefix.length)
+  }
 }
 
-/** Resolves with the subset of `keys` that KEYS or SCAN would list. */
-async function listedAmong(keys: readonly Buffer[], _: unknown, { cache }: Context): Promise<Buffer[]> {
-  const found = [...(await cache.getMany(keys))]
-  return found.filter(([key, value]) => !belongsToNativeLock({ key, value })).map(([key]) => key)
-}
+const [LIST_KEYS, FLUSH_KEYS] = [Buffer.from('listkeys'), Buffer.from('flushkeys')]
+
+const listedAmong = (keys: readonly Buffer[]): Buffer[] => [LIST_KEYS, ...keys]
 
 async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
   const options = parseOptions(rest, { MATCH: 'value', COUNT: 'value', TYPE: 'value' } as const)
@@ -69,10 +101,12 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
   const count = Buffer.isBuffer(given) ? integerOf(given) : COUNT
   if (count < 1) syntaxError()
   const matches = Buffer.isBuffer(pattern) ? matcherOf(pattern) : () => true
-  const isText = !Buffer.isBuffer(type) || type.toString().toLowerCase() === 'string'
-  const literalPrefix = Buffer.isBuffer(pattern) ? literalPrefixOf(pattern) : EMPTY_BUFFER
-  const page = await pageFrom(context, cursor.toString('latin1'), count, literalPrefix)
-  return [page.cursor, isText ? await matching(context, page.names, matches) : []]
+  const filter = {
+    ...(Buffer.isBuffer(pattern) && { literalPrefix: literalPrefixOf(pattern) }),
+    ...(Buffer.isBuffer(type) && { type: type.toString().toLowerCase() }),
+  }
+  const page = await pageFrom(context, cursor.toString('latin1'), count, filter)
+  return [page.cursor, await matching(context, page.names, matches)]
 }
 
 /** Filters the keys, yielding to the event loop regularly, because a long pattern can take a millisecond per long key. */
@@ -104,12 +138,16 @@ async function pageFrom(
   context: Context,
   cursor: string,
   count: number,
-  literalPrefix: Buffer,
+  filter: KeyFilter,
 ): Promise<NamePage> {
   const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
   if (!(position >= 0)) throw new CommandError('ERR invalid cursor')
   if (position >= limits.slots) {
-    const kept = context.cursors.take(String(position - limits.slots), context.cache, context.client.prefix)
+    const kept = context.cursors.take(
+      String(position - limits.slots),
+      context.cache,
+      prefixOf(context.client.database),
+    )
     if (kept === null)
       throw new CommandError(
         'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
@@ -120,10 +158,10 @@ async function pageFrom(
   let [first, width] = [position, 16]
   while (first < limits.slots && names.length < count) {
     const next = Math.min(limits.slots, first + width)
-    const found = namesOf(context, literalPrefix, [first, next - 1])
+    const found = namesOf(context, filter, [first, next - 1])
     for (let one = await found.next(); one.done !== true; one = await found.next())
       if (names.push(one.value) >= count + PAGE_MAX)
-        return { cursor: saveCursor(context, restOf(context, found, literalPrefix, next)), names }
+        return { cursor: saveCursor(context, restOf(context, found, filter, next)), names }
     first = next
     width *= 8
   }
@@ -131,16 +169,16 @@ async function pageFrom(
 }
 
 const saveCursor = ({ cursors, cache, client }: Context, rest: AsyncIterator<Buffer>): string =>
-  String(Number(cursors.keep(rest, cache, client.prefix)) + limits.slots)
+  String(Number(cursors.keep(rest, cache, prefixOf(client.database))) + limits.slots)
 
 async function* restOf(
   context: Context,
   found: AsyncIterable<Buffer>,
-  literalPrefix: Buffer,
+  filter: KeyFilter,
   next: number,
 ): AsyncGenerator<Buffer> {
   yield* found
-  if (next < limits.slots) yield* namesOf(context, literalPrefix, [next, limits.slots - 1])
+  if (next < limits.slots) yield* namesOf(context, filter, [next, limits.slots - 1])
 }
 
 async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: number): Promise<NamePage> {
@@ -183,20 +221,17 @@ async function flush(args: readonly Buffer[], context: Context, isAll: boolean):
 const flushCommand = (isAll: boolean): Command => ({
   arguments: [0, 1],
   run: (given, context) => flush(given, context, isAll),
-  databaseWide: async (keys, given, context) => {
-    if (!given.every(isFlushMode)) return []
-    const own = keys.filter((key) => isAll || isInDatabase(context, key))
-    const values = await context.cache.getMany(own)
-    await context.cache.delMany(own.filter((key) => !belongsToNativeLock({ key, value: values.get(key) })))
-    return []
-  },
+  databaseWide: (keys, given, database) => [
+    FLUSH_KEYS,
+    ...keys.filter((key) => given.every(isFlushMode) && (isAll || isInDatabase(database, key))),
+  ],
 })
 
 /**
  * Iterates over the stored keys (with their database prefix) of one or all databases. Unlike a normal scan, it includes keys that
  * `getOrSet` is loading. Otherwise a value loaded before the flush could be stored after it.
  */
-async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): AsyncGenerator<Buffer> {
+async function* keysOf({ cache, client: { database } }: Context, isAll: boolean): AsyncGenerator<Buffer> {
   const found: Buffer[] = []
   const observer = ({ result }: OperationEvent): void => {
     if (result?.type !== 'page') return
@@ -205,8 +240,8 @@ async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): 
       if (isTagStateKey(key) || (value.type === 'bytes' && isPlaceholder(value.bytes)))
         found.push(Buffer.from(key))
   }
-  const isOwn = (key: Buffer): boolean => isAll || prefix.length > 0 || !hasPrefix(key)
-  const entries = cache.scan(isAll ? new Uint8Array() : new Uint8Array(prefix), { observer })
+  const isOwn = (key: Buffer): boolean => isAll || isInDatabase(database, key)
+  const entries = cache.scan(isAll ? new Uint8Array() : new Uint8Array(prefixOf(database)), { observer })
   for (let isOver = false; !isOver;) {
     const next = await entries.next()
     if (next.done === true) isOver = true
@@ -218,18 +253,20 @@ async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): 
 export const scanCommands: Commands = {
   keys: {
     databaseWide: listedAmong,
+    isReadOnly: true,
     arguments: [1, 1],
     run: ([pattern = EMPTY_BUFFER], context) =>
-      matching(context, namesOf(context, literalPrefixOf(pattern)), matcherOf(pattern)),
+      matching(context, namesOf(context, { literalPrefix: literalPrefixOf(pattern) }), matcherOf(pattern)),
   },
-  scan: { databaseWide: listedAmong, arguments: [1, Infinity], run: scan },
+  scan: { databaseWide: listedAmong, isReadOnly: true, arguments: [1, Infinity], run: scan },
   randomkey: {
     databaseWide: listedAmong,
+    isReadOnly: true,
     arguments: [0, 0],
     run: async (_, context) => {
       const names: Buffer[] = []
       const start = Math.floor(Math.random() * limits.slots)
-      for await (const name of namesOf(context, EMPTY_BUFFER, [start, limits.slots - 1]))
+      for await (const name of namesOf(context, {}, [start, limits.slots - 1]))
         if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
       if (names.length < RANDOMKEY_SAMPLE_SIZE)
         for await (const name of namesOf(context)) if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
@@ -238,6 +275,7 @@ export const scanCommands: Commands = {
   },
   dbsize: {
     databaseWide: listedAmong,
+    isReadOnly: true,
     arguments: [0, 0],
     run: async (_, context) => {
       let count = 0

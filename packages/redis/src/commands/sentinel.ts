@@ -3,10 +3,9 @@
 //
 // Only master names that the operator configured are recognized, because some libraries assume that any server that answers SENTINEL is a
 // sentinel.
-import type { Commands, Context } from '../context.ts'
+import { CommandError, MapReply, type Reply, unsupported } from '@quorate/commands'
 import type { NodeEndpoint } from '../cluster/topology.ts'
-import { MapReply, type Reply } from '../protocol/reply.ts'
-import { unsupported, CommandError } from './arguments.ts'
+import type { Commands, Context } from '../context.ts'
 
 /** `others` includes unreachable nodes, just as Redis Sentinel includes every sentinel that it knows. */
 const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): MapReply =>
@@ -44,7 +43,7 @@ function sentinel([subcommand, given]: readonly Buffer[], { server, plainTopolog
     case 'slaves':
       return []
     default:
-      throw new CommandError(`ERR Unknown sentinel subcommand '${String(subcommand)}'`)
+      throw new CommandError(`ERR Unknown sentinel subcommand '${subcommand?.toString('latin1')}'`)
   }
 }
 

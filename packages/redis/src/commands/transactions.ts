@@ -1,12 +1,10 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
+import { CommandError, ErrorReply, OK, type Reply } from '@quorate/commands'
 import { VACANT } from '@quorate/protocol'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
-import { readKey, nameOf } from '../keyspace/key-read.ts'
-import { executeMulti } from '../multi/execute.ts'
-import { PendingPublishes } from '../multi/pending-publishes.ts'
-import { ErrorReply, OK, type Reply } from '../protocol/reply.ts'
+import { nameOf, readKey } from '../keyspace/key-read.ts'
 import type { Store, Watched, WatchedKey } from '../keyspace/store.ts'
-import { CommandError } from './arguments.ts'
+import { executeMulti } from '../multi/execute.ts'
 
 const noWatchedKeys: Watched = new Map()
 
@@ -60,14 +58,11 @@ async function exec(context: Context, executor: CommandExecutor): Promise<Reply>
   const { queue } = context.client
   if (queue === null) throw new CommandError('ERR EXEC without MULTI')
   context.client.queue = null
-  // Published messages are sent only after the last slot has committed.
-  const publishes = new PendingPublishes()
   try {
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
-    return await executeMulti(queue.commands, { ...context, publishes }, executor)
+    return await executeMulti(queue.commands, context, executor)
   } finally {
     unwatch(context)
-    await publishes.release()
   }
 }
 

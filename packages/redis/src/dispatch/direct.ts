@@ -2,15 +2,14 @@
 // batched: reads become one read, and writes become one *series* that commits together (docs/internals/redis-port.md, "Order").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
+import { CommandError, OK, overflow } from '@quorate/commands'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
-import { validateRequest, redirection } from './execute-command.ts'
-import { overflow } from '../commands/counters.ts'
-import { CommandError } from '../commands/arguments.ts'
 import { type Context, type Direct, keyOf } from '../context.ts'
+import { replyOfStored } from '../keyspace/values.ts'
+import type { PortReply } from '../protocol/reply.ts'
+import { redirection, validateRequest } from './execute-command.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
-import { OK, type Reply } from '../protocol/reply.ts'
-import { replyOfStored } from '../keyspace/values.ts'
 
 /**
  * Limits on a series of batched writes. It must fit in one section, and all its commands occupy the session's window of 1,024 commands at
@@ -20,11 +19,13 @@ const SERIES_COMMANDS_MAX = 128
 const SERIES_BYTES_MAX = 262_144
 
 export interface DirectOwner {
-  finish(job: Job, reply: Reply): void
+  finish(job: Job, reply: PortReply): void
   /** Executes a job on the slow path, through its command's `run` handler. */
   run(job: Job, context: Context): void
+  /** Resolves when all commands before the job have been answered and the client has read the replies. */
+  earlierAnswered(job: Job): Promise<void>
   /** Returns the reply for an unexpected error. */
-  errorReply(error: unknown): Reply
+  errorReply(error: unknown): PortReply
   /** Called after jobs have finished asynchronously, so that the connection can continue. */
   proceed(): void
 }
@@ -34,7 +35,6 @@ export interface DirectOwner {
  * command's `run` handler instead.
  */
 export function startDirect(job: Job, context: Context, cache: RawClient, owner: DirectOwner): boolean {
-  if (context.client.replies !== 'on' || context.subscriber.isInSubscriberMode) return false
   const direct = directOf(job, context)
   const [name] = job.request.keys
   if (direct === null || name === undefined) return false
@@ -46,7 +46,7 @@ export function startDirect(job: Job, context: Context, cache: RawClient, owner:
     const { jobs, commands } = seriesOf(job, direct, context)
     cache.writeInOrder(keyOf(context, name), commands).then(
       (results) => written(jobs, results, context, owner),
-      (error: unknown) => failed(jobs, error, context, owner),
+      (error: unknown) => failJobs(jobs, error, context, owner),
     )
   }
   return true
@@ -72,16 +72,16 @@ function read(first: Job, key: Buffer, context: Context, cache: RawClient, owner
   }
   cache.getRaw(key).then(
     (value) => {
-      let reply: Reply
+      let reply: PortReply
       try {
         reply = value === null ? null : replyOfStored(value)
       } catch (error) {
-        return failed(jobs, error, context, owner)
+        return failJobs(jobs, error, context, owner)
       }
       for (const job of jobs) owner.finish(job, reply)
       return owner.proceed()
     },
-    (error: unknown) => failed(jobs, error, context, owner),
+    (error: unknown) => failJobs(jobs, error, context, owner),
   )
 }
 
@@ -138,7 +138,7 @@ function written(
   owner.proceed()
 }
 
-function replyOf(result: Result | undefined): Reply {
+function replyOf(result: Result | undefined): PortReply {
   if (result?.type === 'written') return OK
   if (result?.type === 'counted') return result.integer
   if (result?.type === 'deleted') return Number(result.existed)
@@ -147,7 +147,13 @@ function replyOf(result: Result | undefined): Reply {
   return overflow
 }
 
-function failed(jobs: readonly Job[], error: unknown, { client }: Context, owner: DirectOwner): void {
+/** Answers all jobs of a call with its error. */
+export function failJobs(
+  jobs: readonly Job[],
+  error: unknown,
+  { client }: Context,
+  owner: DirectOwner,
+): void {
   if (error instanceof QuorateError) {
     if (error.outcome === 'unknown') client.hasIndeterminateWrite = true
     const failure = failureOf(error)

@@ -1,17 +1,19 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
+import { CommandError, EMPTY_BUFFER, ErrorReply, UnsupportedReply } from '@quorate/commands'
 import type { RawClient } from '@quorate/protocol'
-import type { ClientPool } from '../server/client-pool.ts'
-import { executeCommand } from './execute-command.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
+import type { SlotRange, Topology } from '../cluster/topology.ts'
 import type { ClientState, Context, Request } from '../context.ts'
-import { type DirectOwner, startDirect } from './direct.ts'
-import { failureOf } from './failure-of.ts'
-import type { Topology, SlotRange } from '../cluster/topology.ts'
-import type { ServerInfo } from '../server/server-info.ts'
-import type { Job } from './pipeline.ts'
-import { ErrorReply, UnsupportedReply, type Reply } from '../protocol/reply.ts'
+import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
+import type { ClientPool } from '../server/client-pool.ts'
+import type { ServerInfo } from '../server/server-info.ts'
+import { type DirectOwner, startDirect } from './direct.ts'
+import { executeCommand } from './execute-command.ts'
+import { errorReplyOf, failureOf } from './failure-of.ts'
+import type { Job } from './pipeline.ts'
+import { startShared } from './shared-program.ts'
 
 export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now'> {
   readonly clientPool: ClientPool
@@ -27,12 +29,10 @@ export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | '
   readonly failed: (error: unknown) => void
 }
 
-export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed'> {
+export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
   readonly client: ClientState
   readonly subscriber: Subscriber
   tokenChanged(token: string | null): void
-  /** Resolves when all commands before the job have been answered and the client has read the replies. */
-  earlierAnswered(job: Job): Promise<void>
 }
 
 interface AcquiredClient {
@@ -45,7 +45,6 @@ const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
 /** The number of HELLO arguments to search for AUTH and its token. */
 const HELLO_ARGUMENTS = 7
 
-const EMPTY_BUFFER = Buffer.alloc(0)
 /** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
 /** Only these commands are logged with their first argument, the subcommand. Any other argument could be a secret. */
@@ -108,37 +107,39 @@ export class Dispatcher implements DirectOwner {
 
   #dispatch(job: Job, { cache, context }: AcquiredClient): void {
     try {
-      if (job.key === null || !startDirect(job, context, cache, this)) this.run(job, context)
+      const mayShare =
+        job.key !== null && context.client.replies === 'on' && !context.subscriber.isInSubscriberMode
+      const isStarted =
+        mayShare && (job.isProgram ? startShared(job, context, this) : startDirect(job, context, cache, this))
+      if (!isStarted) this.run(job, context)
     } catch (error) {
       this.finish(job, this.errorReply(error))
     }
   }
 
   run(job: Job, context: Context): void {
-    const { request } = job
-    const isPipelinedScript = job.key !== null && request.definition?.keys === 'counted'
-    const earlierAnswered = (): Promise<void> => this.#owner.earlierAnswered(job)
-    const end = (reply: Reply): void => {
-      if (reply instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(request.argv))
+    const end = (reply: PortReply): void => {
       this.finish(job, reply)
       this.proceed()
     }
-    executeCommand(request, isPipelinedScript ? { ...context, earlierAnswered } : context).then(
-      end,
-      (error: unknown) => end(this.errorReply(error)),
-    )
+    executeCommand(job.request, context).then(end, (error: unknown) => end(this.errorReply(error)))
   }
 
-  finish(job: Job, reply: Reply): void {
+  finish(job: Job, reply: PortReply): void {
+    if (reply instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(job.request.argv))
     this.#owner.finish(job, reply)
+  }
+
+  earlierAnswered(job: Job): Promise<void> {
+    return this.#owner.earlierAnswered(job)
   }
 
   proceed(): void {
     this.#owner.proceed()
   }
 
-  errorReply(error: unknown): Reply {
-    if (error instanceof QuorateError) return failureOf(error)
+  errorReply(error: unknown): PortReply {
+    if (error instanceof QuorateError || error instanceof CommandError) return errorReplyOf(error)
     this.#deps.failed(error)
     return new ErrorReply('ERR internal error; see the node log for details')
   }
@@ -172,7 +173,7 @@ export class Dispatcher implements DirectOwner {
     this.proceed()
   }
 
-  #refusal(error: unknown, before: string | null): Reply {
+  #refusal(error: unknown, before: string | null): PortReply {
     if (!(error instanceof QuorateError)) return this.errorReply(error)
     const isAnonymous = this.#token === null
     // Restore the previous token, so that a failed AUTH does not replace valid credentials.
@@ -183,7 +184,7 @@ export class Dispatcher implements DirectOwner {
       : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')
   }
 
-  #newContext(cache: Cache): Context {
+  #newContext(cache: AcquiredClient['cache']): Context {
     const { keyMutex, cursors, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber } = this.#owner
     const server = serverInfoFor(this.#token)

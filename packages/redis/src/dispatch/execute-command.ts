@@ -1,46 +1,54 @@
 // Looks up a command by name and executes it. Errors use the same messages as Redis where possible.
-import { QuorateError } from '@quorate/client'
+import {
+  acceptsCount,
+  ErrorReply,
+  evalCommands,
+  keyCommands,
+  keysIn,
+  leftOutCommands,
+  StatusReply,
+  STRING_BYTES_MAX,
+  UnsupportedReply,
+  valueTooLarge,
+  wrongArgumentCount,
+  wrongKeyLength,
+} from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
-import type { CommandExecutor, Command, Commands, Context, Request } from '../context.ts'
-import { bitCountCommands } from '../commands/bit-counts.ts'
-import { bitFieldCommands } from '../commands/bit-fields.ts'
-import { bitCommands } from '../commands/bits.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
 import { connectionCommands } from '../commands/connection.ts'
-import { counterCommands } from '../commands/counters.ts'
 import { introspectionCommands } from '../commands/describe.ts'
-import { inspectingCommands } from '../commands/inspect.ts'
-import { keyCommands } from '../commands/keys.ts'
+import { splitPaths } from '../commands/multi-key.ts'
+import { nativePaths } from '../commands/native.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
-import { CommandError } from '../commands/arguments.ts'
 import { scanCommands } from '../commands/scans.ts'
 import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
-import { multiKeyCommands } from '../commands/multi-key.ts'
-import { stringCommands } from '../commands/strings.ts'
 import { transactionCommands } from '../commands/transactions.ts'
-import { PendingTransaction } from '../multi/pending-transaction.ts'
-import { failureOf, isIndeterminate } from './failure-of.ts'
+import type { Command, CommandExecutor, Commands, Context, Request } from '../context.ts'
+import { runAsProgram } from '../programs/run-program.ts'
 import { COMMAND_BYTES_MAX } from '../protocol/command-reader.ts'
-import {
-  Confirmations,
-  ErrorReply,
-  UnsupportedReply,
-  NO_REPLY,
-  type Reply,
-  StatusReply,
-} from '../protocol/reply.ts'
-import { STRING_BYTES_MAX } from '../keyspace/values.ts'
+import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
+import { errorReplyOf, isIndeterminate } from './failure-of.ts'
 
-const executor: CommandExecutor = {
-  run: async (command, context) => {
-    await context.client.slice.yieldIfOver()
-    return runCommand(requestOf(command), context)
-  },
-  keysOf: (command) => requestOf(command).keys,
-  definitionOf: ([name]) => lookupCommand(name).definition,
+const executor: CommandExecutor = async (request, context) => {
+  await context.client.slice.yieldIfOver()
+  return runCommand(request, context)
 }
+
+/** The commands of the package `commands`. Each runs as a program, unless the port has another path for it. */
+const programCommands: Commands = Object.fromEntries(
+  [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, Command] => [
+    name,
+    {
+      ...spec,
+      fitsProgram: true,
+      run: (_, context, request) => runAsProgram(request, context),
+      ...(name in nativePaths && { prefersNative: true, ...nativePaths[name] }),
+      ...splitPaths[name],
+    },
+  ]),
+)
 
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
 export const commands: Commands = {
@@ -49,29 +57,12 @@ export const commands: Commands = {
   ...pubsubCommands,
   ...introspectionCommands(() => commands),
   ...sentinelCommands,
-  ...multiKeyCommands,
   ...transactionCommands(executor),
-  ...stringCommands,
-  ...bitCommands,
-  ...bitCountCommands,
-  ...bitFieldCommands,
   ...clusterCommands,
-  ...counterCommands,
-  ...keyCommands,
-  ...inspectingCommands,
   ...scanCommands,
-  ...scriptCommands(executor),
+  ...scriptCommands,
+  ...programCommands,
 }
-/** Maps unsupported commands to the data type that they need, so that the error message can explain why they fail. */
-const unsupportedTypes = new Map(
-  Object.entries({
-    hashes: 'hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hscan hset hsetnx hvals',
-    sets: 'sadd scard sdiff sinter sismember smismember smembers smove spop srandmember srem sscan sunion',
-    'sorted sets': 'zadd zcard zcount zincrby zrange zrangebyscore zrank zrem zremrangebyscore zscore',
-    lists: 'lpush rpush lpop rpop blpop brpop llen lrange lrem ltrim lindex lmove blmove rpoplpush',
-    streams: 'xadd xread xreadgroup xgroup xack xlen xrange xtrim xinfo',
-  }).flatMap(([family, names]) => names.split(' ').map((name) => [name, family] as const)),
-)
 
 /** The unknown-command error truncates the name and the arguments to this length. */
 const SHOWN_BYTES = 128
@@ -118,28 +109,23 @@ export function requestOf(argv: readonly Buffer[]): Request {
   const args = argv.slice(1)
   let bytes = 0
   for (const word of argv) bytes += word.length
-  return { argv, name, definition, args, keys: keysIn(definition, args), bytes }
+  return {
+    argv,
+    name,
+    definition,
+    args,
+    keys: definition === undefined ? [] : keysIn(definition, args),
+    bytes,
+  }
 }
 
 const changesSubscriptions = ({ definition }: Request): boolean =>
   definition?.pubsub?.endsWith('subscribe') === true
 
-function keysIn({ keyAt, keys }: Partial<Command> = {}, args: readonly Buffer[]): readonly Buffer[] {
-  if (keys === 'all') return args
-  if (keys === 'all but the first') return args.slice(1)
-  if (keys === 'first two') return args.slice(0, 2)
-  if (keys === 'counted') return args.slice(2, 2 + Math.max(0, Number(args[1]) || 0))
-  if (keys === 'every second') return args.filter((_, at) => at % 2 === 0)
-  const key = keyAt === undefined ? undefined : args[keyAt]
-  return key === undefined ? [] : [key]
-}
-
 /** The maximum total size of the commands queued between MULTI and EXEC. */
 const QUEUED_BYTES_MAX = 16 * COMMAND_BYTES_MAX
 /** The memory overhead of an argument, excluding its content. */
 const ARGUMENT_BYTES = 100
-const tooLarge = new ErrorReply(`ERR a value must not exceed ${STRING_BYTES_MAX} bytes`)
-const wrongKey = new ErrorReply(`ERR a key must be 1 to ${limits.keyBytes} bytes long`)
 const tooLong = new ErrorReply(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX} bytes`)
 
 const notInTransaction = new ErrorReply('ERR Command not allowed inside a transaction')
@@ -151,7 +137,7 @@ const allowedInSubscriberMode = new Set(['ping', 'reset'])
 const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
 
 /** Executes a command and returns its reply, or `NO_REPLY` if CLIENT REPLY has suppressed it. */
-export async function executeCommand(request: Request, context: Context): Promise<Reply> {
+export async function executeCommand(request: Request, context: Context): Promise<PortReply> {
   const { client } = context
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
@@ -179,7 +165,7 @@ export function redirection(
 }
 
 /** Executes a command, or queues it if the client is inside MULTI. */
-function executeOrQueue(request: Request, context: Context): Promise<Reply> | Reply {
+function executeOrQueue(request: Request, context: Context): Promise<PortReply> | PortReply {
   const { queue } = context.client
   const { name, argv, bytes } = request
   if (
@@ -203,7 +189,7 @@ function executeOrQueue(request: Request, context: Context): Promise<Reply> | Re
     queue.isDirty = true
     return fault
   }
-  queue.commands.push(argv)
+  queue.commands.push(request)
   return new StatusReply('QUEUED')
 }
 
@@ -211,26 +197,24 @@ function executeOrQueue(request: Request, context: Context): Promise<Reply> | Re
 export function validateRequest(request: Request): ErrorReply | null {
   const { name, definition, args, keys, bytes } = request
   if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
-  if (args.length < definition.arguments[0] || args.length > definition.arguments[1])
-    return new ErrorReply(`ERR wrong number of arguments for '${name}' command`)
+  if (!acceptsCount(definition, args)) return wrongArgumentCount(name)
   // Published messages may be larger than values, so the node checks their size instead.
-  if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge)) return tooLarge
-  return keys.every(isKey) ? null : wrongKey
+  if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge))
+    return valueTooLarge
+  // A script may declare a key that it never uses, and libraries pass an empty one for an unused position.
+  return definition.script !== undefined || keys.every(isKey) ? null : wrongKeyLength
 }
 
 const isTooLarge = ({ length }: Buffer): boolean => length > STRING_BYTES_MAX
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
 
-async function runCommand(request: Request, context: Context): Promise<Reply> {
+async function runCommand(request: Request, context: Context): Promise<PortReply> {
   const fault = validateRequest(request)
   if (fault !== null) return fault
   try {
-    return (await request.definition?.run(request.args, context)) ?? null
+    return (await request.definition?.run(request.args, context, request)) ?? null
   } catch (error) {
-    if (error instanceof CommandError) return error.failure
-    // Inside a transaction, rethrow so that a failed read aborts the whole transaction.
-    if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
-    return failureOf(error)
+    return errorReplyOf(error)
   }
 }
 
@@ -241,6 +225,5 @@ function unknownCommandMessage({ argv: [word = Buffer.alloc(0)], name, args }: R
     shown += `'${one.toString('latin1', 0, SHOWN_BYTES - shown.length)}' `
   }
   const begin = `ERR unknown command '${word.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
-  const family = unsupportedTypes.get(name)
-  return family === undefined ? begin : `${begin.trimEnd()}; this server does not support ${family}`
+  return leftOutCommands.get(name) ?? begin
 }

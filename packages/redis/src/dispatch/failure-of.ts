@@ -1,6 +1,7 @@
 // Converts failed operations into Redis error replies.
-import type { QuorateError } from '@quorate/client'
-import { ErrorReply, type Reply } from '../protocol/reply.ts'
+import { QuorateError } from '@quorate/client'
+import { CommandError, ErrorReply } from '@quorate/commands'
+import type { PortReply } from '../protocol/reply.ts'
 
 const suffixes = {
   'not-done': 'nothing was done',
@@ -23,8 +24,15 @@ class OperationFailure extends ErrorReply {
 export const failureOf = (error: QuorateError): ErrorReply =>
   new OperationFailure(errorTextOf(error), error.outcome)
 
+/** Returns the reply for an expected failure, and throws any other error again. */
+export function errorReplyOf(error: unknown): ErrorReply {
+  if (error instanceof CommandError) return error.failure
+  if (error instanceof QuorateError) return failureOf(error)
+  throw error
+}
+
 /** Returns true for the failure of a write that may yet be applied. */
-export const isIndeterminate = (reply: Reply): boolean =>
+export const isIndeterminate = (reply: PortReply): boolean =>
   reply instanceof OperationFailure && reply.outcome !== 'not-done'
 
 /** Rewords a failure for a command that was split into several operations, some of which may have taken effect. */

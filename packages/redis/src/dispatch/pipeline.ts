@@ -2,11 +2,12 @@
 //
 // - Commands on the same key run in order.
 // - Commands on different keys run concurrently, as if each key had its own connection.
-// - A multi-key command waits for all earlier commands.
+// - A command that takes a whole slot, such as a script, runs in order with all commands on that slot.
+// - A command on several slots waits for all earlier commands.
 // - A pub/sub command also waits for earlier commands. However, consecutive commands of one kind, such as PUBLISH, form a *lane* and do not
 //   wait for each other.
 import type { Request } from '../context.ts'
-import type { Reply } from '../protocol/reply.ts'
+import type { PortReply } from '../protocol/reply.ts'
 
 /** The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. */
 const IN_FLIGHT_INITIAL = 16
@@ -26,24 +27,34 @@ export interface Lane {
 /** A command in the pipeline. A job with neither a key nor a lane runs exclusively. */
 export class Job {
   readonly request: Request
-  /** The command's only key, as a string with one character per byte. */
-  readonly key: string | null
+  /** The command's only key, as a string with one character per byte, or the number of the slot that it takes. */
+  readonly key: string | number | null
+  /** True if the job may share a program with its neighbours in `nextOfKey`. */
+  readonly isProgram: boolean
   readonly lane: Lane | null
   /** The command's sequence number on its connection, starting at 1. */
   number = 0
-  /** The pipeline sets this when it starts the job. `startDirect` sets it for later jobs on the same key that it batches into one call. */
+  /** The pipeline sets this when it starts the job. The dispatcher sets it for later jobs that share the job's call. */
   isStarted = false
   /** False once the command is known to need more than one operation. */
   mayBeDirect = true
   /** Undefined until the job has finished. */
-  reply: Reply | undefined = undefined
+  reply: PortReply | undefined = undefined
   next: Job | null = null
+  /** The next job with the same `key`. Invariant: it waits for no job but this one, so the two may share a call. */
   nextOfKey: Job | null = null
+  /** The jobs with another `key` that wait for this job. */
+  dependents: Job[] | null = null
+  /** The number of unfinished jobs that have this job among their `dependents`. */
+  awaited = 0
+  /** Computed only if a job that takes a slot is in flight at the same time. */
+  slot: number | null = null
   /** The job's cost in the fair queue, or 0 if the job is not charged. */
   cost = 0
   period = 0
 
-  constructor(request: Request, key: string | null, lane: Lane | null) {
+  constructor(request: Request, key: Job['key'], lane: Lane | null, isProgram = false) {
+    this.isProgram = isProgram
     this.request = request
     this.key = key
     this.lane = lane
@@ -53,8 +64,10 @@ export class Job {
 export interface PipelineOwner {
   /** Executes a job. The owner must call `finish` for it, synchronously or later. */
   start(job: Job): void
+  /** Returns the slot of a job whose `key` is a string. */
+  slotOfKey(job: Job): number
   /** Sends a reply and returns its size in bytes. Called in command order. */
-  send(reply: Reply): number
+  send(reply: PortReply): number
 }
 
 /** The pipeline calls its owner only from `advance`, so that all commands in a received chunk are queued before any of them starts. */
@@ -62,8 +75,10 @@ export class Pipeline {
   /** While this is true no job starts. */
   isPaused = false
   readonly #owner: PipelineOwner
-  /** The most recent unfinished job for each key. */
+  /** The most recent unfinished job for each key, unless a later job has taken the key's slot. */
   readonly #byKey = new Map<string, Job>()
+  /** The most recent unfinished job that takes each slot. */
+  readonly #bySlot = new Map<number, Job>()
   /** The jobs that are ready to start. */
   #ready: Job[] = []
   /** The head and tail of the linked list of unanswered jobs. */
@@ -112,12 +127,42 @@ export class Pipeline {
     else this.#last.next = job
     this.#last = job
     const { key, lane } = job
-    const before = key === null ? undefined : this.#byKey.get(key)
-    if (before === undefined) this.#ready.push(job)
-    else before.nextOfKey = job
-    if (key !== null) this.#byKey.set(key, job)
+    if (typeof key === 'string') this.#addToKey(job, key)
+    else if (key === null) this.#ready.push(job)
+    else this.#addToSlot(job, key)
     if (lane === null) this.#lane = null
     this.#isClosed = lane === null ? key === null : this.#fillsLane(lane)
+  }
+
+  #addToKey(job: Job, key: string): void {
+    const before = this.#byKey.get(key)
+    this.#byKey.set(key, job)
+    if (before !== undefined) {
+      before.nextOfKey = job
+      return
+    }
+    const holder = this.#bySlot.size === 0 ? undefined : this.#bySlot.get(this.#slotOf(job))
+    if (holder === undefined) this.#ready.push(job)
+    else waitFor(job, holder)
+  }
+
+  #addToSlot(job: Job, slot: number): void {
+    const before = this.#bySlot.get(slot)
+    this.#bySlot.set(slot, job)
+    for (const [key, last] of this.#byKey) {
+      if (this.#slotOf(last) !== slot) continue
+      waitFor(job, last)
+      this.#byKey.delete(key)
+    }
+    // The jobs of those keys wait for `before` themselves.
+    if (job.awaited > 0) return
+    if (before === undefined) this.#ready.push(job)
+    else before.nextOfKey = job
+  }
+
+  #slotOf(job: Job): number {
+    job.slot ??= this.#owner.slotOfKey(job)
+    return job.slot
   }
 
   #fillsLane({ name, bytes }: Lane): boolean {
@@ -129,11 +174,18 @@ export class Pipeline {
   }
 
   /** Jobs on the same key must finish in order. */
-  finish(job: Job, reply: Reply): void {
+  finish(job: Job, reply: PortReply): void {
     job.reply = reply
-    const { key, nextOfKey } = job
+    const { key, nextOfKey, dependents } = job
+    if (dependents !== null)
+      for (const dependent of dependents.splice(0)) {
+        dependent.awaited -= 1
+        if (dependent.awaited === 0) this.#ready.push(dependent)
+      }
     if (nextOfKey === null) {
-      if (key !== null) this.#byKey.delete(key)
+      // The job of a key has left `#byKey` already if it has a dependent.
+      if (typeof key === 'string' && dependents === null) this.#byKey.delete(key)
+      else if (typeof key === 'number' && this.#bySlot.get(key) === job) this.#bySlot.delete(key)
     } else if (!nextOfKey.isStarted) this.#ready.push(nextOfKey)
     // Unlink the job. If it was promoted to V8's old space, it would otherwise keep all later jobs in its chain alive.
     job.nextOfKey = null
@@ -152,7 +204,7 @@ export class Pipeline {
     for (let job = this.#first; job?.reply !== undefined; job = this.#first) this.#answer(job, job.reply)
   }
 
-  #answer(job: Job, reply: Reply): void {
+  #answer(job: Job, reply: PortReply): void {
     this.#first = job.next
     job.next = null
     if (this.#first === null) {
@@ -174,4 +226,10 @@ export class Pipeline {
       this.#waiters.set(number, [...(this.#waiters.get(number) ?? []), resolve])
     })
   }
+}
+
+function waitFor(job: Job, earlier: Job): void {
+  earlier.dependents ??= []
+  earlier.dependents.push(job)
+  job.awaited += 1
 }

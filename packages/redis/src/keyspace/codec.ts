@@ -1,6 +1,6 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { KEEPS_TAG_HEADER } from '@quorate/protocol'
+import { decodeCollectionHeader, KEEPS_TAG_HEADER, type Value } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
 
@@ -22,3 +22,11 @@ export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true } = {
     }
   },
 }
+
+/** Returns the value that a client with `redisCodec` stores as exactly `value`. */
+export const clientValueOf = (value: Value): unknown =>
+  value.type === 'integer' ? value.integer : new OpaqueBytes(value.bytes)
+
+/** Returns the Redis type of a value that `redisCodec` has decoded. */
+export const typeOfDecoded = (value: unknown): string =>
+  (value instanceof OpaqueBytes ? decodeCollectionHeader(value)?.type : undefined) ?? 'string'

@@ -1,6 +1,6 @@
 // The patterns of KEYS and SCAN.
+import { CommandError } from '@quorate/commands'
 import { Glob } from '@quorate/protocol'
-import { CommandError } from '../commands/arguments.ts'
 
 /** The maximum pattern length. It allows a character class such as `[a-z]` for each byte of the longest key (1 KiB). */
 const PATTERN_BYTES_MAX = 16_384

@@ -1,14 +1,15 @@
 // Reads keys together with the versions that conditional writes compare against. A key that `getOrSet` is loading is a miss for reads, but
 // still has a version.
-import type { Entry } from '@quorate/client'
-import type { Position } from '@quorate/protocol'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { CommandError } from '../commands/arguments.ts'
-import { ErrorReply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
+import type { Entry } from '@quorate/client'
+import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
+import type { Position, Value } from '@quorate/protocol'
 import type { Store } from './store.ts'
 
 export interface KeyRead {
   readonly entry: Entry | undefined
+  /** The undecoded value, also of a placeholder. */
+  readonly stored?: Value | undefined
   /** 0 if the key has no entry, not even a placeholder. */
   readonly version: number
   /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
@@ -28,7 +29,13 @@ export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Prom
     observer: ({ result, position }) => {
       const { version, expiresAt } = result?.type === 'entry' ? result : { version: 0, expiresAt: 0 }
       const bytes = result?.type === 'entry' && result.value.type === 'bytes' ? result.value.bytes.length : 0
-      seen = { version, expiresAt, bytes, seenAt: position }
+      seen = {
+        version,
+        expiresAt,
+        bytes,
+        seenAt: position,
+        stored: result?.type === 'entry' ? result.value : undefined,
+      }
     },
   })
   return { ...seen, entry, version: entry?.version ?? seen.version }
@@ -46,10 +53,6 @@ export interface KeyReadOptions {
 /** The maximum number of reads in flight. The Quorate client refuses more than 100,000, and is shared with other connections. */
 const CONCURRENT_READS_MAX = 10_000
 
-export const valuesTooLarge: ErrorReply = new ErrorReply(
-  `ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`,
-)
-
 /**
  * Reads distinct keys of one slot, and tries to get a point-in-time snapshot. Use `isConsistentSnapshot` to check whether it succeeded. A
  * shard answers each request atomically, but one request holds only 1,000 keys and 4 MiB of values.
@@ -66,7 +69,10 @@ export async function readSnapshot(
     const [name, seen] = [nameOf(key), await readKey(store, key)]
     if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
-    reads.set(name, withValues ? seen : { ...seen, entry: seen.entry && { ...seen.entry, value: null } })
+    reads.set(
+      name,
+      withValues ? seen : { ...seen, stored: undefined, entry: seen.entry && { ...seen.entry, value: null } },
+    )
   }
   const readAll = async (some: readonly Buffer[]): Promise<void> => {
     for (let at = 0; at < some.length; at += CONCURRENT_READS_MAX)

@@ -1,19 +1,18 @@
 // Reads and deletes many keys, atomically within each slot. A key that is the only one in its slot needs no consistency check.
 import { type Change, QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
-import { forEachGroup } from './batches.ts'
+import { groupBySlot } from '../cluster/slots.ts'
 import type { Context } from '../context.ts'
+import { forEachGroup } from './batches.ts'
 import {
   isConsistentSnapshot,
   type KeyRead,
-  readSnapshot,
   type KeyReadOptions,
   type KeyReads,
   nameOf,
+  readSnapshot,
 } from './key-read.ts'
-import { PendingTransaction } from '../multi/pending-transaction.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
-import { groupBySlot } from '../cluster/slots.ts'
 import type { Store } from './store.ts'
 
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
@@ -51,11 +50,6 @@ export async function readMany(
       if (entry !== undefined) found(index, entry.value)
     })
   }
-  if (cache instanceof PendingTransaction) {
-    const values = await cache.getMany(keys)
-    for (const [index, key] of keys.entries()) if (values.has(key)) found(index, values.get(key))
-    return
-  }
   await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_BATCH_SIZE, readSlot)
 }
 
@@ -84,7 +78,7 @@ function areConsistent(reads: readonly KeyRead[]): boolean {
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
 export async function deleteMany({ cache }: Context, args: readonly Buffer[]): Promise<unknown[]> {
   const keys = distinct(args)
-  if (keys.length === 1 || cache instanceof PendingTransaction) return deleteEach(cache, keys)
+  if (keys.length === 1) return deleteEach(cache, keys)
   const results: unknown[][] = []
   await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
     // Split the keys to fit the transaction limit. Refusing instead would break programs that delete all keys of a hash tag with one DEL.

@@ -1,11 +1,9 @@
 // Writes pinned (never evicted) entries such as locks, which may use only a fraction of the cluster's capacity. When that quota is full,
 // this module fails early with a clear error. Otherwise the write would be retried until its deadline and then report a generic overload.
+import { CommandError, ErrorReply } from '@quorate/commands'
 import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
-import { CommandError } from '../commands/arguments.ts'
 import type { Store } from './store.ts'
 
-/** Longer values are assumed to be cached data rather than locks. For example, Django's `cache.add` also uses SET with NX. */
-const LOCK_BYTES_MAX = 128
 /** The fraction of `maxBytes` that entries with `evict: false` may use. */
 const PINNED_FRACTION = 0.1
 /** An upper estimate of an entry's overhead, excluding its key and value. */
@@ -13,9 +11,12 @@ const ENTRY_BYTES = 1_024
 /** How often a pending write checks whether the quota is full. Most writes finish before the first check. */
 const POLL_MS = 500
 
-/** Returns options that exempt a conditionally written value from eviction, if it is small enough to be a lock. */
-export const pinIfSmall = (text: Buffer): { readonly evict?: false } =>
-  text.length <= LOCK_BYTES_MAX ? { evict: false } : {}
+export const pinnedFull: ErrorReply = new ErrorReply(
+  'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
+)
+export const databaseFull: ErrorReply = new ErrorReply(
+  'OOM this database is never evicted, and has reached its limit (half of --max-bytes); nothing was done',
+)
 
 /**
  * Writes an entry that must not be evicted.
@@ -37,9 +38,7 @@ export async function writePinned<Result>(
     // Report OOM only if the write was definitely refused. Otherwise the quota may be full because this write succeeded.
     const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
     if (!full.signal.aborted || !isRefused) throw error
-    throw new CommandError(
-      'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
-    )
+    throw new CommandError(pinnedFull)
   } finally {
     clearInterval(timer)
   }

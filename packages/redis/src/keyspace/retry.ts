@@ -1,6 +1,5 @@
 // Retries an attempt that conflicted with other clients' writes.
-import { CommandError } from '../commands/arguments.ts'
-import { ErrorReply } from '../protocol/reply.ts'
+import { CommandError, ErrorReply } from '@quorate/commands'
 
 const TIMEOUT_MS = 5_000
 

@@ -1,52 +1,55 @@
 // Executes the plan for a MULTI and assembles the replies. Each slot commits at most once (docs/correctness.md, rule 32).
-import { QuorateError } from '@quorate/client'
-import { slotOf } from '@quorate/protocol'
-import { inBatches } from '../keyspace/batches.ts'
-import { CommandError } from '../commands/arguments.ts'
-import type { CommandExecutor, Command, Context } from '../context.ts'
-import { failureOf, failureOfSome } from '../dispatch/failure-of.ts'
-import { nameOf } from '../keyspace/key-read.ts'
 import {
-  bytesOf,
+  CommandError,
   ErrorReply,
   NULL_ARRAY,
   OK,
-  MapReply,
+  type PublishedMessage,
+  repliesTooLarge,
   type Reply,
   REPLY_BYTES_MAX,
-  StatusReply,
-} from '../protocol/reply.ts'
-import { tryAgain } from '../keyspace/retry.ts'
+  REPLY_VALUES_MAX,
+  ReplySize,
+  tooManyReplies,
+} from '@quorate/commands'
+import { slotOf } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
-import { atomically } from './atomically.ts'
+import type { Command, CommandExecutor, Context, ListedKey, Request } from '../context.ts'
+import { errorReplyOf, failureOfSome } from '../dispatch/failure-of.ts'
+import { inBatches } from '../keyspace/batches.ts'
+import { nameOf } from '../keyspace/key-read.ts'
+import { tryAgain } from '../keyspace/retry.ts'
+import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
+import { publishAll, runProgram } from '../programs/run-program.ts'
+import { cacheScriptOf } from '../programs/script-cache.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
-
-/** The maximum number of array elements across all replies. Even an empty element takes memory and time to encode. */
-const VALUES_MAX = 1_048_576
-
-const tooManyBytes = new ErrorReply(`ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`)
-const tooManyValues = new ErrorReply(`ERR the replies exceed ${VALUES_MAX} values in total`)
 
 /**
  * Resolves with the reply to EXEC.
  * @throws CommandError or QuorateError if the MULTI runs as a single transaction and that transaction fails.
  */
 export async function executeMulti(
-  commands: readonly (readonly Buffer[])[],
+  requests: readonly Request[],
   context: Context,
   executor: CommandExecutor,
 ): Promise<Reply> {
-  const plan = planOf(commands, context.client.prefix, executor)
-  for (const command of commands) {
-    const prepare = executor.definitionOf(command)?.prepare
-    if (prepare === undefined) continue
+  const plan = planOf(requests, context.client.database)
+  for (const request of requests) {
     await context.client.slice.yieldIfOver()
-    prepare(command.slice(1))
+    cacheScriptOf(request)
   }
   const execution = new Execution(context, executor)
-  if (!(await execution.run(plan))) return NULL_ARRAY
-  return commands.map((command, commandIndex) =>
-    mergeReplies(execution.repliesTo(commandIndex), executor.definitionOf(command)),
+  try {
+    if (!(await execution.run(plan))) return NULL_ARRAY
+  } finally {
+    // Subscribers may read the keys, so the messages wait for the last slot's commit.
+    await publishAll(
+      context,
+      execution.messages.toSorted((one, other) => one.commandIndex - other.commandIndex),
+    )
+  }
+  return requests.map(({ definition }, commandIndex) =>
+    mergeReplies(execution.repliesTo(commandIndex), definition),
   )
 }
 
@@ -55,13 +58,18 @@ interface PartReply {
   readonly reply: Reply
 }
 
+/** An error of this size is never replaced, because it tells what became of a write. */
+const SHORT_ERROR_BYTES = 1_024
+
 class Execution {
+  /** The messages of the committed slots. Each index is a position in the MULTI. */
+  readonly messages: PublishedMessage[] = []
   readonly #context: Context
   readonly #executor: CommandExecutor
   /** Indexed by the command's position in the MULTI. */
   readonly #replies = new Map<number, PartReply[]>()
-  readonly #overlays = new Map<Part, Map<string, Buffer | null>>()
-  /** The total size of the replies so far, including replies from transactions that have not committed yet. */
+  readonly #overlays = new Map<Part, Map<string, ListedKey | null>>()
+  /** The total size of the replies so far. */
   #bytes = 0
   #values = 0
 
@@ -80,16 +88,14 @@ class Execution {
     const transactions = steps.flatMap((step) => step.transactions)
     const [only = { slot: undefined, parts: [] }] = transactions
     const watchedKeys = [...watched.values()].map(({ key }) => key)
-    const [watchedKey] = watchedKeys
-    if (watchedKey !== undefined) {
+    if (watchedKeys.length > 0) {
       if (steps.length > 1)
         throw new CommandError(
           'ERR a transaction with WATCH cannot contain database-wide commands such as KEYS or FLUSHDB',
         )
       checkSlots([...transactions.flatMap(keysOf), ...watchedKeys])
-      if (!(await this.#commitWhole(only, slotOf(watchedKey)))) return false
-    } else if (steps.length === 1 && transactions.length === 1)
-      await this.#commitWhole(only, boundSlotOf(only))
+      if (!(await this.#commitWhole(only))) return false
+    } else if (steps.length === 1 && transactions.length === 1) await this.#commitWhole(only)
     else
       for (const step of steps) {
         await inBatches(step.transactions, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
@@ -103,9 +109,9 @@ class Execution {
    * Commits a MULTI that consists of a single transaction. A failure fails the whole EXEC, except for TRYAGAIN, which becomes each
    * command's reply.
    */
-  async #commitWhole(transaction: Transaction, slot: number | undefined): Promise<boolean> {
+  async #commitWhole(transaction: Transaction): Promise<boolean> {
     try {
-      return await this.#commit(transaction, slot)
+      return await this.#commit(transaction)
     } catch (error) {
       if (!(error instanceof CommandError) || error.failure !== tryAgain) throw error
       this.#fail(transaction, tryAgain)
@@ -117,78 +123,68 @@ class Execution {
   async #commitOne(transaction: Transaction): Promise<void> {
     const [first] = transaction.parts
     try {
-      // If the transaction consists only of one slot's keys of a DEL or MSET, run that command directly. It is already atomic, and this
-      // avoids conflicts with concurrent writers.
+      // One slot's share of a DEL or MSET is atomic by itself, and mostly needs no program.
       if (
         transaction.parts.length === 1 &&
         first?.positions !== undefined &&
-        this.#definitionOf(first)?.split?.writes === true
+        !first.request.definition?.isReadOnly
       )
         await this.#runAlone(first, inDatabase(this.#context, first))
-      else await this.#commit(transaction, boundSlotOf(transaction))
+      else await this.#commit(transaction)
     } catch (error) {
-      if (error instanceof CommandError) this.#fail(transaction, error.failure)
-      else if (error instanceof QuorateError) this.#fail(transaction, failureOf(error))
-      else throw error
+      this.#fail(transaction, errorReplyOf(error))
     }
   }
 
-  async #commit(transaction: Transaction, slot: number | undefined): Promise<boolean> {
-    let [ownBytes, ownValues] = [0, 0]
-    const forget = (): void => {
-      this.#bytes -= ownBytes
-      this.#values -= ownValues
-      ownBytes = 0
-      ownValues = 0
+  async #commit(transaction: Transaction): Promise<boolean> {
+    const watched = [...this.#context.client.watched.values()]
+    const prepared = transaction.parts.map((part) => ({ part, command: prepare(part, transaction) }))
+    const sent = prepared.flatMap(({ part, command }) =>
+      command instanceof ErrorReply ? [] : [{ part, command }],
+    )
+    const result = await runProgram(this.#context, {
+      key: watched[0]?.key ?? keysOf(transaction)[0] ?? null,
+      commands: sent.map(({ command }) => command),
+      isTransaction: true,
+      watched,
+      // A lone script can use any one slot, as it can outside MULTI.
+      mayChangeSlot: watched.length === 0 && (transaction.slot === undefined || prepared.length === 1),
+    })
+    if (result === null) return false
+    for (const { part, command } of prepared)
+      if (command instanceof ErrorReply) this.#record({ part, reply: command })
+    for (const [at, { part }] of sent.entries()) {
+      const reply = result.replies[at] ?? null
+      if (isWide(part)) this.#addOverlay({ part, reply }, transaction)
+      else this.#record({ part, reply: this.#limited(reply, part) })
     }
-    const run = async (context: Context): Promise<PartReply[]> => {
-      forget()
-      const replies: PartReply[] = []
-      for (const part of transaction.parts) {
-        const reply = await this.#runPart(part, transaction, inDatabase(context, part))
-        const [bytes, values] = [bytesOf(reply), valuesOf(reply)]
-        const excess = this.#count(bytes, values)
-        if (excess !== null) throw new CommandError(excess)
-        ownBytes += bytes
-        ownValues += values
-        replies.push({ part, reply })
-      }
-      return replies
-    }
-    try {
-      const replies = await atomically(this.#context, run, { watched: this.#context.client.watched, slot })
-      for (const one of replies ?? [])
-        if (this.#definitionOf(one.part)?.databaseWide === undefined) this.#record(one)
-        else this.#addOverlay(one, transaction)
-      return replies !== null
-    } catch (error) {
-      forget()
-      throw error
-    }
-  }
-
-  #runPart(part: Part, transaction: Transaction, context: Context): Promise<Reply> {
-    if (context.publishes !== undefined) context.publishes.commandIndex = part.commandIndex
-    const wide = this.#definitionOf(part)?.databaseWide
-    if (wide === undefined) return this.#executor.run(part.command, context)
-    return wide(ownKeysOf(transaction), part.command.slice(1), context)
+    for (const { commandIndex, message } of result.messages)
+      this.messages.push({ commandIndex: sent[commandIndex]?.part.commandIndex ?? 0, message })
+    return true
   }
 
   async #runAlone(part: Part, context: Context): Promise<void> {
-    const reply = await this.#executor.run(part.command, context)
-    // Writes reply with a number, a status or an error. Such replies are exempt from the size limit, because the write has already
-    // happened.
-    const isShort = typeof reply === 'number' || reply instanceof StatusReply || reply instanceof ErrorReply
-    this.#record({ part, reply: isShort ? reply : (this.#count(bytesOf(reply), valuesOf(reply)) ?? reply) })
+    // Only subscriptions have replies of the port's own, and MULTI refuses them.
+    const reply = (await this.#executor(part.request, context)) as Reply
+    this.#record({ part, reply: this.#limited(reply, part) })
   }
 
-  /** Adds a reply to the running totals. If that would exceed a limit, returns the error and adds nothing. */
-  #count(bytes: number, values: number): ErrorReply | null {
-    if (this.#bytes + bytes > REPLY_BYTES_MAX) return tooManyBytes
-    if (this.#values + values > VALUES_MAX) return tooManyValues
+  /** Adds a reply to the totals, or replaces it by an error if it does not fit. The command has already run. */
+  #limited(reply: Reply, { request: { definition } }: Part): Reply {
+    const { bytes, values } = new ReplySize().add(reply)
+    const isShort =
+      typeof reply === 'number' || reply === OK || (reply instanceof ErrorReply && bytes < SHORT_ERROR_BYTES)
+    if (isShort) return reply
+    const hasRoom = this.#bytes + bytes <= REPLY_BYTES_MAX
+    if (!hasRoom || this.#values + values > REPLY_VALUES_MAX) {
+      const excess = hasRoom ? tooManyReplies : repliesTooLarge
+      return definition?.fitsProgram && !definition.isReadOnly
+        ? new ErrorReply(`${excess.text}; the command was executed`)
+        : excess
+    }
     this.#bytes += bytes
     this.#values += values
-    return null
+    return reply
   }
 
   /**
@@ -196,9 +192,10 @@ class Execution {
    * command runs after the transaction commits, so the store would show it a later state of these keys.
    */
   #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
-    const overlay = this.#overlays.get(part) ?? new Map<string, Buffer | null>()
+    const overlay = this.#overlays.get(part) ?? new Map<string, ListedKey | null>()
     for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), null)
-    for (const key of reply as readonly Buffer[]) overlay.set(nameOf(key), key)
+    for (const [key, type] of Array.isArray(reply) ? (reply as [Buffer, Buffer | string][]) : [])
+      overlay.set(nameOf(key), { key, type: type.toString() })
     this.#overlays.set(part, overlay)
   }
 
@@ -207,8 +204,7 @@ class Execution {
   }
 
   #fail({ parts }: Transaction, reply: ErrorReply): void {
-    for (const part of parts)
-      if (this.#definitionOf(part)?.databaseWide === undefined) this.#record({ part, reply })
+    for (const part of parts) if (!isWide(part)) this.#record({ part, reply })
   }
 
   #record(one: PartReply): void {
@@ -216,16 +212,22 @@ class Execution {
     if (known === undefined) this.#replies.set(one.part.commandIndex, [one])
     else known.push(one)
   }
-
-  #definitionOf({ command }: Part): Command | undefined {
-    return this.#executor.definitionOf(command)
-  }
 }
 
-function valuesOf(reply: Reply): number {
-  const inner =
-    reply instanceof MapReply ? reply.entries : Array.isArray(reply) ? (reply as readonly Reply[]) : []
-  return inner.reduce<number>((sum, each) => sum + 1 + valuesOf(each), 0)
+const isWide = ({ request }: Part): boolean => request.definition?.databaseWide !== undefined
+
+/** Returns the command for the slot's program, or its reply if it fails before that. */
+function prepare({ request, database }: Part, transaction: Transaction): PreparedCommand | ErrorReply {
+  const { definition, args } = request
+  if (definition?.databaseWide === undefined) return prepareCommand(request, database)
+  const keys = ownKeysOf(transaction)
+  return {
+    database: 0,
+    argv: definition.databaseWide(keys, args, database),
+    keys,
+    script: null,
+    isReadOnly: definition.isReadOnly === true,
+  }
 }
 
 const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) => keys)
@@ -233,22 +235,18 @@ const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) =>
 const ownKeysOf = (transaction: Transaction): Buffer[] =>
   keysOf(transaction).filter((key) => slotOf(key) === transaction.slot)
 
-/** A transaction with a single command is not bound to a slot, so that a lone script can use any one slot, as it can outside MULTI. */
-const boundSlotOf = ({ slot, parts }: Transaction): number | undefined =>
-  parts.length > 1 ? slot : undefined
-
-const inDatabase = (context: Context, { prefix }: Part): Context =>
-  prefix === context.client.prefix ? context : { ...context, client: { ...context.client, prefix } }
+const inDatabase = (context: Context, { database }: Part): Context =>
+  database === context.client.database ? context : { ...context, client: { ...context.client, database } }
 
 /** Merges the per-slot replies of a split command into one reply. */
 function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): Reply {
   const split = definition?.split
   if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null
   const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof ErrorReply)
-  const failure = split.writes ? failureOfSome(failed, replies.length) : (failed[0] ?? null)
+  const failure = !definition?.isReadOnly ? failureOfSome(failed, replies.length) : (failed[0] ?? null)
   if (failure !== null) return failure
-  if (split.reply === 'ok') return OK
-  if (split.reply === 'count') return replies.reduce((sum, { reply }) => sum + Number(reply), 0)
+  if (split === 'ok') return OK
+  if (split === 'count') return replies.reduce((sum, { reply }) => sum + Number(reply), 0)
   const values: Reply[] = []
   for (const { part, reply } of replies)
     for (const [at, position] of (part.positions ?? []).entries())

@@ -1,20 +1,15 @@
 // Groups the commands of a MULTI into one transaction per slot (decision 32). Planning does no reads or writes.
+import { CommandError, parseDatabase } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
-import { parseDatabase, CommandError } from '../commands/arguments.ts'
-import { type CommandExecutor, type Command, prefixOf } from '../context.ts'
-import { groupBySlot } from '../cluster/slots.ts'
+import { type Piece, splitBySlot } from '../cluster/slots.ts'
+import type { Request } from '../context.ts'
 
 /** A command, or the part of a command that concerns one slot. */
-export interface Part {
+export interface Part extends Piece {
   /** The position of the command in the MULTI. */
   readonly commandIndex: number
-  readonly command: readonly Buffer[]
-  /** The prefix of the database that is selected at this position. */
-  readonly prefix: Buffer
-  /** The keys that this part uses, including the database prefix. */
-  readonly keys: readonly Buffer[]
-  /** For a part of a split command: the positions of its keys among all keys of the command. */
-  readonly positions?: readonly number[]
+  /** The database that is selected at this position. */
+  readonly database: number
 }
 
 /** The commands, or pieces of commands, that commit atomically, in command order. */
@@ -43,29 +38,24 @@ export interface Plan {
  */
 const SPANNED_MAX = 16
 
-type Definitions = Pick<CommandExecutor, 'keysOf' | 'definitionOf'>
-
 /**
- * `prefix` is the key prefix of the database that is selected before the first command.
+ * `selected` is the database before the first command.
  * @throws CommandError
  */
-export function planOf(
-  commands: readonly (readonly Buffer[])[],
-  prefix: Buffer,
-  executor: Definitions,
-): Plan {
+export function planOf(requests: readonly Request[], selected: number): Plan {
   const planner = new MultiPlanner()
   const last: Part[] = []
-  let selected = prefix
-  for (const [commandIndex, command] of commands.entries()) {
-    const definition = executor.definitionOf(command)
-    const keys = storedKeys(selected, executor.keysOf(command))
-    const part = { commandIndex, command, prefix: selected, keys }
-    if (definition?.databaseWide !== undefined) planner.addWide(part)
-    else if (keys.length > 0) for (const one of splitBySlot(part, definition)) planner.add(one)
-    else if (definition?.pubsub === 'publish' || definition?.keys === 'counted') planner.addKeyless(part)
-    else last.push(part)
-    selected = prefixAfter(command, selected)
+  let database = selected
+  for (const [commandIndex, request] of requests.entries()) {
+    const { definition } = request
+    for (const piece of splitBySlot(request, database)) {
+      const part = { ...piece, commandIndex, database }
+      if (definition?.databaseWide !== undefined) planner.addWide(part)
+      else if (part.keys.length > 0) planner.add(part)
+      else if (definition?.pubsub === 'publish' || definition?.script !== undefined) planner.addKeyless(part)
+      else last.push(part)
+    }
+    database = databaseAfter(request, database)
   }
   return { steps: planner.finish(), last }
 }
@@ -133,31 +123,13 @@ class MultiPlanner {
   }
 }
 
-const storedKeys = (prefix: Buffer, names: readonly Buffer[]): readonly Buffer[] =>
-  prefix.length === 0 ? names : names.map((name) => Buffer.concat([prefix, name]))
-
-function splitBySlot(part: Part, definition: Command | undefined): readonly Part[] {
-  const [name, ...args] = part.command
-  const width = definition?.keys === 'every second' ? 2 : 1
-  if (name === undefined || definition?.split === undefined || args.length % width !== 0) return [part]
-  const groups = [...groupBySlot(part.keys.entries(), ([, key]) => key).values()]
-  if (groups.length === 1) return [part]
-  return groups.map((group) => ({
-    ...part,
-    command: [name, ...group.flatMap(([at]) => args.slice(at * width, (at + 1) * width))],
-    keys: group.map(([, key]) => key),
-    positions: group.map(([at]) => at),
-  }))
-}
-
-/** Returns the database prefix in effect after this command. Only SELECT changes it. */
-function prefixAfter([name, database]: readonly Buffer[], prefix: Buffer): Buffer {
-  if (name?.toString('latin1').toLowerCase() !== 'select') return prefix
+function databaseAfter({ name, args }: Request, database: number): number {
+  if (name !== 'select') return database
   try {
-    return prefixOf(parseDatabase(database))
+    return parseDatabase(args[0])
   } catch (error) {
     // The SELECT reports the error itself when it runs.
-    if (error instanceof CommandError) return prefix
+    if (error instanceof CommandError) return database
     throw error
   }
 }

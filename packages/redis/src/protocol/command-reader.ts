@@ -1,5 +1,6 @@
 // Parses commands from Redis clients: arrays of bulk strings, which libraries send, and inline commands, which people type. Anything else
 // closes the connection with the same error message as in Redis.
+import { EMPTY_BUFFER } from '@quorate/commands'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
 /**
@@ -32,7 +33,6 @@ export const unauthenticatedLimits: CommandLimits = {
 
 /** The maximum length of an inline command or a length line. */
 const LINE_BYTES_MAX = 65_536
-const EMPTY_BUFFER = Buffer.alloc(0)
 
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
 /** The maximum number of digits in a valid array or string length. */

@@ -1,56 +1,24 @@
 // Encodes replies in the protocol version that each client has selected. RESP3 has more types, so a RESP2 client gets the closest
 // equivalent, as in Redis.
+import {
+  BigNumberReply,
+  DoubleReply,
+  ErrorReply,
+  MapReply,
+  NestedMapReply,
+  NULL_ARRAY,
+  OK,
+  PairsReply,
+  type Reply,
+  SetReply,
+  StatusReply,
+  VerbatimReply,
+} from '@quorate/commands'
 
 export type RespVersion = 2 | 3
 
-/** A Buffer is encoded as a binary-safe bulk string, and null as a nil reply. */
-export type Reply =
-  | Buffer
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | readonly Reply[]
-  | StatusReply
-  | ErrorReply
-  | MapReply
-  | PushReply
-  | Confirmations
-  | DoubleReply
-  | EncodedReply
-  | typeof NULL_ARRAY
-  | typeof NO_REPLY
-
-/** A simple string reply, such as `OK`. */
-export class StatusReply {
-  readonly text: string
-
-  constructor(text: string) {
-    this.text = text
-  }
-}
-
-/** An error reply. Its text starts with a code such as `ERR` or `WRONGTYPE`. */
-export class ErrorReply {
-  readonly text: string
-
-  constructor(text: string) {
-    this.text = text
-  }
-}
-
-/** The error for a command, subcommand or Lua feature that Redis supports but this server does not. */
-export class UnsupportedReply extends ErrorReply {}
-
-/** Encoded as a map in RESP3, and as a flat array in RESP2. */
-export class MapReply {
-  readonly entries: readonly (readonly [Reply, Reply])[]
-
-  constructor(entries: readonly (readonly [Reply, Reply])[]) {
-    this.entries = entries
-  }
-}
+/** What the port can send: the reply of a command, or one of the port's own forms. */
+export type PortReply = Reply | PushReply | Confirmations | EncodedReply | typeof NO_REPLY
 
 /** Pub/sub messages or subscription confirmations. Each list is encoded as a push in RESP3, and as an array in RESP2. */
 export class PushReply {
@@ -79,43 +47,14 @@ export class EncodedReply {
   }
 }
 
-/** Wraps the bytes in a Buffer without copying them. */
-export const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-
-/** The null array reply (`*-1` in RESP2). */
-export const NULL_ARRAY: unique symbol = Symbol('no list')
-
 /** Indicates that nothing is sent, because the client has suppressed the reply. */
 export const NO_REPLY: unique symbol = Symbol('no reply')
-
-export class DoubleReply {
-  readonly value: number
-
-  constructor(value: number) {
-    this.value = value
-  }
-}
-
-/** The maximum size of one reply. */
-export const REPLY_BYTES_MAX = 67_108_864
-
-/** Returns the approximate size of a reply, in bytes. */
-export function bytesOf(reply: Reply): number {
-  if (typeof reply === 'string' || Buffer.isBuffer(reply)) return reply.length
-  if (reply instanceof EncodedReply) return reply.bytes.length
-  return Array.isArray(reply)
-    ? (reply as readonly Reply[]).reduce<number>((sum, each) => sum + bytesOf(each), 0)
-    : 1
-}
-
-export const OK: StatusReply = new StatusReply('OK')
 
 const ENCODED_OK = Buffer.from('+OK\r\n')
 const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 /** The returned buffer may be shared, so the caller must not modify it. */
-export function encodeReply(reply: Reply, version: RespVersion): Buffer {
+export function encodeReply(reply: PortReply, version: RespVersion): Buffer {
   if (reply === OK) return ENCODED_OK
   if (reply instanceof EncodedReply) return reply.bytes
   if (typeof reply === 'number') return encodeShort(integerLine(reply))
@@ -149,7 +88,7 @@ function encodeShort(text: string): Buffer {
 }
 
 /** Writes all pieces directly into one buffer. Allocating a buffer per piece would take seconds for a million values. */
-function encodePieces(reply: Reply, version: RespVersion): Buffer {
+function encodePieces(reply: PortReply, version: RespVersion): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0))
@@ -158,7 +97,7 @@ function encodePieces(reply: Reply, version: RespVersion): Buffer {
   return bytes
 }
 
-function write(reply: Reply, version: RespVersion, pieces: (string | Buffer)[]): void {
+function write(reply: PortReply, version: RespVersion, pieces: (string | Buffer)[]): void {
   if (reply === NO_REPLY) return
   if (reply === null) pieces.push(version === 3 ? '_\r\n' : '$-1\r\n')
   else if (typeof reply === 'string') writeBulkString(Buffer.from(reply), pieces)
@@ -166,19 +105,40 @@ function write(reply: Reply, version: RespVersion, pieces: (string | Buffer)[]):
   else if (typeof reply === 'number' || typeof reply === 'bigint') pieces.push(integerLine(reply))
   else if (typeof reply === 'boolean')
     pieces.push(version === 3 ? `#${reply ? 't' : 'f'}\r\n` : `:${Number(reply)}\r\n`)
-  else if (reply instanceof StatusReply) pieces.push(`+${oneLine(reply.text)}\r\n`)
-  else if (reply instanceof ErrorReply) pieces.push(`-${oneLine(reply.text)}\r\n`)
   else if (reply === NULL_ARRAY) pieces.push(version === 3 ? '_\r\n' : '*-1\r\n')
+  else if ('length' in reply) writeList('*', reply, version, pieces)
+  else if (reply instanceof StatusReply) pieces.push(lineOf('+', reply.text))
+  else if (reply instanceof ErrorReply) pieces.push(lineOf('-', reply.text))
   else if (reply instanceof Confirmations) pieces.push(...reply.parts)
   else if (reply instanceof EncodedReply) pieces.push(reply.bytes)
-  else if (reply instanceof DoubleReply) writeDecimal(reply.value, version, pieces)
-  else if (reply instanceof MapReply) {
-    const { entries } = reply
-    pieces.push(version === 3 ? `%${entries.length}\r\n` : `*${2 * entries.length}\r\n`)
-    for (const each of entries.flat()) write(each, version, pieces)
-  } else if (reply instanceof PushReply)
+  else if (reply instanceof PushReply)
     for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
-  else writeList('*', reply, version, pieces)
+  else if (version === 3) writeResp3(reply, pieces)
+  else write(resp2FormOf(reply), version, pieces)
+}
+
+type Resp3Reply = MapReply | SetReply | PairsReply | DoubleReply | BigNumberReply | VerbatimReply
+
+function writeResp3(reply: Resp3Reply, pieces: (string | Buffer)[]): void {
+  if (reply instanceof SetReply) writeList('~', reply.members, 3, pieces)
+  else if (reply instanceof PairsReply) writeList('*', reply.pairs, 3, pieces)
+  else if (reply instanceof DoubleReply) pieces.push(`,${reply.printed}\r\n`)
+  else if (reply instanceof BigNumberReply) pieces.push(lineOf('(', reply.digits))
+  else if (reply instanceof VerbatimReply)
+    pieces.push(`=${reply.formatted.length}\r\n`, reply.formatted, '\r\n')
+  else {
+    pieces.push(`%${reply.entries.length}\r\n`)
+    for (const each of reply.entries.flat()) write(each, 3, pieces)
+  }
+}
+
+function resp2FormOf(reply: Resp3Reply): Reply {
+  if (reply instanceof NestedMapReply) return reply.entries
+  if (reply instanceof SetReply) return reply.members
+  if (reply instanceof PairsReply) return reply.pairs.flat()
+  if (reply instanceof DoubleReply) return reply.printed
+  if (reply instanceof BigNumberReply) return Buffer.from(reply.digits, 'latin1')
+  return reply instanceof VerbatimReply ? reply.formatted.subarray(4) : reply.entries.flat()
 }
 
 /**
@@ -206,17 +166,12 @@ function writeBulkString(text: Buffer, pieces: (string | Buffer)[]): void {
   pieces.push(`$${text.length}\r\n`, text, '\r\n')
 }
 
-function writeDecimal(value: number, version: RespVersion, pieces: (string | Buffer)[]): void {
-  const text = Number.isFinite(value)
-    ? String(value)
-    : Number.isNaN(value)
-      ? 'nan'
-      : value < 0
-        ? '-inf'
-        : 'inf'
-  if (version === 3) pieces.push(`,${text}\r\n`)
-  else writeBulkString(Buffer.from(text), pieces)
-}
-
-/** Replaces line breaks, which would end the reply early. The text may contain user input. */
-const oneLine = (text: string): string => text.replaceAll(/[\r\n]/g, ' ')
+/**
+ * Replaces line breaks, which would end the reply early, because the text may contain user input. Each character stands for one byte,
+ * unless the text has a wider one, as a message of the client may.
+ */
+const lineOf = (type: string, text: string): Buffer =>
+  Buffer.from(
+    `${type}${text.replaceAll(/[\r\n]/g, ' ')}\r\n`,
+    /[\u0100-\uFFFF]/.test(text) ? 'utf8' : 'latin1',
+  )

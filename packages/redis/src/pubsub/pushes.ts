@@ -1,7 +1,8 @@
 // Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
 import type { Socket } from 'node:net'
+import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
-import { bufferOf, encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
+import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 
 /** A subscriber is disconnected once it has more than 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. */
 const UNREAD_BYTES_MAX = 33_554_432

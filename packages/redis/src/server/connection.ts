@@ -1,13 +1,13 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
-import { requestOf } from '../dispatch/execute-command.ts'
-import { mayTakeSteps } from '../commands/pubsub.ts'
+import { EMPTY_BUFFER, ErrorReply, OK, storedKey } from '@quorate/commands'
+import { type CommandFlow, limits, type OpenFlow, redisCommandCost, slotOf } from '@quorate/protocol'
 import { type ClientState, newClient } from '../context.ts'
-import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from '../dispatch/dispatcher.ts'
-import { FIRST_COMMAND_MS } from './listener.ts'
-import type { ListedClient } from './server-info.ts'
+import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
+import { requestOf } from '../dispatch/execute-command.ts'
+import { jobOf } from '../dispatch/job-of.ts'
 import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
+import { cacheScriptOf } from '../programs/script-cache.ts'
 import {
   CommandReader,
   defaultLimits,
@@ -15,10 +15,12 @@ import {
   unauthenticatedLimits,
   WebRequestError,
 } from '../protocol/command-reader.ts'
-import { encodeReply, ErrorReply, OK, type Reply } from '../protocol/reply.ts'
 import { HTTP_RESPONSE } from '../protocol/http-request.ts'
-import { ReplyWriter } from './reply-writer.ts'
+import { encodeReply, type PortReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
+import { FIRST_COMMAND_MS } from './listener.ts'
+import { ReplyWriter } from './reply-writer.ts'
+import type { ListedClient } from './server-info.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenFlow
@@ -47,11 +49,6 @@ const IDLE_MS = 60_000
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
 
-/**
- * Each argument of a pub/sub command counts as this many extra bytes towards the pipeline's byte limit. This keeps a pipeline from starting
- * more than about a thousand subscriptions at a time.
- */
-const ARGUMENT_COST_BYTES = 4_096
 /** The socket is paused once more than this many bytes of commands are waiting to start, which applies backpressure to the client. */
 const UNPARSED_BYTES_MAX = 65_536
 /** Single-key commands are cheap, so the time slice is checked only once per this many commands. */
@@ -167,6 +164,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
+      if (job.isProgram && !isUnauthenticated) cacheScriptOf(job.request)
       this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
       this.#needsInput = this.#reader.unreadBytes === 0
       hasAdded = true
@@ -191,7 +189,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     try {
       const argv = this.#reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
       this.#needsInput = argv === null
-      return argv === null ? null : this.#jobOf(argv)
+      return argv === null ? null : jobOf(requestOf(argv), this.client)
     } catch (error) {
       if (!(error instanceof RedisProtocolError)) throw error
       this.#closeAfterAnswers(() => {
@@ -204,16 +202,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     }
   }
 
-  #jobOf(argv: readonly Buffer[]): Job {
-    const request = requestOf(argv)
-    // Between MULTI and EXEC, commands must be handled strictly in the order that the client sent them.
-    if (this.client.queue !== null) return new Job(request, null, null)
-    const { keys, definition } = request
-    const name = definition?.pubsub
-    if (name === undefined)
-      return new Job(request, keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null, null)
-    const bytes = mayTakeSteps(argv) ? Infinity : request.bytes + argv.length * ARGUMENT_COST_BYTES
-    return new Job(request, null, { name, bytes })
+  slotOfKey({ request }: Job): number {
+    return slotOf(storedKey(this.client.database, request.keys[0] ?? EMPTY_BUFFER))
   }
 
   /** Charges the job to this connection's flow in the fair queue. Returns false if the flow is throttled and the job must wait. */
@@ -247,7 +237,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.#dispatcher.start(job)
   }
 
-  finish(job: Job, reply: Reply): void {
+  finish(job: Job, reply: PortReply): void {
     if (job.cost > 0) this.#flow?.end(job.cost, job.period)
     this.#pipeline.finish(job, reply)
   }
@@ -272,7 +262,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     })
   }
 
-  send(reply: Reply): number {
+  send(reply: PortReply): number {
     const bytes = this.#encoded(reply)
     this.#replyBytes = bytes.length
     if (this.#socket.destroyed) return bytes.length
@@ -288,7 +278,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     return bytes.length
   }
 
-  #encoded(reply: Reply): Buffer {
+  #encoded(reply: PortReply): Buffer {
     try {
       return encodeReply(reply, this.client.version)
     } catch (error) {

@@ -34,8 +34,7 @@ export interface KnownClient {
   readonly name: string
   /** The name of the client library, if the library reports it. */
   readonly library: string
-  /** Prepended to the client's keys in the cluster, so that each Redis database has its own keyspace. */
-  readonly prefix: Buffer
+  readonly database: number
   /** Closes the client's connection. */
   readonly end: () => void
 }

@@ -1,7 +1,7 @@
 // The numbers of INCRBYFLOAT.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { parseDecimal, formatDecimal } from '../src/commands/decimal.ts'
+import { parseDecimal, formatDecimal } from '../src/strings/decimal.ts'
 
 const read = (text: string): bigint => parseDecimal(Buffer.from(text))
 

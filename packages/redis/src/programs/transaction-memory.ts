@@ -1,6 +1,6 @@
 // Limits the memory of the values held by one connection's open transactions. A 40-byte SETRANGE can create a 1 MiB value, and a MULTI or
 // script could run thousands of them before the cluster rejects the transaction as too large.
-import { CommandError } from '../commands/arguments.ts'
+import { CommandError } from '@quorate/commands'
 
 /** 256 MiB, the same as the native client's limit for its operations. */
 const HELD_BYTES_MAX = 268_435_456

@@ -1,0 +1,77 @@
+// Turns the requests of a client into the commands of a program.
+import {
+  declaresNoWrites,
+  EMPTY_BUFFER,
+  ErrorReply,
+  isPinnedDatabase,
+  noScript,
+  parseKeyCount,
+  prefixOf,
+  type ProgramBody,
+  type ProgramCommand,
+  type Script,
+  wrongKeyLength,
+} from '@quorate/commands'
+import { limits } from '@quorate/protocol'
+import { storedKeysOf } from '../cluster/slots.ts'
+import type { Request } from '../context.ts'
+import { errorReplyOf } from '../dispatch/failure-of.ts'
+import { scriptCache } from './script-cache.ts'
+
+export interface PreparedCommand extends ProgramCommand {
+  /** The declared keys, with their database prefix. */
+  readonly keys: readonly Buffer[]
+  /** `argv` names the script only by its SHA-1. */
+  readonly script: Script | null
+  readonly isReadOnly: boolean
+}
+
+export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
+  /** A stored key of the program's slot. With null, the program runs at the port until it uses a key. */
+  readonly key: Buffer | null
+  readonly commands: readonly PreparedCommand[]
+}
+
+const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
+
+/** The request must be valid. Returns the reply if the command fails without a program. */
+export function prepareCommand(request: Request, database: number): PreparedCommand | ErrorReply {
+  const { argv, args, definition } = request
+  const keys = storedKeysOf(request, database)
+  // The prefix of the database counts towards the length of a key.
+  if (keys.some(({ length }) => length > limits.keyBytes)) return wrongKeyLength
+  const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
+  if (definition?.script === undefined) return { database, argv, keys, script: null, isReadOnly }
+  try {
+    parseKeyCount(args)
+  } catch (error) {
+    return errorReplyOf(error)
+  }
+  const given = args[0] ?? EMPTY_BUFFER
+  const script =
+    definition.script === 'source' ? scriptCache.addIfValid(given) : (scriptCache.find(given) ?? noScript)
+  if (script instanceof ErrorReply) return script
+  const bySha = [...argv]
+  bySha[0] = isReadOnly ? EVALSHA_RO : EVALSHA
+  bySha[1] = Buffer.from(script.sha, 'latin1')
+  return { database, argv: bySha, keys, script, isReadOnly: isReadOnly || declaresNoWrites(script.source) }
+}
+
+/** Makes a program of commands on one slot, which succeed or fail one by one. */
+export function programOf(commands: readonly [PreparedCommand, ...PreparedCommand[]]): PortProgram {
+  const [{ keys, database }] = commands
+  return {
+    key: keys[0] ?? (isPinnedDatabase(database) ? prefixOf(database) : null),
+    commands,
+    mayChangeSlot: true,
+  }
+}
+
+export const onlyReads = ({ commands }: PortProgram): boolean =>
+  commands.every(({ isReadOnly }) => isReadOnly)
+
+export function withScripts(program: PortProgram): ProgramBody {
+  const sources = new Map<string, Buffer>()
+  for (const { script } of program.commands) if (script !== null) sources.set(script.sha, script.source)
+  return { ...program, scripts: [...sources.values()] }
+}

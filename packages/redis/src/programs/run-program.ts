@@ -1,0 +1,121 @@
+// Takes a program to its end: at the leader of its slot if possible, and otherwise in the fallback (docs/internals/redis-port.md).
+import assert from 'node:assert/strict'
+import { QuorateError } from '@quorate/client'
+import {
+  CommandError,
+  decodeProgramReply,
+  encodeProgram,
+  ErrorReply,
+  type ProgramBody,
+  programBytes,
+  type ProgramReply,
+  type PublishedMessage,
+  type Reply,
+} from '@quorate/commands'
+import { type Program, programLimits } from '@quorate/protocol'
+import { checkSlots } from '../cluster/slots.ts'
+import type { Context, Request } from '../context.ts'
+import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
+import type { Store } from '../keyspace/store.ts'
+import { runInFallback } from './fallback.ts'
+import { onlyReads, type PortProgram, prepareCommand, programOf, withScripts } from './prepare.ts'
+
+export type ProgramReplies = Extract<ProgramReply, { type: 'ran' }>
+
+/** A script that builds its first key from the time may name another slot at each run. */
+const SLOT_CHANGES_MAX = 3
+/** One command of a shared program can cause these refusals for all the others. */
+const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
+
+const TOO_LARGE = { type: 'tooLarge' } as const
+const collectionsTooLarge = new ErrorReply(
+  'ERR the command, script or transaction sends, reads, changes or returns too much of a collection at once; use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN; nothing was done',
+)
+
+/** Runs one valid command as a program of its own. */
+export async function runAsProgram(request: Request, context: Context): Promise<Reply> {
+  const command = prepareCommand(request, context.client.database)
+  if (command instanceof ErrorReply) return command
+  if (command.script === null) checkSlots(command.keys)
+  const [reply = null] = await runCommands(context, programOf([command]))
+  return reply
+}
+
+/** Runs a program that is no transaction, and sends its messages. Resolves with the replies of the commands that ran, at least one. */
+export async function runCommands(context: Context, program: PortProgram): Promise<readonly Reply[]> {
+  let result: ProgramReplies | null
+  try {
+    result = await runProgram(context, program)
+  } catch (error) {
+    if (!isShared(program) || !mayConcernOneCommand(error)) throw error
+    result = await runProgram(context, firstOnly(program))
+  }
+  assert(result !== null, 'only a transaction watches keys')
+  if (result.messages.length > 0) await publishAll(context, result.messages)
+  return result.replies
+}
+
+/** Ignores failures. A stopping node may drop messages, but the client must still learn that its program has committed. */
+export async function publishAll(
+  { subscriber }: Context,
+  messages: readonly PublishedMessage[],
+): Promise<void> {
+  await Promise.allSettled(messages.map(async ({ message }) => subscriber.client.publish(message)))
+}
+
+/**
+ * Resolves with null if a watched key has changed. The caller sends the messages.
+ * @throws CommandError if nothing was done, or QuorateError.
+ */
+export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
+  let program: PortProgram = { ...given, seed: Math.floor(Math.random() * 2 ** 30) }
+  for (let changes = 1; ; changes += 1) {
+    const isReadOnly = onlyReads(program)
+    let reply = await runAtLeader(context.cache, program, { isReadOnly })
+    if (reply?.type === 'tooLarge' && isShared(program)) return runProgram(context, firstOnly(program))
+    if (reply === null || reply.type === 'tooLarge') {
+      const mayRetry = reply === null || isReadOnly
+      reply = await runInFallback(context, program)
+      // A writing program may yield, and it raises the cluster's level for the first collection.
+      if (reply === null && mayRetry)
+        reply = await runAtLeader(context.cache, program, { isReadOnly: false, raisesLevel: true })
+    }
+    if (reply?.type === 'ran') return reply
+    if (reply?.type === 'watchFailed') return null
+    if (reply?.type !== 'otherSlot')
+      throw new CommandError(reply?.type === 'failed' ? reply.error : collectionsTooLarge)
+    program = { ...firstOnly(program), key: reply.key, mayChangeSlot: changes < SLOT_CHANGES_MAX }
+  }
+}
+
+/** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
+async function runAtLeader(
+  cache: Store,
+  program: PortProgram,
+  options: Omit<Program, 'key' | 'body'>,
+  body: ProgramBody = program,
+): Promise<ProgramReply | null> {
+  const { key } = program
+  if (key === null) return null
+  if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
+  const result = await cache.runProgram({ key, body: encodeProgram(body), ...options })
+  if (result === null) return null
+  if (result.status === 'tooLarge') return TOO_LARGE
+  if (result.status !== 'replied')
+    throw new CommandError(result.status === 'pinnedFull' ? pinnedFull : databaseFull)
+  const reply = decodeProgramReply(result.reply)
+  if (reply.type !== 'scriptMissing') return reply
+  assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
+  return runAtLeader(cache, program, options, withScripts(program))
+}
+
+const isShared = ({ isTransaction, commands }: PortProgram): boolean =>
+  isTransaction !== true && commands.length > 1
+
+const firstOnly = (program: PortProgram): PortProgram =>
+  isShared(program) ? { ...program, commands: program.commands.slice(0, 1) } : program
+
+/** If `runCommands` rejects with such an error, it concerns the first command, and no command has run. */
+export const mayConcernOneCommand = (error: unknown): boolean =>
+  error instanceof CommandError ||
+  (error instanceof QuorateError && error.outcome === 'not-done' && COMMAND_REFUSALS.has(error.code))

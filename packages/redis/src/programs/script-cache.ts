@@ -1,0 +1,73 @@
+// Caches the scripts that clients can call by SHA-1. As in Valkey, scripts from EVAL never evict scripts from SCRIPT LOAD, because a client
+// that has loaded a script may use EVALSHA inside MULTI, where it cannot retry after NOSCRIPT.
+import {
+  CommandError,
+  ErrorReply,
+  keywordOf,
+  ProgramRunner,
+  type Script,
+  ScriptLru,
+  shaOf,
+  STRING_BYTES_MAX,
+} from '@quorate/commands'
+import type { Request } from '../context.ts'
+
+const EVALUATED_MAX = 1_000
+/** 32 MiB for each of the two kinds. Beyond that, the least recently used scripts are evicted. */
+const BYTES_MAX = 33_554_432
+
+/** Compiles new scripts, and runs the fallback. All ports of a process share it, and thereby its limit on Lua's memory. */
+export const portRunner: ProgramRunner = new ProgramRunner()
+
+/** Invariant: every cached script compiles. */
+class ScriptCache {
+  readonly #evaluated = new ScriptLru(BYTES_MAX, EVALUATED_MAX)
+  readonly #loaded = new ScriptLru(BYTES_MAX)
+
+  find(given: Buffer): Script | null {
+    const sha = given.toString('latin1').toLowerCase()
+    const source = this.#sourceOf(sha)
+    return source === undefined ? null : { sha, source }
+  }
+
+  /** Caches a script from EVAL, or returns the error with which it fails to compile. */
+  addIfValid(source: Buffer): Script | ErrorReply {
+    return this.#add(source, this.#evaluated)
+  }
+
+  /**
+   * Caches a script from SCRIPT LOAD.
+   * @throws CommandError
+   */
+  load(source: Buffer): Script {
+    const added = this.#add(source, this.#loaded)
+    if (added instanceof ErrorReply) throw new CommandError(added)
+    return added
+  }
+
+  clear(): void {
+    this.#evaluated.clear()
+    this.#loaded.clear()
+  }
+
+  #sourceOf(sha: string): Buffer | undefined {
+    return this.#loaded.get(sha) ?? this.#evaluated.get(sha)
+  }
+
+  #add(source: Buffer, scripts: ScriptLru): Script | ErrorReply {
+    const sha = shaOf(source)
+    const error = this.#sourceOf(sha) === undefined ? portRunner.checkScript(sha, source) : null
+    if (error !== null) return new ErrorReply(error)
+    scripts.add(sha, source)
+    return { sha, source }
+  }
+}
+
+export const scriptCache: ScriptCache = new ScriptCache()
+
+/** Caches the script that a command brings before the command runs, because a later EVALSHA on another slot may run first. */
+export function cacheScriptOf({ name, args, definition }: Request): void {
+  const isLoad = name === 'script' && keywordOf(args[0]) === 'LOAD'
+  const source = isLoad ? args[1] : definition?.script === 'source' ? args[0] : undefined
+  if (source !== undefined && source.length <= STRING_BYTES_MAX) scriptCache.addIfValid(source)
+}

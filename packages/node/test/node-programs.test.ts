@@ -118,6 +118,21 @@ it('programs find rows that are only on disk, and run again only after a wrong g
   expect(await world.wait(world.readOnly('c', (host) => ({ reply: read(host, 'c') })))).toBe('cold')
 })
 
+it('a program draws the same random numbers when it runs again after a fetch', async () => {
+  const world = await ProgramWorld.start()
+  for (const key of ['write', 'readOnly']) await world.wait(world.native.set(key, 'cold'))
+  await world.restart()
+  const draws: number[] = []
+  for (const how of ['write', 'readOnly'] as const)
+    await world.wait(
+      world[how](how, (host) => {
+        draws.push(host.random(), host.random())
+        return { reply: read(host, how) }
+      }),
+    )
+  expect(draws.map((draw) => draws.indexOf(draw))).toEqual([0, 1, 0, 1, 4, 5, 4, 5])
+})
+
 it('a read-only program takes no log entry, and is given up if it yields', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('k', 'v'))

@@ -85,6 +85,8 @@ export class ProgramBatch {
   readonly #programs: readonly BatchedProgram[]
   readonly #stamp: number
   readonly #source: ViewSource
+  /** The random numbers of each program that has begun. */
+  readonly #draws: number[][] = []
   // These four fields summarize `runs`.
   readonly #pending = new Map<string, ProgramEntry | null>()
   #sessions: ProgramSessions
@@ -141,7 +143,13 @@ export class ProgramBatch {
         continue
       }
       const isOwn = program.attempt === null
-      const view = new ProgramView(this.#source, program.slot, isOwn ? leaderRights : program.request.caller)
+      const draws = (this.#draws[this.runs.length] ??= [])
+      const view = new ProgramView(
+        this.#source,
+        program.slot,
+        isOwn ? leaderRights : program.request.caller,
+        draws,
+      )
       const outcome = isOwn
         ? program.run(view)
         : yield* asSteps(this.#deps.runner.run(program.request.body, view))

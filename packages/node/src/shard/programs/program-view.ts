@@ -56,9 +56,19 @@ export class ProgramView implements ProgramHost {
   readonly #pending: PendingEntries | null
   #readBytes = 0
 
-  constructor({ rows, now, pending, settings }: ViewSource, slot: number, caller: ProgramCaller) {
+  /**
+   * `draws` keeps the program's random numbers across its runs. With new numbers, a command such as SPOP would want another page after each
+   * fetch.
+   */
+  constructor(
+    { rows, now, pending, settings }: ViewSource,
+    slot: number,
+    caller: ProgramCaller,
+    draws: number[],
+  ) {
     this.#caller = caller
-    this.random = settings.random
+    let drawn = 0
+    this.random = () => (draws[drawn++] ??= settings.random())
     this.pageBytes = settings.pageBytes
     this.collectionBytesMax = settings.collectionBytesMax
     this.#rows = rows

@@ -31,6 +31,7 @@ export class ReadOnlyProgram {
   readonly #t: number
   readonly #callbacks: ReadCallbacks
   readonly #state: ShardState
+  readonly #draws: number[] = []
   #rows: ProgramRows
   #runs = 0
 
@@ -64,7 +65,7 @@ export class ReadOnlyProgram {
     this.#runs += 1
     if (!this.#rows.isCurrent) this.#rows = this.#state.programRows()
     const source = { rows: this.#rows, now: this.#now, pending: null, settings: this.#deps.settings() }
-    const view = new ProgramView(source, this.#request.slot, this.#request.caller)
+    const view = new ProgramView(source, this.#request.slot, this.#request.caller, this.#draws)
     const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(this.#request.body, view)
     const step = run.next()
     // The state could change during a yield, so a long program is left to the port's fallback.

@@ -38,6 +38,8 @@ export const levels = {
   rateLimits: 10,
   /** Logs may contain `effects` sections, and sessions may store the results of programs. */
   programs: 11,
+  /** A source shard answers requests for the changes of a moving slot. This does not raise the plan's level. */
+  slotChanges: 11,
 } as const
 
 export type Level = (typeof levels)[keyof typeof levels]

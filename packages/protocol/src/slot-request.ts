@@ -62,6 +62,17 @@ export type SlotRequest =
       readonly isFrozen: boolean
       readonly cursors: readonly SlotCursor[]
     }
+  /**
+   * Requests from the source's leader one page of the rows that changed after version `since`. With null, the leader begins to track the
+   * slot's changes. It answers `NOT_HERE` unless it has tracked all of them. Requires `levels.slotChanges`.
+   */
+  | {
+      readonly type: 'changes'
+      readonly move: number
+      readonly isFrozen: boolean
+      readonly slot: number
+      readonly since: number | null
+    }
 
 export type SlotAnswer =
   /**
@@ -96,3 +107,15 @@ export type SlotAnswer =
   | { readonly type: 'entries'; readonly entries: readonly StagedEntry[]; readonly next: SlotCursor | null }
   /** `cursors` is the number of requested cursors that were processed. */
   | { readonly type: 'picked'; readonly entries: readonly StagedEntry[]; readonly cursors: number }
+  | {
+      readonly type: 'changes'
+      readonly entries: readonly StagedEntry[]
+      /** The changed keys that have no entry now. */
+      readonly absent: readonly Uint8Array[]
+      /** The `since` of the next request. */
+      readonly version: number
+      /** The source's version counter. */
+      readonly lastVersion: number
+      /** The approximate size of the changed rows that did not fit this page. It is 0 only if all did. */
+      readonly bytesLeft: number
+    }

@@ -31,6 +31,13 @@ const request: fc.Arbitrary<SlotRequest> = fc.oneof(
     after: bytes(9),
     limit: some,
   }),
+  fc.record({
+    type: fc.constant('changes' as const),
+    move: positive,
+    isFrozen: fc.boolean(),
+    slot: fc.nat(limits.slots - 1),
+    since: fc.option(natural),
+  }),
   fc.record({ type: fc.constant('fence' as const), move: positive, recoveryId: natural }),
   fc.record({
     type: fc.constant('own' as const),
@@ -51,6 +58,14 @@ const answer: fc.Arbitrary<SlotAnswer> = fc.oneof(
     type: fc.constant('refused' as const),
     code: fc.constantFrom('NOT_LEADER' as const, 'NOT_HERE' as const, 'OVERLOADED' as const),
     leader: fc.option(identity),
+  }),
+  fc.record({
+    type: fc.constant('changes' as const),
+    entries: fc.array(stagedEntry, { maxLength: 4 }),
+    absent: fc.array(key, { maxLength: 4 }),
+    version: natural,
+    lastVersion: natural,
+    bytesLeft: natural,
   }),
   fc.record({ type: fc.constant('sizes' as const), clock, bytes: fc.array(natural, { maxLength: 6 }) }),
   ascendingSlots(0).chain((slots) =>

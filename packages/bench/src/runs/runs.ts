@@ -2,6 +2,7 @@
 import type { NamedRun } from '@quorate/harness'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
+import { largeSlot } from './large-slot.ts'
 import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
 import { near } from './near/near.ts'
@@ -12,6 +13,7 @@ import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
   firstGet,
+  largeSlot,
   limitBenchmark,
   lockBenchmark,
   near,

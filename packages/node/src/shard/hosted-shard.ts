@@ -6,9 +6,12 @@ import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
+import { DirtyKeys } from './dirty-keys.ts'
+import { lookUpEntries } from './look-up-entries.ts'
 import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
 
 export class HostedShard implements MovingShard {
+  readonly dirtyKeys: DirtyKeys = new DirtyKeys(this)
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
   readonly #barriers: Pick<ShardBarriers, 'current'>
@@ -95,6 +98,20 @@ export class HostedShard implements MovingShard {
 
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null> {
     return this.#copy(range, true) as Promise<RowPage<StagedEntry> | null>
+  }
+
+  async lookUp(keys: readonly Uint8Array[]): Promise<readonly (StagedEntry | null)[] | null> {
+    const replica = this.#replica
+    const { group, generation, state } = replica
+    try {
+      return await lookUpEntries(state, keys, async (rows) => {
+        const found = await this.#host.store.getMany(group, generation, rows)
+        return replica.condition === 'live' && replica.state === state ? found : null
+      })
+    } catch (error) {
+      replica.failed(asError(error))
+      return null
+    }
   }
 
   async #copy(range: RowRange, values: boolean): Promise<CopiedPage | null> {

@@ -1,6 +1,7 @@
 // The shard interface that slot moves use, on both the source and the target.
 import type { Answer, GroupId, MoveSection, MoveStep, Section, StagedEntry } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
+import type { DirtyKeys } from './dirty-keys.ts'
 
 /** The rows to read: the rows of `slots` in ascending order, starting after the key `after` in the first slot. */
 export interface RowRange {
@@ -31,7 +32,8 @@ export interface RowPage<Row> {
 
 export interface MovingShard {
   readonly group: GroupId
-  readonly state: Pick<ShardState, 'slotOwner' | 'slotContent'>
+  readonly state: Pick<ShardState, 'slotOwner' | 'slotContent' | 'lastVersion'>
+  readonly dirtyKeys: DirtyKeys
   /** True if this replica leads, and has applied all that earlier leaders committed. */
   readonly leads: boolean
   readonly term: number
@@ -51,6 +53,8 @@ export interface MovingShard {
    */
   versions(range: RowRange): Promise<RowPage<RowVersion> | null>
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
+  /** Like `entries`, but returns the entry of each key, or null if it has none. Omits the remaining keys after `CHANGES_BYTES`. */
+  lookUp(keys: readonly Uint8Array[]): Promise<readonly (StagedEntry | null)[] | null>
 }
 
 /**
@@ -69,3 +73,5 @@ export const noKey: Uint8Array = new Uint8Array(0)
 
 /** A page of rows is complete once it reaches 256 KiB. */
 export const PAGE_BYTES = 262_144
+/** A page of changed rows is complete at 1 MiB. It is larger, because the copy must outpace the clients. With one more value it fits a section. */
+export const CHANGES_BYTES = 1_048_576

@@ -301,7 +301,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   get wantsChanges(): boolean {
-    return this.#notifier.wantsChanges || this.watch.wantsChanges
+    return this.#notifier.wantsChanges || this.watch.wantsChanges || this.moving.dirtyKeys.isTracking
   }
 
   applied(entry: LogEntry): void {
@@ -310,6 +310,7 @@ export class Shard implements ReplicaBehaviour {
     this.#notifier.applied(this.state)
     this.watch.applied()
     this.#programs.applied()
+    this.moving.dirtyKeys.applied()
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)

@@ -7,11 +7,13 @@ import {
   decodePeerFrame,
   encodePeerFrame,
   type GroupId,
+  LEVEL,
   type MoveStep,
   type PeerFrame,
   type Section,
   type SlotMove,
   slotOf,
+  type SlotRequest,
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import type { NodeEvent } from '../../src/index.ts'
@@ -57,6 +59,10 @@ export class MovingWorld {
   committedHook: (step: MoveStep | 'stage') => void = () => {}
   /** Part of the frames that are lost, come late, and come twice. */
   faults = 0
+  /** The level that all nodes announce. */
+  level = LEVEL
+  /** The requests that nodes have sent to each other. */
+  readonly requests: SlotRequest[] = []
   readonly problems: string[] = []
   /** How many slots were accepted. */
   accepted = 0
@@ -136,6 +142,7 @@ export class MovingWorld {
   /** Sends a frame, which the network may lose, delay, or bring twice. */
   send(from: MovingNode, to: string, frame: PeerFrame): void {
     const bytes = encodePeerFrame(frame)
+    if (frame.type === 'slotRequest') this.requests.push(frame.request)
     const copies = this.dice.chance(this.faults) ? (this.dice.chance(0.5) ? 0 : 2) : 1
     for (let left = copies; left > 0; left -= 1) {
       const delayMs = this.dice.chance(this.faults) ? this.dice.between(5, 3_000) : this.dice.between(0.1, 1)
@@ -354,7 +361,7 @@ export class MovingNode {
           return leader === null ? null : (this.#world.nodes[replicas.indexOf(leader)]?.name ?? null)
         },
       },
-      pairs: { send: (to, frame) => this.#world.send(this, to, frame) },
+      pairs: { send: (to, frame) => this.#world.send(this, to, frame), levelOf: () => this.#world.level },
       meta: {
         leaderState: null,
         report: (report) => {

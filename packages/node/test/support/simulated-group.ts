@@ -4,6 +4,8 @@ import { type Answer, encodeSection, type GroupId, type Section, type StagedEntr
 import type { VirtualTime } from '@quorate/runtime'
 import type { AppliedEntry, CopiedPage, ShardState } from '@quorate/state-machine'
 import { StateTestReplica } from '../../../state-machine/test/support/replica.ts'
+import { DirtyKeys } from '../../src/shard/dirty-keys.ts'
+import { lookUpEntries } from '../../src/shard/look-up-entries.ts'
 import {
   type MovingShard,
   PAGE_BYTES,
@@ -123,6 +125,7 @@ export class SimulatedGroup {
 
 export class SimulatedReplica implements MovingShard {
   readonly box: StateTestReplica
+  readonly dirtyKeys: DirtyKeys = new DirtyKeys(this)
   leads = false
   term = 0
   mayStage = true
@@ -175,7 +178,9 @@ export class SimulatedReplica implements MovingShard {
   catchUp(): void {
     for (const entry of this.#group.log.slice(this.state.appliedIndex)) {
       this.box.log.push(entry)
+      this.box.isReported = this.dirtyKeys.isTracking
       this.box.apply(entry)
+      this.dirtyKeys.applied()
     }
     if (this.#group.options.dice.chance(0.2)) this.box.checkpoint()
   }
@@ -200,15 +205,28 @@ export class SimulatedReplica implements MovingShard {
     return this.#rows(range, true) as Promise<RowPage<StagedEntry> | null>
   }
 
+  lookUp(keys: readonly Uint8Array[]): Promise<readonly (StagedEntry | null)[] | null> {
+    const { state } = this
+    return lookUpEntries(state, keys, async (rows) => {
+      const found = rows.map((row) => this.box.get(row))
+      await this.#storeDelay()
+      return this.state === state ? found : null
+    })
+  }
+
+  /** The state changes while the store reads. */
+  #storeDelay(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#group.options.time.timers.after(0.1, resolve)
+    })
+  }
+
   async #rows(range: RowRange, values: boolean): Promise<CopiedPage | null> {
     const { state } = this
     let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
     while (step.type === 'fetch') {
       const walked = this.box.walk(step.walk)
-      // The state changes while the store reads.
-      await new Promise<void>((resolve) => {
-        this.#group.options.time.timers.after(0.1, resolve)
-      })
+      await this.#storeDelay()
       if (this.state !== state) return null
       step = state.completeCopy(step.ticket, walked)
     }

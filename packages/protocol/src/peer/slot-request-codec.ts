@@ -22,8 +22,9 @@ const requestTypes = [
   'pick',
   'fence',
   'own',
+  'changes',
 ] as const
-const answerTypes = ['refused', 'sizes', 'holds', 'versions', 'entries', 'picked', 'told'] as const
+const answerTypes = ['refused', 'sizes', 'holds', 'versions', 'entries', 'picked', 'told', 'changes'] as const
 const codes = ['NOT_LEADER', 'NOT_HERE', 'OVERLOADED'] as const
 
 export function encodeSlotRequest({ requestId, group, request }: Frame<'slotRequest'>): Uint8Array {
@@ -60,6 +61,8 @@ function requestFields(request: SlotRequest): PackableValue[] {
       return [move, request.isFrozen, encodeSlots(request.slots), request.after, request.limit]
     case 'pick':
       return [move, request.isFrozen, request.cursors.map(cursorFields)]
+    case 'changes':
+      return [move, request.isFrozen, request.slot, request.since === null, request.since ?? 0]
     case 'sizes':
     case 'freeze':
     case 'thaw':
@@ -89,6 +92,15 @@ function readRequest(type: SlotRequest['type'], array: readonly unknown[]): Slot
     if (cursors.length === 0 || cursors.length > limits.movedRows)
       fields.fail('number of cursors out of range')
     return { type, move, isFrozen, cursors: cursors.map(readCursor) }
+  }
+  if (type === 'changes') {
+    const fields = new FieldReader(array, 5)
+    const move = fields.positive()
+    const isFrozen = fields.flag()
+    const slot = fields.natural(limits.slots - 1)
+    const begins = fields.flag()
+    const since = fields.natural(begins ? 0 : Number.MAX_SAFE_INTEGER)
+    return { type, move, isFrozen, slot, since: begins ? null : since }
   }
   if (type === 'own') {
     const fields = new FieldReader(array, 3)
@@ -122,6 +134,14 @@ function answerFields(answer: SlotAnswer): PackableValue[] {
       return [answer.entries.map(entryFields), nextFields(answer.next)]
     case 'picked':
       return [answer.entries.map(entryFields), answer.cursors]
+    case 'changes':
+      return [
+        answer.entries.map(entryFields),
+        answer.absent,
+        answer.version,
+        answer.lastVersion,
+        answer.bytesLeft,
+      ]
     case 'told':
       return answer.reported.map(({ isServed, epoch, slots }) => [isServed, epoch, encodeSlots(slots)])
   }
@@ -129,6 +149,7 @@ function answerFields(answer: SlotAnswer): PackableValue[] {
 
 function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAnswer {
   if (type === 'told') return { type, reported: array.map(readReportedSlots) }
+  if (type === 'changes') return readChanges(array)
   const fields = new FieldReader(array, type === 'holds' ? 4 : 2)
   switch (type) {
     case 'refused':
@@ -159,6 +180,18 @@ function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAn
       return { type, entries, cursors: fields.natural(limits.movedRows) }
     }
   }
+}
+
+function readChanges(array: readonly unknown[]): SlotAnswer {
+  const fields = new FieldReader(array, 5)
+  const entries = rows(fields).map(readEntry)
+  const keys = fields.array()
+  if (entries.length + keys.length > limits.movedRows) fields.fail('too many rows')
+  const each = new FieldReader(keys, keys.length)
+  const absent = keys.map(() => readKey(each, 1))
+  const version = fields.natural()
+  const lastVersion = fields.natural()
+  return { type: 'changes', entries, absent, version, lastVersion, bytesLeft: fields.natural() }
 }
 
 function readReportedSlots(array: unknown): ReportedSlots {

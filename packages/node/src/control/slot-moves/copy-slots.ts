@@ -50,7 +50,18 @@ export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promi
   const isEmpty = (slot: number): boolean => deps.target.state.slotContent(slot).count === 0
   const empty = slots.filter(isEmpty)
   const filled = slots.filter((slot) => !isEmpty(slot))
-  return (await copyAll(deps, empty)) && compareAll(deps, filled)
+  const bytes = filled.reduce((sum, slot) => sum + deps.target.state.slotContent(slot).bytes, 0)
+  const compare = bytes > FULL_COPY_BYTES_MAX ? compareVersions : compareEntries
+  return (await copyAll(deps, empty)) && compareAll(deps, filled, compare)
+}
+
+/**
+ * Like `copySlots`, but always fetches whole pages. An interrupted copy of a large slot may lack most rows, and fetching them one by one
+ * would take far longer.
+ */
+export function copyPages(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  const isEmpty = slots.every((slot) => deps.target.state.slotContent(slot).count === 0)
+  return isEmpty ? copyAll(deps, slots) : compareAll(deps, slots, compareEntries)
 }
 
 async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): Promise<boolean> {
@@ -65,9 +76,7 @@ async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): 
   return staged
 }
 
-async function compareAll(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
-  const bytes = slots.reduce((sum, slot) => sum + deps.target.state.slotContent(slot).bytes, 0)
-  const compare = bytes > FULL_COPY_BYTES_MAX ? compareVersions : compareEntries
+async function compareAll(deps: CopyDeps, slots: readonly number[], compare: Compare): Promise<boolean> {
   for (let range = rangeFrom(slots, null); range !== null;) {
     const next = await compare(deps, range)
     if (next === undefined) return false

@@ -13,8 +13,9 @@ import {
 import type { NodeContext } from '../../base/context.ts'
 import { moveSection, type MovingShard, noKey } from '../../shard/moving-shard.ts'
 import type { CancellableTimeouts } from '../../base/timeouts.ts'
-import { type CopyDeps, copySlots } from './copy-slots.ts'
+import { copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
+import { IncrementalCopy, type IncrementalCopyDeps } from './incremental-copy.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, SlotMoveProgress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
@@ -64,6 +65,8 @@ export class MoveRun {
   #isElsewhere = false
   /** Resolves with whether the last batch of rows staged during the freeze was applied. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
+  /** The state of the last copy of a single slot. */
+  #incremental: IncrementalCopy | null = null
 
   constructor(deps: MoveRunDeps, { move, target, rpc, waits }: MoveStart) {
     this.#deps = deps
@@ -293,7 +296,7 @@ export class MoveRun {
     const { copied, preCopied } = this.#progress
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
-    const isComplete = await copySlots(this.#copyDeps(move, isFrozen), slots)
+    const isComplete = await this.#copyRows(this.#copyDeps(move, isFrozen), slots, isFrozen)
     // Also end the pre-copy if the source no longer serves the slots. A delayed command from an earlier leader may have frozen them, which
     // the next step will reveal.
     if (isComplete || (!isFrozen && this.#isElsewhere))
@@ -302,7 +305,14 @@ export class MoveRun {
     return isComplete ? 'done' : 'again'
   }
 
-  #copyDeps(move: number, isFrozen: boolean): CopyDeps {
+  #copyRows(deps: IncrementalCopyDeps, slots: readonly number[], isFrozen: boolean): Promise<boolean> {
+    const [only] = slots
+    if (only === undefined || slots.length > 1) return copySlots(deps, slots)
+    if (this.#incremental?.slot !== only) this.#incremental = new IncrementalCopy(only)
+    return isFrozen ? this.#incremental.afterFreeze(deps) : this.#incremental.beforeFreeze(deps)
+  }
+
+  #copyDeps(move: number, isFrozen: boolean): IncrementalCopyDeps {
     const target = this.#target
     const querySource = async <Type extends SlotAnswer['type']>(
       request: SlotRequest,
@@ -317,6 +327,8 @@ export class MoveRun {
       versions: (range) => querySource({ type: 'versions', move, isFrozen, ...range }, 'versions'),
       entries: (range) => querySource({ type: 'entries', move, isFrozen, ...range }, 'entries'),
       picked: (cursors) => querySource({ type: 'pick', move, isFrozen, cursors }, 'picked'),
+      changes: (slot, since) => this.#querySource({ type: 'changes', move, isFrozen, slot, since }),
+      mayRetry: () => this.#shouldContinue && !this.#isElsewhere,
       stage: async (entries, absent) => {
         const isServed = async (): Promise<boolean> => {
           const key = entries[0]?.key ?? absent[0]

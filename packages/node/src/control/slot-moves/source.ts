@@ -1,5 +1,5 @@
-// Handles the target's requests on the source shard of a slot move. It keeps no state between requests, because the shard's log holds
-// everything needed.
+// Handles the target's requests on the source shard of a slot move. Correctness depends only on the shard's log, so any
+// leader can answer the next request.
 import {
   type ReconciliationRequest,
   type MoveStep,
@@ -8,10 +8,11 @@ import {
   type StagedEntry,
   stagedEntryBytes,
 } from '@quorate/protocol'
-import { moveSection, type MovingShard, PAGE_BYTES } from '../../shard/moving-shard.ts'
+import { CHANGES_BYTES, moveSection, type MovingShard, PAGE_BYTES } from '../../shard/moving-shard.ts'
 import { deleteRows } from './delete-rows.ts'
 
-type RowsRequest = Extract<SlotRequest, { readonly isFrozen: boolean }>
+type ChangesRequest = Extract<SlotRequest, { readonly type: 'changes' }>
+type RowsRequest = Exclude<Extract<SlotRequest, { readonly isFrozen: boolean }>, ChangesRequest>
 
 export async function answerTarget(
   shard: MovingShard,
@@ -22,6 +23,9 @@ export async function answerTarget(
     case 'entries':
     case 'pick':
       return hasRows(shard, request) ? answerRows(shard, request) : refused('NOT_HERE')
+    case 'changes':
+      if (!shard.leads) return refused('NOT_LEADER')
+      return hasRows(shard, request) ? answerChanges(shard, request) : refused('NOT_HERE')
     case 'sizes': {
       if (!shard.leads) return refused('NOT_LEADER')
       const bytes = request.slots.map((slot) => shard.state.slotContent(slot).bytes)
@@ -40,8 +44,13 @@ export async function answerTarget(
 }
 
 /** Returns true if this replica can serve the requested rows. A follower may not have applied the freeze yet. */
-function hasRows({ state }: MovingShard, request: RowsRequest): boolean {
-  const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
+function hasRows({ state }: MovingShard, request: RowsRequest | ChangesRequest): boolean {
+  const slots =
+    request.type === 'changes'
+      ? [request.slot]
+      : request.type === 'pick'
+        ? request.cursors.map(({ slot }) => slot)
+        : request.slots
   return slots.every((slot) => {
     const { state: now, move } = state.slotOwner(slot)
     return request.isFrozen ? now === 'gone' && move === request.move : now === 'owned'
@@ -52,6 +61,30 @@ async function answerRows(shard: MovingShard, request: RowsRequest): Promise<Slo
   if (request.type === 'pick') return pick(shard, request.cursors)
   const page = request.type === 'versions' ? await shard.versions(request) : await shard.entries(request)
   return page === null ? refused('NOT_HERE') : ({ type: request.type, ...page } as SlotAnswer)
+}
+
+async function answerChanges(shard: MovingShard, request: ChangesRequest): Promise<SlotAnswer> {
+  const {
+    dirtyKeys,
+    state: { lastVersion },
+  } = shard
+  if (request.since === null) {
+    if (!dirtyKeys.track(request)) return refused('NOT_HERE')
+    return { type: 'changes', entries: [], absent: [], version: lastVersion, lastVersion, bytesLeft: 0 }
+  }
+  const dirty = dirtyKeys.after(request, request.since, CHANGES_BYTES)
+  // A key may change again during the read. It is then tracked with a higher version, and sent once more.
+  const rows = dirty && (await shard.lookUp(dirty.first.map(({ key }) => key)))
+  if (dirty === null || rows === null) return refused('NOT_HERE')
+  const sent = dirty.first.slice(0, rows.length)
+  return {
+    type: 'changes',
+    entries: rows.filter((row) => row !== null),
+    absent: sent.filter((_, at) => rows[at] === null).map(({ key }) => key),
+    version: sent.at(-1)?.version ?? request.since,
+    lastVersion,
+    bytesLeft: sent.reduce((left, { bytes }) => left - bytes, dirty.totalBytes),
+  }
 }
 
 async function pick(

@@ -1,5 +1,7 @@
 // The package's entry point. A node needs only `ProgramRunner` and the host's types; the rest serves the Redis port.
 export * from './arguments.ts'
+export { parseTimeout } from './collections/commands/parsing.ts'
+export { parseStreamRead } from './collections/commands/stream-arguments.ts'
 export { collectionCommands, leftOutCommands } from './collections/table.ts'
 export { acceptsCount, type CommandSpec, keysIn } from './command.ts'
 export * from './databases.ts'
@@ -15,7 +17,12 @@ export {
   programBytes,
   type ProgramCommand,
 } from './program/body.ts'
-export { decodeProgramReply, type ProgramReply, type PublishedMessage } from './program/program-reply.ts'
+export {
+  decodeProgramReply,
+  isEmptyReply,
+  type ProgramReply,
+  type PublishedMessage,
+} from './program/program-reply.ts'
 export { ProgramRunner } from './program/runner.ts'
 export * from './reply.ts'
 export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Script } from './scripts/eval.ts'

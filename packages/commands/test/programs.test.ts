@@ -128,6 +128,7 @@ it('a body survives its encoding, and a truncated one gets an error', () => {
     scripts: fc.array(word),
     isTransaction: fc.boolean(),
     mayChangeSlot: fc.boolean(),
+    blocksIfEmpty: fc.boolean(),
     seed: fc.nat(),
   })
   fc.assert(

@@ -3,19 +3,25 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { redisPackage, startRedisServer } from '../src/answers/redis-server.ts'
 import { answersFile, replay } from '../src/answers/transcript.ts'
-import { startTestServer } from './redis-test-server.ts'
+import { startTestServer, withoutPrograms } from './redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
 const table = readFileSync(answersFile, 'utf8')
 
-it('the port answers each command of the table as Redis does, or differs as the table says', async () => {
-  const testServer = await startTestServer()
-  try {
-    expect(await replay(table, testServer.port, 'port')).toBe(table)
-  } finally {
-    await testServer.close()
-  }
-})
+it.each([
+  ['at the leader', {}],
+  ['in the fallback', { withSnapshot: withoutPrograms }],
+])(
+  '%s, the port answers each command of the table as Redis does, or differs as the table says',
+  async (_, options) => {
+    const testServer = await startTestServer(options)
+    try {
+      expect(await replay(table, testServer.port, 'port')).toBe(table)
+    } finally {
+      await testServer.close()
+    }
+  },
+)
 
 it(
   'redis-server answers as the table says (`npm run harness -- run redis-answers` writes it anew)',

@@ -27,6 +27,9 @@ export interface ClientState extends KnownClient {
    * Set when a write has failed with an unknown outcome and may still be applied. The connection clears the flag once it has handled it.
    */
   hasIndeterminateWrite: boolean
+  unblock: KnownClient['unblock']
+  /** True if the last blocking pop did not have to wait. */
+  hasJustPopped: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
 }
@@ -49,6 +52,8 @@ export const newClient = (
   queue: null,
   watched: new Map(),
   hasIndeterminateWrite: false,
+  unblock: null,
+  hasJustPopped: false,
   slice: new TimeSlice(),
   heldBytes: { total: 0 },
 })
@@ -68,6 +73,8 @@ export interface Context {
    * in its pipeline.
    */
   readonly earlierAnswered?: () => Promise<void>
+  /** Tells the connection that its command has begun to wait. `client.unblock` must be set. */
+  readonly blocked: () => void
   readonly client: ClientState
   readonly subscriber: Subscriber
   /**
@@ -115,6 +122,8 @@ export interface Command extends CommandSpec {
   readonly fitsProgram?: true
   /** Set if `run` or `direct` usually needs no program. Pinned databases use programs all the same. */
   readonly prefersNative?: true
+  /** Returns true if `run` may wait for other clients. */
+  readonly mayBlock?: (args: readonly Buffer[]) => boolean
   /** For EVAL and its relatives, what the first argument is. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */

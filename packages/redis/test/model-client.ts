@@ -16,12 +16,11 @@ function shown(reply: PortReply): unknown {
 
 export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const messages: string[] = []
-  const prepare = async () => ({ receivers: 0 })
   const publish = async ({ payload }: { payload: Buffer }) => messages.push(String(payload))
   const context = {
     cache: store,
     client: newClient(1, 'test', 0),
-    subscriber: { isInSubscriberMode: false, client: { prepare, publish } },
+    subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
     keyMutex: new KeyMutex(),
     server: { isCluster: false },
     now: () => 0,

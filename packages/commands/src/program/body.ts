@@ -19,11 +19,13 @@ export interface ProgramBody {
   readonly scripts?: readonly Buffer[]
   /** If the first key that a command or the transaction uses is in another slot, the reply is `otherSlot` instead of an error. */
   readonly mayChangeSlot?: boolean
+  /** Asks the leader to hold a read-only program while all its replies are empty. */
+  readonly blocksIfEmpty?: boolean
   /** 32 bits for `math.random`. They belong to the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
 }
 
-const [IS_TRANSACTION, MAY_CHANGE_SLOT] = [1, 2]
+const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY] = [1, 2, 4]
 
 /** `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. */
 export function encodeProgram({
@@ -32,11 +34,17 @@ export function encodeProgram({
   watched = [],
   scripts = [],
   mayChangeSlot = false,
+  blocksIfEmpty = false,
   seed = 0,
 }: ProgramBody): Uint8Array {
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
-  writer.u8((isTransaction ? IS_TRANSACTION : 0) | (mayChangeSlot ? MAY_CHANGE_SLOT : 0), 'flags')
+  writer.u8(
+    (isTransaction ? IS_TRANSACTION : 0) |
+      (mayChangeSlot ? MAY_CHANGE_SLOT : 0) |
+      (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0),
+    'flags',
+  )
   writer.u32(seed, 'seed')
   writeList(writer, commands, writeCommand)
   writeList(writer, watched, (_, { key, version }) => {
@@ -66,10 +74,11 @@ export function programBytes({ commands, watched = [], scripts = [] }: ProgramBo
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const reader = new ByteReader(bytes)
   readFormat(reader)
-  const flags = reader.flags(IS_TRANSACTION | MAY_CHANGE_SLOT)
+  const flags = reader.flags(IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY)
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
+    blocksIfEmpty: (flags & BLOCKS_IF_EMPTY) !== 0,
     seed: reader.u32(),
     commands: readList(reader, readCommand),
     watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),

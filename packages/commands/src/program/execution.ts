@@ -18,7 +18,7 @@ import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
 import { callCommand, commandNameOf, commandsInPrograms, FAILURE_WORK } from '../table.ts'
 import type { ProgramBody, ProgramCommand } from './body.ts'
-import type { ProgramReply, PublishedMessage } from './program-reply.ts'
+import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine
@@ -72,7 +72,10 @@ export class ProgramExecution {
       reply = { type: 'failed', error: error.failure }
     }
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
-    return { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work }
+    const outcome = { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work }
+    const blocks =
+      this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
+    return blocks ? { ...outcome, blocks } : outcome
   }
 
   *#runAll(): Generator<void, ProgramReply> {

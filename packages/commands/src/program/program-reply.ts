@@ -1,5 +1,6 @@
 // The reply to a program, and its encoding.
 import { ByteReader, ByteWriter, type ChannelMessage } from '@quorate/protocol'
+import { wrongType } from '../errors.ts'
 import {
   BigNumberReply,
   DoubleReply,
@@ -39,6 +40,10 @@ export type ProgramReply =
   | { readonly type: 'scriptMissing' }
   /** The transaction takes too much work for a leader, or the reply is too long for one. */
   | { readonly type: 'tooLarge' }
+
+/** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */
+export const isEmptyReply = (reply: Reply): boolean =>
+  reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)
 
 // Only append to these two tables, because sessions store the numbers.
 const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const

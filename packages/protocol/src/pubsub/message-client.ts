@@ -10,13 +10,6 @@ export interface PubSubListener {
   expelled(): void
 }
 
-/** A message that has passed admission checks but has not been sent yet. */
-export interface PreparedMessage {
-  /** The number of subscriptions that would receive the message now. */
-  readonly receivers: number
-  send(): Promise<unknown>
-}
-
 /** Whether a query covers the subscribers of all reachable nodes, or only of this node. */
 export type TopicScope = 'cluster' | 'node'
 
@@ -33,8 +26,8 @@ export interface PubSubClient {
   settled(): Promise<void>
   /** Resolves with the number of receivers once the message has reached their nodes. Messages are delivered in call order. */
   publish(message: ChannelMessage): Promise<number>
-  /** Admits a message without sending it. Transactions use this, because they may publish only after they commit. */
-  prepare(message: ChannelMessage): Promise<PreparedMessage>
+  /** Checks a message without sending it. Transactions use this, because they may publish only after they commit. */
+  countReceivers(message: ChannelMessage): Promise<number>
   /** Returns the topics that have subscribers and are visible to this client, filtered by `pattern` if it is given. */
   topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]>
   /** Returns the number of subscribers for each name. */

@@ -2,9 +2,11 @@
 import {
   CommandError,
   EMPTY_BUFFER,
+  ErrorReply,
   integerOf,
   keywordOf,
   MapReply,
+  NULL_ARRAY,
   OK,
   parseDatabase,
   parseOptions,
@@ -60,7 +62,7 @@ const typeOf = ({ count }: ListedClient): string =>
 
 function lineOf(client: ListedClient, now: number): string {
   const { id, address, name, library, version, database, since, count } = client
-  const flags = typeOf(client) === 'pubsub' ? 'P' : 'N'
+  const flags = typeOf(client) === 'pubsub' ? 'P' : client.unblock === null ? 'N' : 'b'
   const subscriptions = `sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')}`
   const age = Math.floor((now - since) / 1_000)
   return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${CONSTANT_CLIENT_FIELDS} resp=${version} lib-name=${library}\n`
@@ -92,6 +94,16 @@ function kill(args: readonly Buffer[], { client, server }: Context): Reply {
   return ended.length
 }
 
+function unblockClient([given, mode]: readonly Buffer[], { server }: Context): Reply {
+  const wanted = mode === undefined ? 'TIMEOUT' : keywordOf(mode)
+  if (wanted !== 'TIMEOUT' && wanted !== 'ERROR')
+    throw new CommandError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
+  const id = integerOf(given)
+  const unblock = server.clients().find((one) => one.id === id)?.unblock ?? null
+  unblock?.(wanted === 'ERROR' ? new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK') : NULL_ARRAY)
+  return Number(unblock !== null)
+}
+
 function reply(given: Buffer | undefined, client: Context['client']): Reply {
   const wanted = keywordOf(given).toLowerCase()
   if (wanted !== 'on' && wanted !== 'off' && wanted !== 'skip') return syntaxError()
@@ -120,6 +132,8 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
       return lineOf({ ...client, count: (kind) => context.subscriber.count(kind) }, now())
     case 'KILL':
       return kill(rest, context)
+    case 'UNBLOCK':
+      return unblockClient(rest, context)
     case 'REPLY':
       return reply(rest[0], client)
     case 'LIST':

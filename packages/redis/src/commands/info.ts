@@ -26,7 +26,10 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     tcp_port: server.port,
     uptime_in_seconds: Math.floor(process.uptime()),
   }),
-  Clients: ({ server }) => ({ connected_clients: server.connections(), blocked_clients: 0 }),
+  Clients: ({ server }) => ({
+    connected_clients: server.connections(),
+    blocked_clients: server.clients().filter(({ unblock }) => unblock !== null).length,
+  }),
   Memory: (context) => {
     const { server, topology } = context
     const { bytesMax } = topology()

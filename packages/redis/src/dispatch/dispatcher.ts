@@ -32,6 +32,7 @@ export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | '
 export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
   readonly client: ClientState
   readonly subscriber: Subscriber
+  blocked(): void
   tokenChanged(token: string | null): void
 }
 
@@ -197,6 +198,7 @@ export class Dispatcher implements DirectOwner {
       server,
       topology,
       plainTopology: () => plainTopologyOf(cache),
+      blocked: () => this.#owner.blocked(),
       client,
       subscriber,
       cache,

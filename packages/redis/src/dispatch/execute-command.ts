@@ -14,6 +14,7 @@ import {
   wrongKeyLength,
 } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
+import { blockingPaths } from '../blocking/commands.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
 import { connectionCommands } from '../commands/connection.ts'
@@ -46,6 +47,7 @@ const programCommands: Commands = Object.fromEntries(
       run: (_, context, request) => runAsProgram(request, context),
       ...(name in nativePaths && { prefersNative: true, ...nativePaths[name] }),
       ...splitPaths[name],
+      ...blockingPaths[name],
     },
   ]),
 )

@@ -20,7 +20,12 @@ export function jobOf(request: Request, { queue, database }: ClientState): Job {
     const bytes = mayTakeSteps(argv) ? Infinity : request.bytes + argv.length * ARGUMENT_COST_BYTES
     return new Job(request, null, { name: definition.pubsub, bytes })
   }
-  if (!definition.fitsProgram || keys.length > limits.sectionCommands) return new Job(request, null, null)
+  if (
+    !definition.fitsProgram ||
+    keys.length > limits.sectionCommands ||
+    definition.mayBlock?.(request.args) === true
+  )
+    return new Job(request, null, null)
   if (isPinnedDatabase(database)) return new Job(request, slotOf(prefixOf(database)), null, true)
   const key = keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
   if (definition.prefersNative) return new Job(request, key, null)

@@ -102,6 +102,11 @@ export class Pipeline {
     return this.#added - this.#answered
   }
 
+  /** The oldest unanswered job. */
+  get first(): Job | null {
+    return this.#first
+  }
+
   get answered(): number {
     return this.#answered
   }

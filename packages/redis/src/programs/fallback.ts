@@ -146,7 +146,7 @@ class FallbackTransaction {
     if ([...reads.values()].some(({ version }) => version > 0)) return false
     let isRight = true
     for (const [name, message] of guessedChannels) {
-      const { receivers } = await subscriber.client.prepare(message)
+      const receivers = await subscriber.client.countReceivers(message)
       this.#receivers.set(name, receivers)
       isRight &&= receivers === 0
     }

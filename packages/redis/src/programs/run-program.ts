@@ -89,7 +89,7 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
 }
 
 /** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
-async function runAtLeader(
+export async function runAtLeader(
   cache: Store,
   program: PortProgram,
   options: Omit<Program, 'key' | 'body'>,

@@ -16,7 +16,7 @@ import {
   WebRequestError,
 } from '../protocol/command-reader.ts'
 import { HTTP_RESPONSE } from '../protocol/http-request.ts'
-import { encodeReply, type PortReply } from '../protocol/reply.ts'
+import { encodeReply, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
@@ -51,6 +51,11 @@ const STOP_MS = 1_000
 
 /** The socket is paused once more than this many bytes of commands are waiting to start, which applies backpressure to the client. */
 const UNPARSED_BYTES_MAX = 65_536
+/** 16 MiB. A blocked client gets no backpressure, so its wait ends with an error if it sends more than this. */
+const BLOCKED_UNPARSED_BYTES_MAX = 16_777_216
+const tooManyWhileBlocked = new ErrorReply(
+  `ERR more than ${BLOCKED_UNPARSED_BYTES_MAX} bytes of commands wait behind this blocking command; nothing was done`,
+)
 /** Single-key commands are cheap, so the time slice is checked only once per this many commands. */
 const COMMANDS_PER_CHECK = 256
 
@@ -110,6 +115,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       .on('error', () => undefined)
       .on('close', () => {
         clearTimeout(firstCommandTimer)
+        this.client.unblock?.(NO_REPLY)
         this.subscriber.unsubscribeAll()
         this.subscriber.pushes.end()
         this.#flow?.close()
@@ -134,6 +140,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   /** Makes as much progress as possible without waiting. Every event on the connection ends up calling this method. */
   proceed(): void {
+    if (this.client.unblock !== null) return this.#whileBlocked(this.client.unblock)
     if (this.client.hasIndeterminateWrite) this.#pauseForIndeterminateWrite()
     do this.#pipeline.advance()
     while (this.#addJobs())
@@ -141,10 +148,24 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     if (!this.#needsInput) {
       if (this.#reader.unreadBytes > UNPARSED_BYTES_MAX) this.#pauseSocket()
     } else if (this.#hasInputEnded) this.#closeAfterAnswers(() => this.#end())
-    else if (this.#isSocketPaused) {
-      this.#isSocketPaused = false
-      this.#socket.resume()
-    }
+    else this.#resumeSocket()
+  }
+
+  /** A blocked client does no work, so it returns its share of the fair queue. */
+  blocked(): void {
+    const job = this.#pipeline.first
+    if (job !== null) this.#endInFlow(job)
+    this.proceed()
+  }
+
+  /** Keeps reading the socket. A paused socket does not report its end, and a worker that has died would pop one more job. */
+  #whileBlocked(unblock: (reply: PortReply) => void): void {
+    if (this.#hasInputEnded || this.#isClosing || this.#socket.destroyed) {
+      // No later command may run, because the client would take its reply for that of the blocking command.
+      if (!this.#isClosing) this.#closeAfterAnswers(() => this.#end())
+      unblock(NO_REPLY)
+    } else if (this.#reader.unreadBytes > BLOCKED_UNPARSED_BYTES_MAX) unblock(tooManyWhileBlocked)
+    else this.#resumeSocket()
   }
 
   /** Moves commands from the reader into the pipeline. Returns false if no command was ready to start. */
@@ -238,8 +259,13 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   finish(job: Job, reply: PortReply): void {
-    if (job.cost > 0) this.#flow?.end(job.cost, job.period)
+    this.#endInFlow(job)
     this.#pipeline.finish(job, reply)
+  }
+
+  #endInFlow(job: Job): void {
+    if (job.cost > 0) this.#flow?.end(job.cost, job.period)
+    job.cost = 0
   }
 
   async earlierAnswered({ number }: Job): Promise<void> {
@@ -295,6 +321,12 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.#socket.pause()
   }
 
+  #resumeSocket(): void {
+    if (!this.#isSocketPaused) return
+    this.#isSocketPaused = false
+    this.#socket.resume()
+  }
+
   #closeAfterAnswers(close: () => void): void {
     this.#isClosing = true
     this.#pauseSocket()
@@ -328,6 +360,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       this.#end()
       this.#discard()
     })
+    this.client.unblock?.(NO_REPLY)
     await Promise.race([ended, limit])
     this.#socket.destroy()
   }

@@ -1,6 +1,6 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
 import type { TopicKind } from '@quorate/protocol'
-import type { RespVersion } from '../protocol/reply.ts'
+import type { PortReply, RespVersion } from '../protocol/reply.ts'
 
 /** Statistics for the whole cluster, as far as this node knows them. */
 export interface KeyspaceStats {
@@ -35,6 +35,8 @@ export interface KnownClient {
   /** The name of the client library, if the library reports it. */
   readonly library: string
   readonly database: number
+  /** Ends the wait of a blocking command with this reply. Null unless the client is blocked. */
+  readonly unblock: ((reply: PortReply) => void) | null
   /** Closes the client's connection. */
   readonly end: () => void
 }

@@ -5,7 +5,6 @@ import {
   limits,
   type PubSubClient,
   type PubSubListener,
-  type PreparedMessage,
   QuorateError,
   TOPIC_BYTES_MAX,
   type TopicKind,
@@ -142,12 +141,12 @@ export class BrokerClient implements PubSubClient {
     return this.#broker.publish(message)
   }
 
-  async prepare(message: ChannelMessage): Promise<PreparedMessage> {
+  async countReceivers(message: ChannelMessage): Promise<number> {
     const broker = this.#broker
     this.#admit(message)
     await broker.peersSynced()
     const topics = await broker.run(broker.topics.matching(message))
-    return { receivers: broker.subscribersOf(topics, 'cluster'), send: () => broker.publish(message) }
+    return broker.subscribersOf(topics, 'cluster')
   }
 
   async topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]> {

@@ -1,0 +1,68 @@
+// The wait of one blocking command, from its first empty result to its reply (docs/internals/redis-port.md, "Blocking commands").
+import { NULL_ARRAY, type Reply } from '@quorate/commands'
+import type { ClientState, Context } from '../context.ts'
+import { errorReplyOf } from '../dispatch/failure-of.ts'
+import type { PortReply } from '../protocol/reply.ts'
+
+/** Node fires a longer timer at once. A timeout beyond these 24 days counts as none. */
+const TIMER_MS_MAX = 2 ** 31 - 1
+
+export const isNothing = (reply: PortReply): boolean => reply === null || reply === NULL_ARRAY
+
+export class BlockedClient {
+  readonly reply: Promise<PortReply>
+  #resolve: (reply: Promise<PortReply>) => void = () => undefined
+  /** The pop in flight. Invariant: there is at most one, and none begins once `#isOver` is set. */
+  #attempt: Promise<Reply> | null = null
+  #isOver = false
+  readonly #client: ClientState
+  readonly #timer: NodeJS.Timeout | undefined
+
+  /** A timeout of 0 means none. The connection may end the wait before the constructor returns. */
+  constructor({ client, blocked }: Context, timeoutMs: number) {
+    this.#client = client
+    this.reply = new Promise((resolve) => {
+      this.#resolve = resolve
+    })
+    if (timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX)
+      this.#timer = setTimeout(() => this.end(NULL_ARRAY), timeoutMs)
+    client.unblock = (reply): void => this.end(reply)
+    blocked()
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  end(reply: PortReply): void {
+    this.#endWith(() => reply)
+  }
+
+  fail(cause: unknown): void {
+    this.#endWith(() => errorReplyOf(cause))
+  }
+
+  /** A pop in flight may still commit, and its element would be lost, so its result takes the place of the reply. */
+  #endWith(replyOf: () => PortReply): void {
+    if (this.#isOver) return
+    const attempt = this.#attempt ?? Promise.resolve(null)
+    this.#settle(attempt.then((popped) => (isNothing(popped) ? replyOf() : popped)))
+  }
+
+  /** Pops, unless a pop for another key is in flight. Resolves when the client has its reply or waits again. */
+  async attempt(pop: () => Promise<Reply>): Promise<void> {
+    if (this.#isOver) return
+    this.#attempt ??= pop()
+    const attempt = this.#attempt
+    if (!(await attempt.then(isNothing, () => false))) this.#settle(attempt)
+    else if (this.#attempt === attempt) this.#attempt = null
+  }
+
+  #settle(reply: Promise<PortReply>): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    clearTimeout(this.#timer)
+    this.#client.unblock = null
+    this.#resolve(reply)
+  }
+}

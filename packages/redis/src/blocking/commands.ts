@@ -1,0 +1,140 @@
+// BLPOP, XREAD BLOCK and their relatives. Inside a program they try once; these handlers add the waiting.
+import assert from 'node:assert/strict'
+import {
+  CommandError,
+  EMPTY_BUFFER,
+  ErrorReply,
+  keywordOf,
+  parseStreamRead,
+  parseTimeout,
+  type Reply,
+  storedKey,
+} from '@quorate/commands'
+import { checkSlots, commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
+import type { Command, CommandHandler, Context, Request } from '../context.ts'
+import { errorReplyOf } from '../dispatch/failure-of.ts'
+import { type PreparedCommand, programOf } from '../programs/prepare.ts'
+import { runAsProgram, runAtLeader, runCommands } from '../programs/run-program.ts'
+import { BlockedClient, isNothing } from './blocked-client.ts'
+import { isTransient, longPoll } from './long-poll.ts'
+import { joinQueue } from './wait-queues.ts'
+
+/** Each key of a blocked pop has a poll of its own. */
+const KEYS_MAX = 1_000
+
+const word = (text: string): Buffer => Buffer.from(text)
+
+/** Where the arguments of a pop are: `key... timeout`, `timeout numkeys key... options`, or `source destination... timeout`. */
+type Layout = 'keys' | 'counted' | 'move'
+
+function commandOf(
+  { client: { database } }: Context,
+  argv: readonly Buffer[],
+  names: readonly Buffer[],
+  isReadOnly: boolean,
+): PreparedCommand {
+  const keys = names.map((name) => storedKey(database, name))
+  checkSlots(keys)
+  return { database, argv, keys, script: null, isReadOnly }
+}
+
+async function runOne(context: Context, command: PreparedCommand): Promise<Reply> {
+  const [reply = null] = await runCommands(context, programOf([command]))
+  return reply
+}
+
+/** Returns the whole pop if its keys share a slot, and otherwise one pop for each key. */
+function popsOf(request: Request, layout: Layout, context: Context): PreparedCommand[] {
+  const { argv, keys } = request
+  if (
+    layout === 'move' ||
+    keys.length === 0 ||
+    commonSlotOf(storedKeysOf(request, context.client.database)) !== null
+  )
+    return [commandOf(context, argv, keys, false)]
+  const before = layout === 'keys' ? argv.slice(0, 1) : [...argv.slice(0, 2), word('1')]
+  const after = argv.slice(before.length + keys.length)
+  return keys.map((key) => commandOf(context, [...before, key, ...after], [key], false))
+}
+
+/** Tries the pops in their order. */
+async function popFirst(context: Context, pops: readonly PreparedCommand[]): Promise<Reply> {
+  // A pop that finds nothing also succeeds as a read-only program, without a log entry. A busy worker skips that extra round trip.
+  const skipsProbe = context.client.hasJustPopped && pops.length === 1
+  const probes = skipsProbe ? null : await Promise.all(pops.map((pop) => mayFind(context, pop)))
+  for (const [at, pop] of pops.entries()) {
+    const reply = probes?.[at] === false ? null : await runOne(context, pop)
+    if (!isNothing(reply)) return reply
+  }
+  return null
+}
+
+/** A pop that finds an element fails as a read-only program, because it tries to write. */
+async function mayFind(context: Context, pop: PreparedCommand): Promise<boolean> {
+  const reply = await runAtLeader(context.cache, programOf([pop]), { isReadOnly: true })
+  return reply?.type !== 'ran' || !reply.replies.every(isNothing)
+}
+
+const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => ({
+  mayBlock: () => true,
+  run: async (args, context, request) => {
+    if (request.keys.length > KEYS_MAX)
+      throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
+    const pops = popsOf(request, layout, context)
+    const first = await popFirst(context, pops)
+    context.client.hasJustPopped = !isNothing(first)
+    if (!isNothing(first)) return first
+    const blocked = new BlockedClient(context, parseTimeout(args.at(layout === 'counted' ? 0 : -1)))
+    const leaves = request.keys.slice(0, layout === 'move' ? 1 : KEYS_MAX).map((key, at) => {
+      const command = pops[at] ?? pops[0] ?? assert.fail('a pop has no command')
+      const pop = (): Promise<Reply> =>
+        runOne(context, command).catch((error: unknown) => (isTransient(error) ? null : errorReplyOf(error)))
+      return joinQueue(context, commandOf(context, [word(length), key], [key], true), { blocked, pop })
+    })
+    return blocked.reply.finally(() => {
+      for (const leave of leaves) leave()
+    })
+  },
+})
+
+/** Replaces `$` by the id of the stream's last entry. Otherwise each poll would skip the entries that were added before it. */
+async function resolveId(context: Context, key: Buffer, id: Buffer): Promise<Buffer> {
+  if (id.toString('latin1') !== '$') return id
+  const entries = await runOne(
+    context,
+    commandOf(context, [word('xrevrange'), key, ...['+', '-', 'COUNT', '1'].map(word)], [key], true),
+  )
+  if (entries instanceof ErrorReply) throw new CommandError(entries)
+  return Buffer.from((entries as [id: Buffer][])[0]?.[0] ?? word('0'))
+}
+
+const xread: CommandHandler = async (args, context, request) => {
+  const { keys, ids, timeoutMs } = parseStreamRead(args)
+  if (timeoutMs === null) return runAsProgram(request, context)
+  if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
+  const resolved = await Promise.all(keys.map((key, at) => resolveId(context, key, ids[at] ?? EMPTY_BUFFER)))
+  const read = commandOf(context, [...request.argv.slice(0, -ids.length), ...resolved], keys, true)
+  const first = await runOne(context, read)
+  if (!isNothing(first)) return first
+  const blocked = new BlockedClient(context, timeoutMs)
+  // A read takes nothing from other clients, so each client polls for itself, and may abandon its poll.
+  longPoll(context, read, () => !blocked.isOver).then(
+    (reply) => blocked.end(reply),
+    (error: unknown) => blocked.fail(error),
+  )
+  return blocked.reply
+}
+
+type BlockingPath = Required<Pick<Command, 'mayBlock' | 'run'>>
+
+export const blockingPaths: Readonly<Record<string, BlockingPath>> = {
+  blpop: blockingPop('llen', 'keys'),
+  brpop: blockingPop('llen', 'keys'),
+  blmpop: blockingPop('llen', 'counted'),
+  blmove: blockingPop('llen', 'move'),
+  brpoplpush: blockingPop('llen', 'move'),
+  bzpopmin: blockingPop('zcard', 'keys'),
+  bzpopmax: blockingPop('zcard', 'keys'),
+  bzmpop: blockingPop('zcard', 'counted'),
+  xread: { mayBlock: (args) => args.some((argument) => keywordOf(argument) === 'BLOCK'), run: xread },
+}

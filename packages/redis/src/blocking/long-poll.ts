@@ -1,0 +1,43 @@
+// Waits for data with a read-only program, which the leader holds for up to a second. Waiting therefore writes nothing to the log.
+import { setTimeout as pause } from 'node:timers/promises'
+import { QuorateError } from '@quorate/client'
+import { isEmptyReply, type Reply } from '@quorate/commands'
+import type { Context } from '../context.ts'
+import { type PreparedCommand, programOf } from '../programs/prepare.ts'
+import { runCommands } from '../programs/run-program.ts'
+
+/** A cluster that is too old for programs answers at once, and so may one that fails. */
+const INTERVAL_MS_MIN = 100
+
+const TRANSIENT_CODES = new Set([
+  'NO_LEADER',
+  'NOT_LEADER',
+  'LEADERSHIP_LOST',
+  'WRONG_SHARD',
+  'CANNOT_CONNECT',
+  'TIMEOUT',
+  'OVERLOADED',
+])
+
+/** Returns true if nothing was done, for a reason that ends by itself. */
+export const isTransient = (error: unknown): boolean =>
+  error instanceof QuorateError && error.outcome === 'not-done' && TRANSIENT_CODES.has(error.code)
+
+/** Repeats a read until it finds something. Resolves with null once `isWanted` returns false. */
+export async function longPoll(
+  context: Context,
+  command: PreparedCommand,
+  isWanted: () => boolean,
+): Promise<Reply> {
+  while (isWanted()) {
+    const nextAt = performance.now() + INTERVAL_MS_MIN
+    try {
+      const [reply = null] = await runCommands(context, { ...programOf([command]), blocksIfEmpty: true })
+      if (!isEmptyReply(reply)) return reply
+    } catch (error) {
+      if (!isTransient(error)) throw error
+    }
+    if (performance.now() < nextAt) await pause(nextAt - performance.now())
+  }
+  return null
+}

@@ -24,8 +24,6 @@ const CONSTANTS = {
   REDIS_VERSION: '7.0.15',
   REDIS_VERSION_NUM: 0x07_00_0f,
 }
-/** The errors for a command that was not started. Redis adds a field to every other error, and scripts can see that field. */
-const REFUSAL = /redis lib|from (?:read-only )?script/
 const COMMAND_FUEL = 300
 const HASH_FUEL = 2_000
 const BYTE_FUEL = 2
@@ -96,7 +94,8 @@ function callCommand({ lua, meter, threads, state }: RedisLibraryDeps, L: Thread
     pushReply(lua, L, reply, state.resp)
     meter.check()
     if (typeof reply !== 'object' || reply === null || !('error' in reply)) return true
-    if (!REFUSAL.test(reply.error)) {
+    // Redis adds this field to the error of a command, and scripts can see it.
+    if (Array.isArray(argv)) {
       lua.api.lua_pushboolean(L, 1)
       lua.setField(L, 'ignore_error_stats_update')
     }

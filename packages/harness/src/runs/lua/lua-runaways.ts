@@ -1,5 +1,6 @@
 // Sends runaway scripts to the leader of a shard, and meanwhile reads from another shard that the same node leads.
 import { type Cache, connect } from '@quorate/client'
+import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RespClient, splitArgs } from '../../answers/resp-client.ts'
@@ -14,6 +15,7 @@ import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { runawayScripts } from './runaway-scripts.ts'
 
 const SERVED_TIMEOUT_MS = 30_000
+const STABLE_MS = 5_000
 const READ_INTERVAL_MS = 2
 const LIMIT_ERROR = '-ERR the script failed and nothing was done: '
 
@@ -38,6 +40,7 @@ export const luaRunaways: NamedRun = checkRun({
     })
     try {
       await cluster.start(SERVED_TIMEOUT_MS)
+      await waitForStableLeaders(cluster)
       await using cache = await connect(cluster.endpoints)
       return await sendAll(cluster, cache, wait)
     } finally {
@@ -50,13 +53,13 @@ async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number)
   const violations: string[] = []
   const rows: string[][] = []
   for (const [name, script] of Object.entries(runawayScripts)) {
-    const before = await termsOf(cluster)
+    const before = termsOf(await cluster.statuses())
     const { reply, value, elapsedMs, waitMs, peakBytes } = await measure(
       script,
       await place(cluster, cache),
       cache,
     )
-    const after = await termsOf(cluster)
+    const after = termsOf(await cluster.statuses())
     if (!reply.startsWith(LIMIT_ERROR)) violations.push(`${name}: the reply is ${reply.slice(0, 200)}`)
     if (value !== '"before"') violations.push(`${name}: the key has changed to ${value}`)
     if (after !== before) violations.push(`${name}: the terms have changed from ${before} to ${after}`)
@@ -112,10 +115,21 @@ async function place(cluster: QuorateCluster, cache: Cache): Promise<Placement> 
   throw new Error('no node leads two shards')
 }
 
+/** A new cluster balances its leaders, and such a transfer would look like an election. */
+async function waitForStableLeaders(cluster: QuorateCluster): Promise<void> {
+  let last = { terms: '', sinceMs: 0 }
+  const isStable = (statuses: readonly NodeStatus[]): boolean => {
+    const terms = termsOf(statuses)
+    if (terms !== last.terms) last = { terms, sinceMs: performance.now() }
+    return performance.now() - last.sinceMs >= STABLE_MS
+  }
+  await cluster.waitFor('the leaders stay the same', SERVED_TIMEOUT_MS, isStable, STABLE_MS / 10)
+}
+
 /** Lists the highest term of each group. An election would raise it. */
-async function termsOf(cluster: QuorateCluster): Promise<string> {
+function termsOf(statuses: readonly NodeStatus[]): string {
   const terms: number[] = []
-  for (const { shards } of await cluster.statuses())
+  for (const { shards } of statuses)
     for (const { group, term } of shards) terms[group] = Math.max(terms[group] ?? 0, term)
   return terms.join()
 }

@@ -48,7 +48,7 @@ interface Savepoint {
 /** 256 MiB. A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects only after the run. */
 const WRITTEN_BYTES_MAX = 268_435_456
 /** 16 MiB for the messages of one transaction, including the overhead of each. */
-const PUBLISHED_BYTES_MAX = 16_777_216
+export const PUBLISHED_BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
 const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
@@ -56,7 +56,7 @@ const WRITTEN_BYTES_PER_WORK = 2_048
 
 const pinnedSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
 
-const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
+export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
   channel.length + payload.length + MESSAGE_BYTES
 
 export class Draft {

@@ -4,6 +4,8 @@ import {
   ErrorReply,
   NULL_ARRAY,
   OK,
+  PUBLISHED_BYTES_MAX,
+  publishedBytesOf,
   type PublishedMessage,
   repliesTooLarge,
   type Reply,
@@ -43,10 +45,7 @@ export async function executeMulti(
     if (!(await execution.run(plan))) return NULL_ARRAY
   } finally {
     // Subscribers may read the keys, so the messages wait for the last slot's commit.
-    await publishAll(
-      context,
-      execution.messages.toSorted((one, other) => one.commandIndex - other.commandIndex),
-    )
+    await execution.publish()
   }
   return requests.map(({ definition }, commandIndex) =>
     mergeReplies(execution.repliesTo(commandIndex), definition),
@@ -63,7 +62,8 @@ const SHORT_ERROR_BYTES = 1_024
 
 class Execution {
   /** The messages of the committed slots. Each index is a position in the MULTI. */
-  readonly messages: PublishedMessage[] = []
+  readonly #messages: PublishedMessage[] = []
+  #messageBytes = 0
   readonly #context: Context
   readonly #executor: CommandExecutor
   /** Indexed by the command's position in the MULTI. */
@@ -158,9 +158,22 @@ class Execution {
       if (isWide(part)) this.#addOverlay({ part, reply }, transaction)
       else this.#record({ part, reply: this.#limited(reply, part) })
     }
-    for (const { commandIndex, message } of result.messages)
-      this.messages.push({ commandIndex: sent[commandIndex]?.part.commandIndex ?? 0, message })
+    for (const { commandIndex, message } of result.messages) {
+      this.#messages.push({ commandIndex: sent[commandIndex]?.part.commandIndex ?? 0, message })
+      this.#messageBytes += publishedBytesOf(message)
+    }
+    // The limit holds for each slot, so the messages of many slots leave early instead of filling the memory.
+    if (this.#messageBytes > PUBLISHED_BYTES_MAX) await this.publish()
     return true
+  }
+
+  /** Sends the messages of the committed slots, in the order of their commands. */
+  publish(): Promise<void> {
+    this.#messageBytes = 0
+    return publishAll(
+      this.#context,
+      this.#messages.splice(0).toSorted((one, other) => one.commandIndex - other.commandIndex),
+    )
   }
 
   async #runAlone(part: Part, context: Context): Promise<void> {

@@ -572,6 +572,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/commands':
+        specifier: workspace:*
+        version: link:../commands
       '@quorate/linearizability':
         specifier: workspace:*
         version: link:../linearizability

@@ -47,6 +47,7 @@ const allowed: Record<string, readonly string[]> = {
     'certificates',
     'cli',
     'client',
+    'commands',
     'linearizability',
     'node',
     'page',

@@ -23,6 +23,7 @@ it.each([
   ['resp', 100],
   ['commands', 100],
   ['scripts', 50],
+  ['programs', 50],
   ['frames', 50],
   ['backup', 25],
   ['jsonl', 25],

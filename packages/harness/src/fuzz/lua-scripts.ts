@@ -1,8 +1,7 @@
-// Generates scripts from the grammar of the Lua subset that the Redis port supports. Loops feed variables back into themselves, so values
-// grow quickly.
+// Generates Lua scripts. Loops feed variables back into themselves, so values grow quickly.
 import type { FuzzRandom } from './fuzz-random.ts'
 
-/** Slightly above the maximum script length that the port accepts. */
+/** Enough to nest an expression far deeper than Lua's parser allows. */
 const SCRIPT_BYTES_MAX = 16_400
 const DEPTH = 3
 const OPERATORS = ['+', '-', '*', '/', '%', '..', '..', '==', '~=', '<', 'and', 'or']
@@ -17,6 +16,9 @@ const CALLS = [
   "'bitop', 'xor', '{a}2', KEYS[1], KEYS[1]",
   "'publish', 'news', s",
   "'del', KEYS[1]",
+  "'rpush', '{a}list', s",
+  "'lrange', '{a}list', 0, -1",
+  "'zadd', '{a}zset', n, s",
 ]
 const GROWTH = [
   't = {t, t}',
@@ -26,6 +28,13 @@ const GROWTH = [
   's = s .. ARGV[1]',
   'n = n * n',
   'n = n + 1',
+  's = cjson.encode(t)',
+  's = cmsgpack.pack(t, s)',
+  's = string.rep(s, n)',
+  "s = s:gsub('.-a', s)",
+  't = {pcall(cjson.decode, s)}',
+  't = {pcall(cmsgpack.unpack, s)}',
+  't = {pcall(struct.unpack, s, s)}',
 ]
 /** Prefix and suffix pairs that are wrapped around an expression many times. */
 const NESTINGS = [
@@ -63,6 +72,7 @@ function statement(random: FuzzRandom, depth: number): string {
     () => `for i = 1, ${turns()} do ${random.oneOf(...simple)} end`,
     () => `for i = 1, ${turns()} do ${block(random, depth)} end`,
     () => `for i, v in ipairs(${random.pick(['ARGV', 'KEYS', 't'])}) do ${block(random, depth)} end`,
+    () => `pcall(function() ${block(random, depth)} end)`,
     () => `if ${expression(random, 2)} then ${block(random, depth)} else ${block(random, depth)} end`,
   )
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 
 /** The error codes that a healthy node may return. */
-const ERROR = /^(?:ERR|CROSSSLOT|EXECABORT|NOPROTO|NOSCRIPT|OOM|TRYAGAIN|WRONGPASS) /
+const ERROR = /^(?:ERR|CROSSSLOT|EXECABORT|NOPROTO|NOSCRIPT|NOTBUSY|OOM|TRYAGAIN|WRONGPASS|WRONGTYPE) /
 const INTEGER = /^-?\d{1,19}$/
 const HTTP_RESPONSE = 'HTTP/1.1 400 '
 

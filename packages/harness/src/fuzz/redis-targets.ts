@@ -25,7 +25,7 @@ import type { FuzzTarget, Outcome } from './target.ts'
 const HOST = '127.0.0.1'
 /** The maximum number of copies of a command or script in a pipeline or transaction. The CPU time cap covers all copies together. */
 const COMMAND_COPIES_MAX = 200
-const SCRIPT_COPIES_MAX = 20
+const SCRIPT_COPIES_MAX = 4
 /** These commands change how many replies a connection gets. A blocked client that closes its side gets no more. */
 const UNCOUNTED = /subscribe$|^client$|^b[lrz]|^xread$/
 

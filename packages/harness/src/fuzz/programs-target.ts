@@ -1,0 +1,66 @@
+// The fuzz target for the bodies of programs. A leader gets them from the network, without the checks of the Redis port.
+import assert from 'node:assert/strict'
+import { connect } from '@quorate/client'
+import { decodeProgramReply, encodeProgram, keyCommands } from '@quorate/commands'
+import { programLimits, type RawClient } from '@quorate/protocol'
+import { MIB } from './caps.ts'
+import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
+import { startLocalNode } from './local-node.ts'
+import { scriptOf } from './lua-scripts.ts'
+import { mutate } from './mutate.ts'
+import { type Command, commandOf, keyOf } from './redis-commands.ts'
+import type { FuzzTarget, Outcome } from './target.ts'
+
+const NAMES = [...Object.keys(keyCommands), 'evalsha', 'publish', 'select'].toSorted()
+
+export const programsTarget: FuzzTarget = {
+  name: 'programs',
+  isInNode: true,
+  open: async (directory) => {
+    const cache = await connect((await startLocalNode(directory)).clientAddress, { timeout: 60_000 })
+    return async (random) => {
+      // Inputs must be independent of each other.
+      const keys: Uint8Array[] = []
+      for await (const { key } of cache.scan(new Uint8Array())) keys.push(key)
+      await cache.delMany(keys)
+      const valid = bodyOf(random)
+      const bytes = (random.chance(0.4) ? mutate(random, valid, MIB) : valid).subarray(
+        0,
+        programLimits.bodyBytes,
+      )
+      const isReadOnly = random.chance(0.2)
+      return { bytes, feed: () => run(cache as unknown as RawClient, bytes, isReadOnly) }
+    }
+  },
+}
+
+function bodyOf(random: FuzzRandom): Buffer {
+  const next = (): Command =>
+    random.chance(0.1)
+      ? ['eval', scriptOf(random), '1', keyOf(random), 'x']
+      : commandOf(random, random.pick(NAMES))
+  const commands = [next(), ...random.many(8, 1, next)].map((words) => ({
+    database: 0,
+    argv: words.map((word) => bytesOf(word)),
+  }))
+  const watched = random.chance(0.1) ? [{ key: bytesOf(keyOf(random)), version: random.below(2) }] : []
+  return Buffer.from(
+    encodeProgram({
+      commands,
+      watched,
+      isTransaction: random.chance(0.5),
+      mayChangeSlot: random.chance(0.5),
+    }),
+  )
+}
+
+async function run(client: RawClient, body: Buffer, isReadOnly: boolean): Promise<Outcome> {
+  const result = await client.runProgram({ key: bytesOf('{a}'), body, isReadOnly })
+  assert(result !== null, 'the node runs no programs')
+  if (result.status !== 'replied') return 'refused'
+  const reply = decodeProgramReply(result.reply)
+  // The runner turns every exception into a reply. Only the decoder's are expected.
+  if (reply.type === 'failed')
+    assert.doesNotMatch(reply.error.text, /could not run the command(?!.*before offset)/)
+  return reply.type === 'ran' ? 'accepted' : 'refused'
+}

@@ -9,4 +9,5 @@ export const entries = {
   keyv: 'keyv',
   'express-session': 'express-session',
   unstorage: 'unstorage',
+  next: 'next',
 }

@@ -43,6 +43,7 @@ const allowed: Record<string, readonly string[]> = {
   keyv: ['client'],
   'express-session': ['client'],
   unstorage: ['client'],
+  next: ['client'],
   harness: [
     'certificates',
     'cli',

@@ -33,7 +33,8 @@ test('a failed connection is reduced to its code only if the message adds nothin
 
 test('what runs in the process of a user asks no error for its realm', () => {
   const packages = path.resolve(import.meta.dirname, '..', '..')
-  const wrong = ['runtime', 'storage', 'transport', 'node', 'client', 'keyv', 'express-session', 'unstorage']
+  const adapters = ['keyv', 'express-session', 'unstorage', 'next']
+  const wrong = ['runtime', 'storage', 'transport', 'node', 'client', ...adapters]
     .flatMap((name) =>
       readdirSync(path.join(packages, name, 'src'), { recursive: true, encoding: 'utf8' }).map((file) =>
         path.join(name, 'src', file),

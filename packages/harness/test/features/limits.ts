@@ -56,7 +56,7 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['restore', 'restore --prefix', 'import', 'import --prefix'],
-    rows: /^tagged entry/,
+    rows: /^tagged entry|^Next/,
     outcome: 'lost',
     page: 'operations/backup.md',
     sentence: 'In another cluster, all tagged entries are misses.',
@@ -98,7 +98,7 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['full cluster'],
-    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|Cache-aside|^Redis database/,
+    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis database/,
     outcome: 'lost',
     page: 'guide/client.md',
     sentence: 'A full cluster evicts entries that were not used recently',

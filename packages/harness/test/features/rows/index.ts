@@ -3,8 +3,17 @@ import type { Row } from '../row.ts'
 import { adapters } from './adapters.ts'
 import { entries } from './entries.ts'
 import { locks } from './locks.ts'
+import { nextJs } from './next.ts'
 import { recipes } from './recipes.ts'
 import { redis } from './redis.ts'
 import { tagged } from './tags.ts'
 
-export const rows: readonly Row[] = [...entries, tagged, ...locks, ...adapters, ...recipes, ...redis]
+export const rows: readonly Row[] = [
+  ...entries,
+  tagged,
+  ...locks,
+  ...adapters,
+  ...nextJs,
+  ...recipes,
+  ...redis,
+]

@@ -1,0 +1,42 @@
+// Reads the empty shell of a dynamic route from the build. A page has such a shell if it awaits its `params` outside `Suspense`. With
+// `partialPrefetching`, Next.js needs the shell, but refuses to render an empty one at run time, so a miss would fail every request.
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import type { HandlerContext, IncrementalValue } from './next-types.ts'
+
+interface ShellMeta {
+  readonly status?: number
+  readonly headers?: unknown
+  /** `LENGTH:`, React's state of that length, and the cached data of the build or `null`. */
+  readonly postponed?: string
+  readonly routeCache?: { readonly key: string }
+}
+
+/** Returns the shell without any data of the build, so that no invalidation concerns it. Returns null if the key names no empty shell. */
+export async function readEmptyShell(
+  { serverDistDir }: HandlerContext,
+  key: string,
+): Promise<IncrementalValue | null> {
+  const route = key.slice(key.indexOf('/$/') + 2)
+  if (serverDistDir === undefined || !route.includes('[')) return null
+  const read = (suffix: string): Promise<Buffer> => readFile(path.join(serverDistDir, 'app', route + suffix))
+  try {
+    if ((await read('.html')).length > 0) return null
+    const { status, headers, postponed, routeCache } = JSON.parse(String(await read('.meta'))) as ShellMeta
+    if (routeCache?.key !== key || postponed === undefined) return null
+    const dataStart = postponed.indexOf(':') + 1 + Number.parseInt(postponed, 10)
+    // The other segments can hold data. A browser that cannot prefetch them loads them when it navigates.
+    const segmentData = new Map([['/_tree', await read('.segments/_tree.segment.rsc')]])
+    return {
+      kind: 'APP_PAGE',
+      html: '',
+      status,
+      headers,
+      postponed: `${postponed.slice(0, dataStart)}null`,
+      segmentData,
+    }
+  } catch {
+    // The build has no shell for this route.
+    return null
+  }
+}

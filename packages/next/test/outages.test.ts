@@ -1,0 +1,101 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { FETCH, MAX, openSite, PAGE, page, unreachable } from './site.ts'
+
+const WAIT_MS = 20_000
+
+function useFakeTimeouts(): void {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+}
+
+test('only the first read waits for a silent cluster, and hits resume when it answers', async () => {
+  useFakeTimeouts()
+  const { a } = await openSite({ timeout: '30s' })
+  await a.render('/', page('kept'))
+  a.link.intercept = () => new Promise(() => undefined)
+  const first = a.read('/')
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(await first).toBeNull()
+  expect(a.errors).toEqual([expect.stringContaining('rendering without the cache')])
+  await a.render('/', page('lost'))
+  expect(await a.handler.get('key', [])).toBeUndefined()
+  a.link.intercept = null
+  await vi.waitFor(async () => expect((await a.read('/'))?.value).toEqual(page('kept')), WAIT_MS)
+})
+
+test('a late write neither holds up its request nor stops hits', async () => {
+  useFakeTimeouts()
+  const { a } = await openSite({ timeout: '30s' })
+  await a.render('/', page('kept'))
+  a.link.intercept = (method, run) => (method === 'set' ? new Promise(() => undefined) : run())
+  const write = a.request().set('/large', page('slow'), PAGE)
+  await vi.advanceTimersByTimeAsync(30_000)
+  await write
+  expect(await a.read('/')).not.toBeNull()
+})
+
+test('a render that began before the process knew a moment is not stored', async () => {
+  const { a, keys } = await openSite()
+  a.link.intercept = unreachable
+  const request = await a.begin('/')
+  a.link.intercept = null
+  await request.get('url', FETCH)
+  await request.set('/', page('old'), PAGE)
+  expect(await keys('next:page:')).toEqual([])
+})
+
+test('a failed invalidation holds in its own process at once, and is repeated for the others', async () => {
+  const { a, b } = await openSite()
+  await a.render('/', page('old'))
+  await a.render('/sport', page('old', ['sport']))
+  a.link.intercept = (method, run) => (method === 'invalidate' ? unreachable() : run())
+  await Promise.all([a.handler.updateTags(['news']), a.handler.updateTags(['sport'], MAX)])
+  expect(a.errors).toContain('quorate/next: will repeat a failed invalidation: no node answers')
+  expect(await a.read('/')).toBeNull()
+  expect((await a.read('/sport'))?.cacheControl).toEqual({ revalidate: 1 })
+  expect(await b.read('/')).not.toBeNull()
+  a.link.intercept = null
+  await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
+})
+
+test('too many failed tags become one invalidation of everything', async () => {
+  const { a, b } = await openSite()
+  await a.render('/', page('old'))
+  a.link.intercept = unreachable
+  await a.handler.updateTags(Array.from({ length: 10_001 }, (_, at) => `post:${at}`))
+  a.link.intercept = null
+  expect(await a.read('/')).toBeNull()
+  await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
+})
+
+test('both handlers share an invalidation, but never one that was sent', async () => {
+  const { a } = await openSite()
+  const calls: Promise<void>[] = []
+  let sent = 0
+  a.link.intercept = (_, run) => {
+    if (++sent === 1) calls.push(a.handler.updateTags(['news']))
+    return run()
+  }
+  await Promise.all([a.handler.updateTags(['news']), a.request().revalidateTag('news')])
+  await Promise.all(calls)
+  expect(sent).toBe(2)
+})
+
+test('an invalidation on a closed client is reported as lost', async () => {
+  const { a, cache } = await openSite()
+  await cache.close()
+  await a.handler.updateTags(['news'])
+  expect(a.errors).toEqual([expect.stringContaining('lost an invalidation')])
+})
+
+test.each([
+  ['is missing', undefined],
+  ['throws', () => expect.unreachable()],
+])('if onError %s, repeated failures print one warning', async (_, onError) => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const { a } = await openSite({ onError })
+  a.link.intercept = unreachable
+  expect([await a.read('/a'), await a.read('/b')]).toEqual([null, null])
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/cannot read the page .*\/a: no node answers/)]])
+})

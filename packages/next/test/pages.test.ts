@@ -1,0 +1,209 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createCacheHandler } from '../src/index.ts'
+import { FETCH, incompressible, MAX, openProcess, openSite, PAGE, page, result, unreachable } from './site.ts'
+
+test.each([
+  {
+    ...page('hi'),
+    rscData: Buffer.from('rsc'),
+    segmentData: new Map([['/_tree', Buffer.from('t')]]),
+    status: undefined,
+  },
+  { kind: 'APP_ROUTE', body: Buffer.from([0, 255]), status: 200, headers: { vary: ['a', 'b'] } },
+  { kind: 'PAGES', html: 'hi', pageData: { halfAnEmoji: '\ud83d' } },
+  null,
+])('another process reads value %# as it was set, until it expires', async (value) => {
+  const { a, b, cache } = await openSite()
+  const cacheControl = { revalidate: 60, expire: 600 }
+  await a.render('/', value, { cacheControl })
+  expect(await b.read('/')).toStrictEqual({ value, cacheControl, lastModified: expect.any(Number) })
+  await cache.advanceTime('10m')
+  expect(await b.read('/')).toBeNull()
+})
+
+test.each([
+  ['a plain tag', 'sport'],
+  ['an empty tag', ''],
+  ['a tag with a comma', '_N_T_/a,b'],
+  ['a very long tag', 'x'.repeat(5_000)],
+])('%s invalidates its page in every process, and no other page', async (_, tag) => {
+  const { a, b } = await openSite()
+  await a.render('/', page('old', ['news', tag]))
+  await a.render('/other', page('other'))
+  expect(await b.read('/')).not.toBeNull()
+  await a.request().revalidateTag(tag)
+  expect(await b.read('/')).toBeNull()
+  expect(await b.read('/other')).not.toBeNull()
+})
+
+test('a page that is rendered during an invalidation is not kept, but the next one is', async () => {
+  const { a, b } = await openSite()
+  const request = await a.begin('/')
+  await b.handler.updateTags(['news'])
+  await request.get('/', PAGE)
+  await request.set('/', page('old'), PAGE)
+  expect(await b.read('/')).toBeNull()
+  await a.render('/', page('new'))
+  expect((await b.read('/'))?.value).toEqual(page('new'))
+})
+
+test('a load without a read counts from the start of its request', async () => {
+  const { a, b } = await openSite()
+  await a.read('/')
+  const request = a.request()
+  await b.handler.updateTags(['news'])
+  await request.get('other', FETCH)
+  await request.set('url', FETCH, { tags: ['news'] })
+  expect(await b.read('url', FETCH)).toBeNull()
+})
+
+test('a stale page stays stale if a failed render sets it again', async () => {
+  const { a, b } = await openSite()
+  await a.render('/', page('old'), { cacheControl: { revalidate: false } })
+  await a.handler.updateTags(['news'], MAX)
+  const request = b.request()
+  const stale = await request.get('/', PAGE)
+  expect(stale?.lastModified).toBeLessThan(performance.timeOrigin + performance.now() - 1_000)
+  await request.set('/', stale?.value ?? null, { cacheControl: { revalidate: 3 } })
+  expect(await a.read('/')).toMatchObject({ value: page('old'), cacheControl: { revalidate: 1 } })
+})
+
+test('an invalidation is hard if entries could outlive its expire', async () => {
+  const { a } = await openSite({ ttl: '1h' })
+  await a.render('/', page('old'))
+  await a.handler.updateTags(['news'], { expire: 3_600 })
+  expect(await a.read('/')).not.toBeNull()
+  await a.handler.updateTags(['news'], { expire: 3_599 })
+  expect(await a.read('/')).toBeNull()
+})
+
+test("a fetch entry obeys its own tags and its reader's", async () => {
+  const { a, b } = await openSite()
+  const forever = 0xff_ff_ff_fe
+  await a.render('url', { ...FETCH, revalidate: 60 }, { ...FETCH, tags: ['news'] })
+  await a.handler.updateTags(['_N_T_/a'])
+  expect(await b.read('url', { ...FETCH, softTags: ['_N_T_/a'] })).toBeNull()
+  await a.handler.updateTags(['news'], MAX)
+  const stale = await b.read('url', { ...FETCH, revalidate: forever })
+  expect(stale?.lastModified).toBeLessThan(performance.timeOrigin + performance.now() - forever * 1_000)
+})
+
+test('a page or result is stale unless its request has replaced the stale data that it read', async () => {
+  const { a, b } = await openSite()
+  const [data, context] = [
+    { ...FETCH, revalidate: 60 },
+    { ...FETCH, tags: ['news'] },
+  ]
+  await a.render('url', data, context)
+  await a.handler.updateTags(['news'], MAX)
+  const request = await a.begin('/')
+  const entry = result('old')
+  const dataHandler = await a.begin('url', context)
+  await a.handler.set('key', Promise.resolve(entry))
+  expect((await b.handler.get('key', []))?.revalidate).toBe(-1)
+  await request.set('/', page('old'), PAGE)
+  expect((await b.read('/'))?.cacheControl).toEqual({ revalidate: 1 })
+  await dataHandler.set('url', data, context)
+  await request.set('/', page('new'), PAGE)
+  expect(await b.read('/')).toMatchObject({ value: page('new'), cacheControl: undefined })
+})
+
+test('the one handler of all images still stores them after everything was invalidated', async () => {
+  const { a, b } = await openSite()
+  const image = { kind: 'IMAGE', buffer: Buffer.from('png') }
+  const images = await a.begin('logo', image)
+  await b.handler.updateTags(['quorate:all'])
+  await images.get('logo', image)
+  await images.set('logo', image, image)
+  expect((await b.read('logo', image))?.value).toStrictEqual(image)
+})
+
+test('builds and deployments share data but no pages, and prefixes share nothing', async () => {
+  const { a, cache } = await openSite()
+  await a.render('/', page('old'))
+  await a.render('url', FETCH, FETCH)
+  const [nextBuild, shop] = [openProcess(cache, {}, 'build-2'), openProcess(cache, { prefix: 'shop:' })]
+  expect(await nextBuild.read('/')).toBeNull()
+  expect(await nextBuild.read('url', FETCH)).not.toBeNull()
+  expect(await shop.read('url', FETCH)).toBeNull()
+  await shop.handler.updateTags(['news'])
+  expect(await a.read('/')).not.toBeNull()
+  vi.stubEnv('NEXT_DEPLOYMENT_ID', 'second')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await a.read('/')).toBeNull()
+  expect(await new a.handler({}).get('/', PAGE)).toBeNull()
+  expect(a.errors).toEqual([expect.stringContaining('without the ID of the build')])
+})
+
+test('only an empty shell comes from the build, and without its data', async () => {
+  const { a } = await openSite()
+  const [key, file] = ['/route-cache/APP_PAGE/1/$/[id]', path.join(a.build, 'server/app/[id]')]
+  expect(await a.read(key)).toBeNull()
+  mkdirSync(`${file}.segments`, { recursive: true })
+  writeFileSync(`${file}.segments/_tree.segment.rsc`, 'tree')
+  writeFileSync(`${file}.meta`, JSON.stringify({ postponed: '5:stateDATA', routeCache: { key } }))
+  writeFileSync(`${file}.html`, '')
+  expect((await a.read(key))?.value).toMatchObject({ html: '', postponed: '5:statenull' })
+  expect(await a.read('/route-cache/APP_PAGE/2/$/[id]')).toBeNull()
+  writeFileSync(`${file}.html`, '<h1>old</h1>')
+  expect(await a.read(key)).toBeNull()
+})
+
+test('a large page that compresses well needs no chunks', async () => {
+  const { a, b, keys } = await openSite()
+  const large = page('<p>news</p>'.repeat(300_000))
+  await a.render('/', large)
+  expect((await b.read('/'))?.value).toEqual(large)
+  expect(await keys('next:chunk:')).toEqual([])
+})
+
+test('chunks are joined, are deleted when their page is replaced, and cause a miss if one is lost', async () => {
+  const { a, b, cache, keys } = await openSite()
+  const rscData = incompressible(1_200_000)
+  await a.render('/', { ...page('old'), rscData })
+  await a.handler.updateTags(['news'])
+  await b.render('/', { ...page('new'), rscData })
+  expect(rscData.equals((await a.read('/'))?.value?.['rscData'] as Buffer)).toBe(true)
+  const chunks = await keys('next:chunk:')
+  expect(chunks).toHaveLength(3)
+  await cache.delMany(chunks.slice(2))
+  expect(await a.read('/')).toBeNull()
+  expect(a.errors).toEqual([])
+})
+
+test('a failed write deletes its chunks', async () => {
+  const { a, keys } = await openSite()
+  let writes = 0
+  a.link.intercept = (method, run) => (method === 'set' && ++writes === 3 ? unreachable() : run())
+  await a.render('/', { ...page('new'), rscData: incompressible(1_200_000) })
+  expect(a.errors).toHaveLength(1)
+  expect(await keys('next:chunk:')).toEqual([])
+})
+
+test.each([
+  ['the limit is 16777216', () => ({ ...page('new'), rscData: incompressible(2 ** 24) })],
+  [
+    'at most 1000 tags',
+    () =>
+      page(
+        'new',
+        Array.from({ length: 1_000 }, (_, at) => `post:${at}`),
+      ),
+  ],
+])('a page past a limit removes the old page, and is reported with "%s"', async (reason, create) => {
+  const { a } = await openSite()
+  await a.render('/huge', page('old'))
+  await a.render('/huge', create())
+  expect(a.errors).toEqual([expect.stringMatching(`cannot store the page .*/huge: .*${reason}`)])
+  expect(await a.read('/huge')).toBeNull()
+})
+
+test('wrong arguments are refused at once', async () => {
+  const { cache } = await openSite()
+  expect(() => createCacheHandler(Promise.resolve(cache) as never)).toThrow('await connect()')
+  expect(() => createCacheHandler(cache, { ttl: 0 })).toThrow('ttl must be')
+  expect(() => createCacheHandler(cache, { timeout: '2m' })).toThrow('timeout must be')
+  expect(() => createCacheHandler(cache, { prefix: '{}' })).toThrow('must not contain')
+})

@@ -9,7 +9,7 @@ import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { ensurePackages } from '../process/debian-package.ts'
 
-/** An environment variable that is set once the run is confined to the loopback network. */
+/** An environment variable that names the work directory once the run is confined to the loopback network. */
 const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'
 
 export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
@@ -21,6 +21,8 @@ export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'r
    * - `loopback`: only loopback is available, so a browser and its page cannot reach anything else.
    */
   readonly network?: 'machines' | 'loopback'
+  /** For a `loopback` check: fills the directory while the host's network is still available, for example from the npm registry. */
+  prepare?(values: Values<Table>, directory: string): Promise<void>
   /** Resolves with one message per violation. The directory is kept if there are violations or if the check throws. */
   check(values: Values<Table>, directory: string, operands: readonly string[]): Promise<readonly string[]>
 }
@@ -36,7 +38,11 @@ export function checkRun<Table extends FlagTable>(check: Check<Table>): NamedRun
       if (network === 'machines' && !isInNamespaces && !canCreateNamespaces())
         throw new UnsupportedEnvironmentError('namespaces need root on Linux')
       ensurePackages([{ name, packages }], install)
-      if (network === 'loopback' && process.env[ON_LOOPBACK] === undefined) return runOnLoopback()
+      if (network === 'loopback' && process.env[ON_LOOPBACK] === undefined) {
+        const directory = makeWorkDirectory(name)
+        await check.prepare?.(values, directory)
+        return runOnLoopback(directory)
+      }
       const code = network === 'machines' ? await rerunInNamespaces([], install) : null
       return code ?? runCheck(check, values, operands)
     },
@@ -48,7 +54,7 @@ async function runCheck<Table extends FlagTable>(
   values: Values<Table>,
   operands: readonly string[],
 ): Promise<number> {
-  const directory = makeWorkDirectory(check.name)
+  const directory = process.env[ON_LOOPBACK] ?? makeWorkDirectory(check.name)
   let isOk = false
   try {
     const violations = await check.check(values, directory, operands)
@@ -63,7 +69,7 @@ async function runCheck<Table extends FlagTable>(
 }
 
 /** Reruns this command in a network namespace that has only loopback, and returns its exit code. */
-function runOnLoopback(): number {
+function runOnLoopback(directory: string): number {
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user']
   const command = [
     'sh',
@@ -75,7 +81,7 @@ function runOnLoopback(): number {
   ]
   const { status, error } = spawnSync('unshare', [...user, '--net', ...command], {
     stdio: 'inherit',
-    env: { ...process.env, [ON_LOOPBACK]: '1' },
+    env: { ...process.env, [ON_LOOPBACK]: directory },
   })
   if (error !== undefined) throw error
   return status ?? 1

@@ -122,6 +122,11 @@ export class BrowserPage {
     await this.#send('Page.navigate', { url })
   }
 
+  async disableCache(): Promise<void> {
+    await this.#send('Network.enable')
+    await this.#send('Network.setCacheDisabled', { cacheDisabled: true })
+  }
+
   /** Returns the value of an expression in the page. */
   async value(expression: string): Promise<unknown> {
     const { result, exceptionDetails } = await this.#send('Runtime.evaluate', {

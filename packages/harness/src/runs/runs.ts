@@ -16,6 +16,7 @@ import { sharedMachines } from './machines/machines.ts'
 import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
 import { networkFaults } from './network.ts'
+import { nextJs } from './next/next.ts'
 import { openRace } from './open-race.ts'
 import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
@@ -38,6 +39,7 @@ const checks = [
   moreCores,
   browser,
   pageScreenshots,
+  nextJs,
   install,
   redisAnswers,
   redisSuite,

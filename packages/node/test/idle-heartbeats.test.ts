@@ -2,6 +2,7 @@
 import { decodePeerFrame } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
+import type { Machine } from './support/machine.ts'
 
 /** Returns a cluster in which nothing has happened for some seconds. */
 async function resting(seed: number, names: readonly string[], latencyMs = 1): Promise<TestCluster> {
@@ -14,6 +15,12 @@ async function resting(seed: number, names: readonly string[], latencyMs = 1): P
   cluster.hub.setFault(() => [latencyMs])
   await cluster.run(5_000 + 37 * seed)
   return cluster
+}
+
+async function untilHeartbeatOf(cluster: TestCluster, name: string): Promise<void> {
+  const hasHeard = (machine: Machine): boolean =>
+    (machine.status()?.nodes.find((node) => node.name === name)?.heardMsAgo ?? Infinity) < 20
+  await cluster.until('a heartbeat has arrived', () => cluster.followers(1).every(hasHeard))
 }
 
 it('nodes at rest send each other five heartbeats a second, and little else', async () => {
@@ -39,6 +46,8 @@ it.each([[['n1', 'n2']], [['n1', 'n2', 'n3']]])(
       const cluster = await resting(seed, names)
       const leader = cluster.leader()
       const term = leader?.shard(1)?.term
+      // Followers count from the last heartbeat. If that were already 200 ms old, two of them could rightly elect another leader.
+      if (names.length > 2) await untilHeartbeatOf(cluster, leader?.name ?? '')
       cluster.isolate(leader?.name ?? '')
       await cluster.run(400)
       cluster.heal()

@@ -121,6 +121,7 @@ describe('while a node is away for good', () => {
     const [dead, ...others] = cluster.followers(0)
     if (dead === undefined) throw new Error('nobody follows')
     dead.crash({ powerLoss: false })
+    for (const group of [1, 2, 3, 4]) await cluster.served(group)
     await cluster.until('its leaders have successors', () => others.every(isReady), 5_000)
     const unready = new Set<string>()
     await cluster.until('all shards have three copies', () => {

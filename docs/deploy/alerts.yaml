@@ -107,6 +107,13 @@ groups:
         annotations:
           summary: '{{ $labels.node }} is overloaded, and refuses requests.'
           task: docs/operations/tasks.md#when-the-cluster-is-slow
+      - alert: QuorateDatabaseFull
+        expr: max by (job, database) (quorate_database_bytes / (quorate_database_limit_bytes > 0)) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Redis database {{ $labels.database }} is {{ $value | humanizePercentage }} full, and is never evicted.
+          task: docs/operations/tasks.md#when-a-redis-database-is-full
       # Evictions are normal, but at this rate few entries stay long enough to be useful.
       - alert: QuorateEvictions
         expr: >-

@@ -1,5 +1,6 @@
 // Decodes stored values without knowing which codec the application used.
 import { type Codec, resolveCodec } from '@quorate/client'
+import { decodeCollectionHeader } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
 const json = resolveCodec('json')
@@ -12,6 +13,8 @@ const json = resolveCodec('json')
 export const anyCodec: Codec = {
   encode: (value) => msgpack.encode(value),
   decode: (bytes) => {
+    // The client then fails a `get` with WRONG_TYPE, and describes the collection in a scan or a watch.
+    if (decodeCollectionHeader(bytes) !== null) throw new TypeError('a Redis collection has no single value')
     for (const codec of [msgpack, json]) {
       try {
         const value = codec.decode(bytes)

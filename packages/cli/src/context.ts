@@ -3,6 +3,7 @@ import type {
   Admin,
   Codec,
   CodecName,
+  Change,
   ConditionalResult,
   Entry,
   Lock,
@@ -15,6 +16,7 @@ import type {
   ScanOptions,
   ShardMap,
   Tagging,
+  Transacted,
   TtlOption,
   Watch,
   WatchOptions,
@@ -93,6 +95,7 @@ export interface Cache extends Pick<Tagging, 'invalidate' | 'invalidateAll'> {
     keys: Iterable<K>,
     options: CallOptions,
   ): Promise<ReadonlyMap<K, boolean | QuorateError>>
+  transact(changes: readonly Change[], options: Partial<CallOptions>): Promise<Transacted>
   touch(key: string, ttl: number, options: CallOptions): Promise<boolean>
   persist(key: string, options: CallOptions): Promise<boolean>
   incr(key: string, by: number, options: CallOptions & TtlOption): Promise<number>

@@ -139,14 +139,14 @@ test('records of a later version are skipped or refused as their numbers say, an
     const part = { shard: 1, index: 1, clock: 1, lastVersion: 1, slots: all }
     return [
       writer.begin(header),
-      writer.record(type, Buffer.from('?')),
+      writer.record(type, Buffer.from('{"format":3}')),
       writer.part(part),
       writer.endPart(),
       writer.end(),
     ]
   }
   expect(read(Buffer.concat(made(128)))).toHaveLength(4)
-  expect(() => read(Buffer.concat(made(7)))).toThrow(/newer version/)
+  for (const type of [7, 8]) expect(() => read(Buffer.concat(made(type)))).toThrow(/newer version/)
   expect(() => read(new BackupWriter().begin({ ...header, format: 2 }))).toThrow(/newer version/)
 })
 

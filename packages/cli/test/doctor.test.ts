@@ -59,6 +59,12 @@ const withDelays = (...changes: readonly object[]): Change => {
   return { nodes: withNode(1, { near: { delays: changes.map((change) => ({ ...delay, ...change })) } }) }
 }
 
+const withDatabase = (bytes: number, bytesMax: number): Change => ({
+  nodes: withNode(1, {
+    shards: [shardStatus(2, 'leader', { databases: [{ database: 16, bytes, bytesMax }] })],
+  }),
+})
+
 /** What makes each check speak, and what it says then. */
 const cases: readonly (readonly [check: string, facts: Change, what: string, hint: string])[] = [
   [
@@ -73,6 +79,12 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     { nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster: 6, supported: 11 } })) },
     'the cluster is at level 6, but all nodes support level 11',
     'quorate finalize-upgrade',
+  ],
+  [
+    'databases have space',
+    withDatabase(80e6, 100e6),
+    'Redis database 16 uses 80 MB of its 100 MB',
+    '--max-bytes',
   ],
   ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'restart the node'],
   [
@@ -345,6 +357,15 @@ test('a replacement is promised only where another node could take the place', (
   expect(means(nodeView('n4'))).toBe('its replicas will be rebuilt on other nodes after 5 min')
 })
 
+test.each([
+  [79, 100, []],
+  [80, 100, ['advice']],
+  [95, 100, ['wrong']],
+  [95, 0, []],
+])('a database with %i bytes and a limit of %i gives the findings %j', (bytes, bytesMax, expected) => {
+  expect(runChecks(infoWith(withDatabase(bytes, bytesMax))).map(({ level }) => level)).toEqual(expected)
+})
+
 test('without a plan the checks that need none go on', () => {
   const info = infoWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
   expect(runChecks(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
@@ -371,12 +392,12 @@ describe('the command', () => {
   })
 
   test('exits 0 if nothing is wrong, and 5 if anything is', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 26 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 27 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 26 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 27 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

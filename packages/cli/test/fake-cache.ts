@@ -105,6 +105,9 @@ export class FakeCache implements Cache {
     throw new Error('nothing can be watched here')
   }
   /** `quorate lock` takes its lock in another process, which needs a real cluster. */
+  transact(): never {
+    throw new Error('a fake cache has no transactions')
+  }
   lock(): never {
     throw new Error('a fake cache has no locks')
   }

@@ -45,6 +45,7 @@ const measures: NodeMeasures = {
   locks: { held: 1, waiters: 2, grants: 3, renewals: 4, expiries: 0, missedTurns: 0 },
   overloads: { fair_share: 2, eviction: 0 } as NodeMeasures['overloads'],
   shares: { waiting: 3, tokens: [{ token: 'batch', heldMs: 1_500, waited: 40, refused: 2 }] },
+  databases: [{ database: 16, bytes: 5, bytesMax: 9 }],
   pubsub: {
     subscriptions: 0,
     published: 0,

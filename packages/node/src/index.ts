@@ -4,6 +4,7 @@ export type { SlotOwner } from '@quorate/state-machine'
 export type { NamedAddress, NodeOptions, NodeTls, QuorateNode } from './node.ts'
 export type {
   ClientReport,
+  DatabaseStatus,
   HotReport,
   NodeMeasures,
   NodeStatus,

@@ -261,8 +261,10 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly bytes: number
   /** Size of the entries with `evict: false`. */
   readonly pinnedBytes: number
-  /** Limit of `bytes`; 0 is no limit. While the shard evicts, `bytes` may be a quarter higher. */
+  /** Limit of `bytes` without `databases`; 0 is no limit. While the shard evicts, `bytes` may be a quarter higher. */
   readonly bytesMax: number
+  /** The Redis databases 16 to 31 that have entries in this shard. `bytes` and `pinnedBytes` include them. */
+  readonly databases?: readonly DatabaseStatus[]
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */
   readonly lastVersion: number
   /** Snapshots received. */
@@ -271,6 +273,16 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly stateHash: string
   /** True for a leader that can answer reads. */
   readonly servesReads: boolean
+}
+
+/** One of the Redis databases 16 to 31, which are never evicted. */
+export interface DatabaseStatus {
+  /** Number of the database. */
+  readonly database: number
+  /** Size of the entries with `evict: false` in the database's slot. */
+  readonly bytes: number
+  /** Above this size, commands that add data fail; 0 is no limit. */
+  readonly bytesMax: number
 }
 
 /** A node's watch metrics, counted since the process started. */
@@ -319,6 +331,8 @@ export interface NodeMeasures {
   readonly shares: ShareMeasures
   /** The locks of this node's shards. */
   readonly locks: LockFigures
+  /** The Redis databases 16 to 31 that have entries on this node. */
+  readonly databases: readonly DatabaseStatus[]
   /** Pub/sub of Redis clients. */
   readonly pubsub: PubSubMeasures
   /** Bytes of changes not yet checkpointed, across all shards. */

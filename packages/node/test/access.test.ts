@@ -4,6 +4,7 @@ import {
   type Command,
   emptyPlan,
   encodeSection,
+  ownerKey,
   serializePlan,
   type SessionGrant,
   tokenHash,
@@ -12,7 +13,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AccessControl, type AccessOptions } from '../src/server/access/access.ts'
 import { AuditLog } from '../src/server/access/audit.ts'
-import { type Caller, mayPropose, mayRead, mayReadPrefix, mayWrite } from '../src/server/access/caller.ts'
+import {
+  type Caller,
+  mayChangePages,
+  mayPropose,
+  mayRead,
+  mayReadPrefix,
+  mayWrite,
+} from '../src/server/access/caller.ts'
 import { SessionOwnership } from '../src/server/native/session-ownership.ts'
 import type { NodeEvent } from '../src/index.ts'
 import { mayList, mayPublish, mayReceive } from '../src/server/pubsub/channel-rights.ts'
@@ -261,4 +269,29 @@ describe('a session', () => {
     expect(frames.map(({ length }) => length)).toEqual([...Array.from({ length: 10 }, () => 1_000), 1])
     expect(sessions.filter((each) => !node.mayUse(each, one))).toEqual([{ group: 1, version: 1 }])
   })
+})
+
+it('only a token that may restore can write an owner record', () => {
+  const key = ownerKey(0, new Uint8Array(8))
+  const changes = [{ op: 'del', key, condition: { type: 'ifAbsent' } }] as const
+  const commands: Command[] = [{ op: 'transact', key, changes, sequence: 1, notAfter: 1 }]
+  const section = encodeSection({
+    kind: 'commands',
+    group: 1,
+    session: { group: 1, version: 1 },
+    ackedUpTo: 0,
+    commands,
+  })
+  const operator: Caller = {
+    name: 'ops',
+    signingKey: null,
+    rights: new Set(['admin', 'write']),
+    prefixes: null,
+  }
+  const callers: Caller[] = [
+    operator,
+    { ...operator, rights: new Set(['write']) },
+    { ...operator, prefixes: [Uint8Array.of(0)] },
+  ]
+  expect(callers.map((caller) => mayChangePages(caller, section))).toEqual([true, false, false])
 })

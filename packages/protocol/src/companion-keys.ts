@@ -2,16 +2,18 @@
 // a companion key like its main key (docs/operations/security.md, "Keys that a prefix covers"). The key formats below must not change,
 // because released clients and adapters use them.
 import { decodeUtf8, utf8 } from './bytes/text.ts'
+import { pinnedDatabases } from './pinned-database.ts'
 import { startsWith } from './scan-codec.ts'
 
 /** `getOrSet` stores the fill lease for a background load at `FILL_LEASE_PREFIX + key`. */
 export const FILL_LEASE_PREFIX: Uint8Array = utf8('\0fill:')
 /** The express-session store marks a session as ended by writing the session's key with this prefix added. */
 export const ENDED_SESSION_PREFIX: Uint8Array = utf8('ended/')
-/** The key prefixes that the Redis port uses for databases 1 to 15. */
-export const DATABASE_PREFIXES: readonly Uint8Array[] = Array.from({ length: 15 }, (_, at) =>
-  utf8(`\0db${at + 1}\0`),
-)
+/** The key prefixes that the Redis port uses for databases 1 to 31. */
+export const DATABASE_PREFIXES: readonly Uint8Array[] = [
+  ...Array.from({ length: 15 }, (_, at) => utf8(`\0db${at + 1}\0`)),
+  ...pinnedDatabases.map(({ prefix }) => prefix),
+]
 
 const COMPANION_PREFIXES = [...DATABASE_PREFIXES, FILL_LEASE_PREFIX, ENDED_SESSION_PREFIX]
 const SLASH = 0x2f

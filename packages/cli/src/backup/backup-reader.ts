@@ -9,6 +9,7 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
+  COLLECTIONS_FORMAT_VERSION,
   MAGIC_LINE,
   FORMAT_VERSION,
   EMPTY_TOTALS,
@@ -111,7 +112,12 @@ class BackupValidator {
     if (type >= OPTIONAL_RECORD_TYPE_MIN) return null
     if (type === recordTypes.part && this.#part === null) return this.#begin(parseJsonRecord(payload))
     if (type === recordTypes.end && this.#part === null) return this.#end(parseJsonRecord(payload))
-    if (type > recordTypes.end) throw tooNew()
+    if (type === recordTypes.format) return checkFormat(parseJsonRecord(payload))
+    if (type > recordTypes.format) throw tooNew()
+    return this.#acceptInPart(type, payload)
+  }
+
+  #acceptInPart(type: number, payload: Buffer): BackupItem {
     if (this.#part === null) throw damaged('a record is out of order')
     if (type === recordTypes.entries) return this.#entries(decodeEntries(payload), this.#part)
     if (type === recordTypes.partEnd) return this.#endPart(parseJsonRecord(payload), this.#part)
@@ -171,6 +177,11 @@ class BackupValidator {
     this.isComplete = true
     return { type: 'end', totals: this.#fileTotals }
   }
+}
+
+function checkFormat({ format }: Record<string, unknown>): null {
+  if (format !== COLLECTIONS_FORMAT_VERSION) throw tooNew()
+  return null
 }
 
 function checkTotals(recorded: Record<string, unknown>, { entries, bytes }: BackupTotals): void {

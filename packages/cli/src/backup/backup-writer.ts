@@ -8,6 +8,7 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
+  COLLECTIONS_FORMAT_VERSION,
   MAGIC_LINE,
   EMPTY_TOTALS,
   PAYLOAD_BYTES_MAX,
@@ -15,6 +16,7 @@ import {
   recordTypes,
   addToTotals,
 } from './format.ts'
+import { needsPrograms } from './saved-collections.ts'
 import { toIntervals } from './slot-bitmap.ts'
 
 export class BackupWriter {
@@ -22,6 +24,7 @@ export class BackupWriter {
   #checksum = crc32(MAGIC_LINE)
   #partTotals: BackupTotals = EMPTY_TOTALS
   #fileTotals: BackupTotals = EMPTY_TOTALS
+  #hasRaisedFormat = false
 
   get totals(): BackupTotals {
     return this.#fileTotals
@@ -38,7 +41,11 @@ export class BackupWriter {
 
   entries(entries: readonly CopiedEntry[]): Buffer {
     this.#partTotals = addToTotals(this.#partTotals, entries)
-    return this.record(recordTypes.entries, encodeEntries(entries))
+    if (this.#hasRaisedFormat || !entries.some(needsPrograms))
+      return this.record(recordTypes.entries, encodeEntries(entries))
+    this.#hasRaisedFormat = true
+    const format = this.#json(recordTypes.format, { format: COLLECTIONS_FORMAT_VERSION })
+    return Buffer.concat([format, this.record(recordTypes.entries, encodeEntries(entries))])
   }
 
   endPart(): Buffer {

@@ -5,15 +5,28 @@ import { HintedError } from '../exit-code.ts'
 
 /** The human-readable first line of every backup file. */
 export const MAGIC_LINE: Buffer = Buffer.from('quorate backup\n')
-/** Readers reject files with a higher format version. Adding fields or skippable records does not require a new version. */
+/** The format in the header. Readers reject a higher one. Adding fields or skippable records does not require a new version. */
 export const FORMAT_VERSION = 1
+/**
+ * The format of a file with Redis collections or databases 16 to 31, which a reader of format 1 would restore wrongly. The header is written
+ * before the content is known, so a `format` record announces this version before the first such entry.
+ */
+export const COLLECTIONS_FORMAT_VERSION = 2
 /** `type u8 | length u32`. */
 export const RECORD_HEAD_BYTES = 5
 export const CHECKSUM_BYTES = 4
 /** The maximum payload size, 16 MiB. It prevents a corrupt length field from exhausting memory. */
 export const PAYLOAD_BYTES_MAX = 16_777_216
 
-export const recordTypes = { header: 1, part: 2, entries: 3, partEnd: 4, abandoned: 5, end: 6 } as const
+export const recordTypes = {
+  header: 1,
+  part: 2,
+  entries: 3,
+  partEnd: 4,
+  abandoned: 5,
+  end: 6,
+  format: 7,
+} as const
 /** Record types from 128 up are optional: a reader skips them if it does not know them. */
 export const OPTIONAL_RECORD_TYPE_MIN = 128
 

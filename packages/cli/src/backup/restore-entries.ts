@@ -5,14 +5,18 @@ import {
   decodeValue,
   type ErrorCode,
   type GroupId,
+  isCollectionKey,
   limits,
   META_GROUP,
+  pinnedDatabaseOf,
   QuorateError,
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
+import { RedisContent, type RestoreTarget } from './restore-target.ts'
+import { pageBytesOf } from './saved-collections.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type SkipReason, type Selection } from './selection.ts'
 import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
@@ -34,6 +38,7 @@ export interface CheckedBackup {
   /** The highest log clock of any shard, in ms. */
   readonly clock: number
   readonly generations: SavedGenerations
+  readonly content: RedisContent
 }
 
 export interface RestoreCounts {
@@ -47,6 +52,8 @@ export interface RestoreCounts {
   cleared: number
   /** Skipped entries by reason. The reason `keys` means excluded by `--prefix` or `--except`. */
   readonly leftOut: Record<SkipReason | 'loads', number>
+  /** Keys whose database from 16 to 31 is `occupied`, and collections that are `tooLarge` for their shard or `incomplete` in the file. */
+  readonly unrestorable: Record<'occupied' | 'tooLarge' | 'incomplete', number>
   /** Refused entries by error code. */
   readonly refused: Partial<Record<ErrorCode, number>>
 }
@@ -58,6 +65,7 @@ export const emptyRestoreCounts = (): RestoreCounts => ({
   expired: 0,
   cleared: 0,
   leftOut: { keys: 0, sessions: 0, locks: 0, loads: 0 },
+  unrestorable: { occupied: 0, tooLarge: 0, incomplete: 0 },
   refused: {},
 })
 
@@ -82,30 +90,35 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
   let part: BackupPart | null = null
   // The slots of an abandoned shard copy appear again later in the file, so generations recorded from that copy get overwritten.
   const generations = new SavedGenerations()
+  const content = new RedisContent()
+  let partContent = new RedisContent()
   for await (const item of source.items()) {
     if (item.type === 'header') header = item.header
     else if (item.type === 'part') {
       part = item.part
       partTotals = EMPTY_TOTALS
+      partContent = new RedisContent()
       parts.push(false)
     } else if (item.type === 'entries') {
       let { entries, bytes } = partTotals
       for (const entry of item.entries) {
-        if (select(entry) !== null) continue
+        if (isCollectionKey(entry.key) || select(entry) !== null) continue
+        partContent.add(entry)
         generations.add(toSavedEntry(entry))
         entries += 1
-        bytes += sizeOf(entry)
+        bytes += sizeOf(entry) + pageBytesOf(entry)
       }
       partTotals = { entries, bytes }
     } else if (item.type === 'partEnd' && part !== null) {
       parts[parts.length - 1] = true
+      content.addPart(partContent)
       wanted = { entries: wanted.entries + partTotals.entries, bytes: wanted.bytes + partTotals.bytes }
       ahead = Math.max(ahead, part.lastVersion - part.clock * VERSIONS_PER_MS)
       clock = Math.max(clock, part.clock)
     } else if (item.type === 'end') ({ totals } = item)
   }
   if (header === null) throw new Error('a complete backup must have a header')
-  return { header, totals, wanted, parts, ahead, clock, generations }
+  return { header, totals, wanted, parts, ahead, clock, generations, content }
 }
 
 function toSavedEntry({ key, value: tagged, version, expiresAt }: CopiedEntry): SavedEntry {
@@ -178,6 +191,7 @@ export interface RestoreDeps {
   readonly source: Source
   readonly checked: CheckedBackup
   readonly select: Selection
+  readonly target: RestoreTarget
   readonly replaces: boolean
   /** Returns the cluster's current log clock in ms. */
   readonly clock: () => number
@@ -185,7 +199,15 @@ export interface RestoreDeps {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Updates `counts` as it progresses. On failure, the entries already written are kept, and the restore can safely be repeated. */
+export function isInOccupiedDatabase({ target }: RestoreDeps, { key }: CopiedEntry): boolean {
+  const database = pinnedDatabaseOf(key)
+  return database !== undefined && target.occupied.has(database)
+}
+
+/**
+ * Writes all but the collections that have pages, and updates `counts` as it progresses. On failure, the entries already written are kept,
+ * and the restore can safely be repeated.
+ */
 export async function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
   const { source, checked, rateLimiter, sleep } = work
   const keyv = new KeyvWriter(work.cache, work.replaces)
@@ -209,12 +231,26 @@ async function restoreEntry(
   counts: RestoreCounts,
   entry: CopiedEntry,
 ): Promise<boolean> {
+  if (isCollectionKey(entry.key)) return false
   counts.entries += 1
   const skipReason = work.select(entry)
   if (skipReason !== null) {
     counts.leftOut[skipReason] += 1
     return false
   }
+  if (isInOccupiedDatabase(work, entry)) {
+    counts.unrestorable.occupied += 1
+    return false
+  }
+  return pageBytesOf(entry) === 0 && writeWithRetries(work, keyv, counts, entry)
+}
+
+async function writeWithRetries(
+  work: RestoreDeps,
+  keyv: KeyvWriter,
+  counts: RestoreCounts,
+  entry: CopiedEntry,
+): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
     const ttl = entry.expiresAt === 0 ? undefined : Math.min(entry.expiresAt - work.clock(), limits.ttlMs)
     if (ttl !== undefined && ttl <= 0) {
@@ -261,7 +297,7 @@ const isPermanentError = ({ code }: QuorateError): boolean =>
   code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'
 
 /** @throws QuorateError once `FAILED_MAX` writes have failed for reasons other than an invalid value. */
-function recordRefusal(counts: RestoreCounts, error: QuorateError): void {
+export function recordRefusal(counts: RestoreCounts, error: QuorateError): void {
   // The client rejects values that look like the placeholder for a key being loaded. Skip the entry, because no caller is waiting for that
   // load any more.
   if (error.code === 'VALUE_INVALID') {

@@ -42,7 +42,7 @@ export async function* scanSelected(
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
 }
 
-/** Most clusters have no keys in Redis databases 1 to 15, so this single probe usually saves fifteen scans per prefix. */
+/** Most clusters have no keys in Redis databases 1 to 31, so this single probe usually saves 31 scans per prefix. */
 const mayHaveDatabases = async (cache: ScannedCache, call: CallOptions): Promise<boolean> =>
   (await probe(cache, ANY_DATABASE, call)) !== 'empty'
 

@@ -1,10 +1,12 @@
 // Writes one backup. Data from the nodes is encoded as records, validated as a restore would validate it, and written to the destination.
+import type { CopiedEntry } from '@quorate/protocol'
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { copyCluster, type CopyStep } from './copy-cluster.ts'
 import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
+import { withPagesOf } from './saved-collections.ts'
 import type { Selection } from './selection.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
@@ -51,12 +53,15 @@ export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promi
     await write(writer.begin(header))
     // Used to roll back the counters if a shard copy is abandoned after some of its pages were written.
     let countsAtPartStart = { entries: 0, leftOut: 0 }
+    let isSelected = withPagesOf(work.select)
     for await (const step of copyCluster(cluster, timeoutMs)) {
-      if (step.type === 'part') countsAtPartStart = { entries: counts.entries, leftOut: counts.leftOut }
-      else if (step.type === 'partEnd') counts.parts += 1
+      if (step.type === 'part') {
+        countsAtPartStart = { entries: counts.entries, leftOut: counts.leftOut }
+        isSelected = withPagesOf(work.select)
+      } else if (step.type === 'partEnd') counts.parts += 1
       else if (step.type === 'abandoned')
         Object.assign(counts, countsAtPartStart, { abandoned: counts.abandoned + 1 })
-      await write(recordOf(step, writer, work.select, counts))
+      await write(recordOf(step, writer, isSelected, counts))
       const waitMs = step.type === 'entries' ? rateLimiter.consume(step.entries) : 0
       if (waitMs > 0) await cluster.sleep(waitMs)
     }
@@ -69,12 +74,17 @@ export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promi
   }
 }
 
-function recordOf(step: CopyStep, writer: BackupWriter, select: Selection, counts: BackupCounts): Buffer {
+function recordOf(
+  step: CopyStep,
+  writer: BackupWriter,
+  isSelected: (entry: CopiedEntry) => boolean,
+  counts: BackupCounts,
+): Buffer {
   switch (step.type) {
     case 'part':
       return writer.part(step.part)
     case 'entries': {
-      const taken = step.entries.filter((entry) => select(entry) === null)
+      const taken = step.entries.filter(isSelected)
       counts.entries += taken.length
       counts.leftOut += step.entries.length - taken.length
       return writer.entries(taken)

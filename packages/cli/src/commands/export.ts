@@ -64,7 +64,7 @@ async function exportTo(
       : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
-  const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, leftOut: 0, refused: 0 }
+  const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, collections: 0, leftOut: 0, refused: 0 }
   const refusals = new RefusalReporter(context, options.output)
   const startedAt = performance.now()
   const rate = (): string => perSecond(counts.entries, performance.now() - startedAt)
@@ -78,11 +78,15 @@ async function exportTo(
     refusals.end()
   }
   const ms = performance.now() - startedAt
-  const { entries, bytes, locks, leftOut, refused } = counts
+  const { entries, bytes, locks, collections, leftOut, refused } = counts
   const where = file === '-' ? 'standard output' : escapeLine(file)
   const table = formatCounts([
     [entries, `written to ${where}: ${humanBytes(bytes)} in ${humanDuration(ms)}, ${rate()}`],
     [locks, `left out: ${locks === 1 ? 'a lock' : 'locks'}`],
+    [
+      collections,
+      `left out: ${collections === 1 ? 'a Redis collection' : 'Redis collections'}; use quorate backup`,
+    ],
     [leftOut, 'left out by --except'],
     [refused, 'refused; use --format jsonl to export every entry'],
   ])

@@ -12,7 +12,9 @@ import {
   type RestoreCounts,
   restoreEntries,
 } from '../backup/restore-entries.ts'
-import { restoredSelectionOf, type SelectionFlags } from '../backup/selection.ts'
+import { restoreCollections } from '../backup/restore-collections.ts'
+import { inspectTarget } from '../backup/restore-target.ts'
+import { restoredSelectionOf, type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
@@ -135,6 +137,12 @@ async function restore(
     { admin: cache.admin, shardMap: () => cache.shardMap() },
     { signal, timeout },
   )
+  const target = await inspectTarget(
+    { cache, call: { signal, timeout }, select: selectionOf(options), bytesMax },
+    checked.content,
+  )
+  for (const { number } of target.occupied)
+    context.err(`warning: database ${number} is not empty, so nothing is restored into it\n`)
   warnIfOverLimit(context, checked, bytesMax)
   const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
@@ -145,10 +153,9 @@ async function restore(
       const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true
-      await restoreEntries(
-        { cache, call, source, checked, select, replaces, clock, rateLimiter, sleep },
-        counts,
-      )
+      const work = { cache, call, source, checked, select, target, replaces, clock, rateLimiter, sleep }
+      await restoreEntries(work, counts)
+      await restoreCollections(work, counts)
     })
   } catch (error) {
     progress.end()
@@ -161,7 +168,9 @@ async function restore(
     progress.end()
   }
   const seconds = (performance.now() - startedAt) / 1_000
-  const isComplete = Object.keys(counts.refused).length === 0
+  const isComplete = Object.values({ ...counts.refused, ...counts.unrestorable }).every(
+    (count) => count === 0,
+  )
   await printOne(context, options, {
     record: { ...counts, seconds },
     table: summaryOf(counts, seconds),
@@ -174,9 +183,10 @@ const describeOrigin = ({ createdAt, cluster }: BackupHeader): string =>
   `made at ${escapeLine(createdAt)} of cluster ${escapeLine(cluster)}`
 
 /** Restoring more than the size limit causes evictions, which would be hard to explain without this warning. */
-function warnIfOverLimit(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {
-  if (bytesMax === 0 || wanted.bytes <= bytesMax) return
-  const [has, keeps] = [humanBytes(wanted.bytes), humanBytes(bytesMax)]
+function warnIfOverLimit(context: CliContext, { wanted, content }: CheckedBackup, bytesMax: number): void {
+  const bytes = [...content.databaseBytes.values()].reduce((rest, pinned) => rest - pinned, wanted.bytes)
+  if (bytesMax === 0 || bytes <= bytesMax) return
+  const [has, keeps] = [humanBytes(bytes), humanBytes(bytesMax)]
   context.err(
     `warning: the backup has ${has} to restore, but the cluster's size limit is ${keeps}: the excess will be evicted\n`,
   )
@@ -186,7 +196,7 @@ const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBack
   `processed ${entries} of ${pluralize(totals.entries, 'entry')}, ${written} written`
 
 export function summaryOf(counts: RestoreCounts, seconds: number): string {
-  const { written, present, expired, cleared, leftOut, refused } = counts
+  const { written, present, expired, cleared, leftOut, unrestorable, refused } = counts
   const { sessions, locks, keys, loads } = leftOut
   const lines: readonly [number, string][] = [
     [written, `written, in ${humanDuration(seconds * 1_000)}`],
@@ -206,6 +216,15 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
     ],
     [keys, 'left out by --prefix and --except'],
     [loads, loads === 1 ? 'getOrSet placeholder, left out' : 'getOrSet placeholders, left out'],
+    [
+      unrestorable.occupied,
+      'refused: the database is not empty; stop its clients, run FLUSHDB there, and restore again',
+    ],
+    [
+      unrestorable.tooLarge,
+      "refused: a collection may take only half of its shard's size limit; raise --max-bytes",
+    ],
+    [unrestorable.incomplete, 'refused: the file lacks the pages of the collection'],
     ...Object.entries(refused).map(([code, count]): [number, string] => [count, `refused: ${code}`]),
   ]
   return formatCounts(lines)

@@ -27,6 +27,7 @@ import {
 } from './plan-checks.ts'
 import {
   failingReplicas,
+  fullDatabases,
   unassignedSlots,
   underReplicatedShards,
   unevenLeaders,
@@ -51,6 +52,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes serve': nonServingNodes,
   /** A full disk. */
   'disks have space': fullDisks,
+  /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. */
+  'databases have space': fullDatabases,
   /** A disk that hangs or is damaged. */
   'disks are sound': unhealthyDisks,
   /** A disk that takes more than 100 ms per write. */

@@ -1,7 +1,8 @@
 // Checks the availability, replication and leader placement of shards.
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { humanBytes, pluralize } from '../operator/sizes.ts'
+import { listDatabases } from '../pinned-databases.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 
 /** Returns each shard in the map with the names of its nodes. The meta group is excluded. */
@@ -40,6 +41,20 @@ export const unassignedSlots: Check = ({ map }) =>
           do: 'start all nodes listed in --bootstrap',
         },
       ]
+
+/** Both fractions are below 1, because a database refuses the write that would take it over its limit. */
+const DATABASE_FILLING = 0.8
+const DATABASE_FULL = 0.95
+
+export const fullDatabases: Check = ({ nodes }) =>
+  listDatabases(nodes)
+    .filter(({ bytes, bytesMax }) => bytesMax > 0 && bytes >= bytesMax * DATABASE_FILLING)
+    .map(({ database, bytes, bytesMax }) => ({
+      level: bytes >= bytesMax * DATABASE_FULL ? 'wrong' : 'advice',
+      what: `Redis database ${database} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
+      means: 'its keys are never evicted, so commands that add data fail with OOM once it is full',
+      do: 'remove finished jobs, add workers, or raise the size limit: quorate rebalance set --max-bytes',
+    }))
 
 /** Reports stopped or quarantined replicas. */
 export const failingReplicas: Check = ({ shards }) =>

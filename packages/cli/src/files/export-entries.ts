@@ -10,7 +10,7 @@ import type { CallOptions } from '../context.ts'
 import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
 import { interrupted } from './entry-file.ts'
 import type { RefusalReporter } from './refusal-reporter.ts'
-import { isLock, sizeOf } from './stored-value.ts'
+import { isCollection, isLock, sizeOf } from './stored-value.ts'
 
 export interface ExportCounts {
   entries: number
@@ -18,6 +18,8 @@ export interface ExportCounts {
   bytes: number
   /** Locks, which are never exported. */
   locks: number
+  /** Redis hashes, sets, sorted sets, lists and streams, which only a backup can hold. */
+  collections: number
   /** Entries that `--except` excludes. */
   leftOut: number
   /** Entries that CSV cannot hold. */
@@ -73,7 +75,7 @@ export async function exportEntries(deps: ExportDeps): Promise<void> {
 export async function hasPinnedEntry(source: ExportSource): Promise<boolean> {
   const select = selectionOf(source.selection)
   for await (const { key, stored, evict } of entriesOf(source))
-    if (evict === false && select({ key }) === null && !isLock(stored)) return true
+    if (evict === false && select({ key }) === null && !isLock(stored) && !isCollection(stored)) return true
   return false
 }
 
@@ -83,6 +85,7 @@ async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
   for await (const entry of entriesOf(deps)) {
     if (select(entry) !== null) counts.leftOut += 1
     else if (isLock(entry.stored)) counts.locks += 1
+    else if (isCollection(entry.stored)) counts.collections += 1
     else {
       try {
         yield format.lineOf(entry)

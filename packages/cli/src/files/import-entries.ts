@@ -2,7 +2,7 @@
 // (docs/operations/files.md, "What an import does").
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { limits, QuorateError } from '@quorate/protocol'
+import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type KeyvOutcome, KeyvWriter } from '../backup/keyv-writer.ts'
 import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
@@ -13,7 +13,7 @@ import { type EntryFile, interrupted } from './entry-file.ts'
 import { LastLineIndex } from './last-lines.ts'
 import type { RefusalReporter } from './refusal-reporter.ts'
 import { ShardClocks } from './shard-clocks.ts'
-import { isLock, sizeOf } from './stored-value.ts'
+import { isCollection, isLock, sizeOf } from './stored-value.ts'
 
 /** `lines` is the total. Each processed line is also included in exactly one of the other counters. */
 export interface ImportCounts {
@@ -86,7 +86,14 @@ export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): A
         refusals.add(line.line, key, line.reason)
       } else if (!last.isLast(line.key, line.line)) counts.superseded += 1
       else if (line.type === 'lock' || isLock(line.stored)) counts.locks += 1
-      else yield line
+      else if (isCollection(line.stored) || isCollectionKey(line.key)) {
+        counts.refused += 1
+        refusals.add(
+          line.line,
+          key,
+          'this is a part of a Redis collection, which only backup and restore can copy',
+        )
+      } else yield line
     }
   }
 }
@@ -191,7 +198,11 @@ export class EntryWriter {
     const isDated = expiresAt !== undefined && this.#deps.ttl === undefined
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#deps.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
-    const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
+    const options = {
+      ...this.#call,
+      ttl,
+      evict: pinnedDatabaseOf(key) === undefined && (entry.evict ?? evict),
+    }
     // A Keyv generation key must not expire, so `--ttl` does not apply to it. The exception is a line without a version, which may be an
     // ordinary application key.
     const role = this.#deps.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)

@@ -17,7 +17,7 @@ const notation: ValueSerializer<string> = {
   write: toJson,
   read: (json, codec) => {
     const parsed: unknown = JSON.parse(json)
-    return isLock(parsed) ? undefined : reviveValue(parsed, codec, json)
+    return isLock(parsed) || isCollectionSummary(parsed) ? undefined : reviveValue(parsed, codec, json)
   },
 }
 
@@ -129,6 +129,8 @@ function parseLine(
       if (given.value === undefined) throw new InvalidEntryError('the line has no "value"')
       const codec = codecOf(given, options.codec)
       if (isLock(given.value)) return 'lock'
+      if (isCollectionSummary(given.value))
+        throw new InvalidEntryError('the line only describes a Redis collection; use backup and restore')
       return {
         stored: encodeStored(reviveValue(given.value, codec, json, rounded), codec),
         version: typeof given.version === 'number' ? given.version : undefined,
@@ -179,6 +181,10 @@ const isRecord = (value: unknown): value is Record<string, unknown> =>
 /** Returns whether the value has the form in which `scan` prints a lock. */
 const isLock = (value: unknown): boolean =>
   isRecord(value) && 'quorateLock' in value && Object.keys(value).join() === 'quorateLock,ttl,holder'
+
+/** Returns whether the value has the form in which `scan` prints a Redis collection. */
+const isCollectionSummary = (value: unknown): boolean =>
+  isRecord(value) && 'quorateCollection' in value && Object.keys(value).join() === 'quorateCollection,length'
 
 /**
  * Decodes `{"base64":"..."}` to bytes, or returns null for any other value.

@@ -1,7 +1,7 @@
 // Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
 // reproduce the same bytes (decision 43).
 import { type CodecName, resolveCodec } from '@quorate/client'
-import { limits, decodeLockValue } from '@quorate/protocol'
+import { limits, decodeLockValue, isCollectionHead } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
 
 export const codecNames = ['msgpack', 'json', 'raw'] as const
@@ -46,6 +46,9 @@ export function formatLossless<Written>(
 
 export const isLock = (stored: StoredValue): boolean =>
   typeof stored !== 'number' && decodeLockValue(stored) !== null
+
+export const isCollection = (stored: StoredValue): boolean =>
+  typeof stored !== 'number' && isCollectionHead(stored)
 
 export const sizeOf = (key: Uint8Array, stored: StoredValue): number =>
   key.length + (typeof stored === 'number' ? 8 : stored.length)

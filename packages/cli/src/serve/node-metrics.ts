@@ -56,6 +56,15 @@ const perThrottledToken = (
   read: ({ shares }) => shares.tokens.map((held) => ({ labels: { token: held.token }, value: value(held) })),
 })
 
+const perDatabase = (name: string, help: string, field: 'bytes' | 'bytesMax'): MetricDefinition => ({
+  name,
+  type: 'gauge',
+  help,
+  labels: ['database'],
+  read: ({ databases }) =>
+    databases.map((one) => ({ labels: { database: String(one.database) }, value: one[field] })),
+})
+
 const shardLabel = (group: number): string => (group === META_GROUP ? 'meta' : String(group))
 const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
@@ -449,6 +458,8 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   ...nearDefinitions,
   ...lockDefinitions,
   ...pubsubDefinitions,
+  perDatabase('quorate_database_bytes', 'Size of each Redis database from 16 to 31 that is in use', 'bytes'),
+  perDatabase('quorate_database_limit_bytes', 'Size at which that database is full; 0: no limit', 'bytesMax'),
   nodeMetric(
     'gauge',
     'quorate_watch_streams',

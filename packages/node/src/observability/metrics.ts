@@ -1,6 +1,7 @@
 // Collects a snapshot of a node's metrics for export. The values are either existing counters or computed on demand.
 import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
+import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
@@ -44,6 +45,7 @@ export function collectNodeMetrics(
     near: deps.nearClients.metrics,
     shares: deps.fairQueuing.metrics,
     locks: lockStats(deps),
+    databases: [...deps.replicas.all()].flatMap((one) => databaseStatus(one, deps.map.bytesMax)),
     pubsub: deps.broker.metrics,
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,

@@ -7,6 +7,7 @@ import type { MapHolder } from '../control/members/map-holder.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { ClientCounts } from './metrics.ts'
+import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
 import { RequestCounts } from './request-counts.ts'
 import type { NodeStatus, ShardStatus } from '../status.ts'
@@ -18,6 +19,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
   const names = (incarnations: Iterable<number>): string[] =>
     [...incarnations].map((one) => map.node(map.nodeOf(replica.group, one) ?? '')?.name ?? `?${one}`)
   const leader = raft.leader === null ? null : map.nodeOf(replica.group, raft.leader)
+  const databases = databaseStatus(hosted, map.bytesMax)
   return {
     group: replica.group,
     incarnation: replica.incarnation,
@@ -39,6 +41,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     slots: shard?.state.stats.slots ?? 0,
     keys: shard?.state.stats.keys ?? 0,
     ...(shard === null ? noContent : contentStatus(shard)),
+    ...(databases.length > 0 && { databases }),
     snapshotsInstalled: replica.snapshotsInstalled,
     stateHash: state.stateHash(),
     servesReads: raft.servesReads,

@@ -27,6 +27,12 @@ export function statsWithoutDatabases(state: PinnedState): ShardStats {
     : { ...stats, bytes: stats.bytes - bytes, pinnedBytes: stats.pinnedBytes - bytes }
 }
 
+/** Returns the lowest size limit of the cluster with which the shard's databases are within their quotas. */
+export const limitForDatabases = (state: PinnedState): number =>
+  Math.ceil(
+    Math.max(...pinnedDatabases.map(({ slot }) => state.pinnedBytesIn(slot))) / PINNED_DATABASE_FRACTION,
+  )
+
 export class DatabaseQuotas {
   readonly #map: { readonly bytesMax: number }
   readonly #replica: { readonly state: PinnedState }

@@ -14,7 +14,7 @@ import {
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
-import { statsWithoutDatabases } from './database-quotas.ts'
+import { limitForDatabases, statsWithoutDatabases } from './database-quotas.ts'
 import { Evictor } from './evictor.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
 import { HostedShard } from './hosted-shard.ts'
@@ -137,7 +137,8 @@ export class Shard implements ReplicaBehaviour {
    */
   forecast(maxBytes: number): LimitForecast | null {
     if (!this.replica.isLeader) return null
-    return forecast(statsWithoutDatabases(this.state), maxBytes, this.#host.settings.shardBytesMin)
+    const own = forecast(statsWithoutDatabases(this.state), maxBytes, this.#host.settings.shardBytesMin)
+    return { ...own, maxBytesLeast: Math.max(own.maxBytesLeast, limitForDatabases(this.state)) }
   }
 
   hasCapacityForLock(bytes: number): boolean {

@@ -1,8 +1,10 @@
 // Decodes the sections of a payload, or validates them without allocating an object per command. `CommandCursor` parses the commands.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
+import { isCollectionKey } from '../collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command.ts'
 import type { SessionId } from '../identity.ts'
+import { levels } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readEffects } from './effects-section.ts'
@@ -163,7 +165,7 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
     const header = plainHeader('commands', group, count, end - offset)
     header.session = session
     header.deletesOnly = true
-    while (cursor.next()) noteCommand(header)
+    while (cursor.next()) noteCommand(header, payload)
     return header
   } finally {
     cursor.attach()
@@ -171,15 +173,18 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
 }
 
 /** Updates the header's summary fields with the cursor's current command. */
-function noteCommand(header: Writable<SectionHeader>): void {
+function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void {
   if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
   if (cursor.layout.level > header.level) header.level = cursor.layout.level
+  if (isCollectionKey(payload, cursor.keyAt, cursor.keyLength))
+    header.level = Math.max(header.level, levels.programs)
   if (cursor.op !== 'del') header.deletesOnly = false
   if (cursor.pins) header.pins = true
   if (cursor.settles) header.settles = true
   if (cursor.changes === null) return
   header.changes += cursor.changes.length
   for (const change of cursor.changes) {
+    if (isCollectionKey(change.key)) header.level = Math.max(header.level, levels.programs)
     if (change.op !== 'set') continue
     if (change.evict === false) header.pins = true
     if (change.keeps === true) header.keeps = true

@@ -53,7 +53,7 @@ export interface SectionHeader {
   readonly settles: boolean
   /** The number of changes in all transactions of the section. */
   readonly changes: number
-  /** The highest feature level that any command requires, or 0 if there is no requirement. */
+  /** The highest feature level that any command requires, or 0. A page or an owner record of a collection requires `programs`. */
   readonly level: number
   /** The latest `notAfter` deadline in the section, or 0 if there is none. */
   readonly notAfterMax: number

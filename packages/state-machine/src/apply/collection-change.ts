@@ -1,8 +1,8 @@
 // Reports the collections whose pages may have become garbage (docs/internals/collections.md, "Garbage collection").
-import { collectionIdOf, isOwnerKey } from '@quorate/protocol'
+import { collectionIdOf, decodeOwnerRecord, isOwnerKey } from '@quorate/protocol'
 import { collectionOf, type MaybeEntry } from '../entries/entry.ts'
 
-/** A collection that has lost a head or gained an owner record. It may still be alive, for example after RENAME. */
+/** A collection that has lost a head, or whose owner record was written. It may still be alive, for example after RENAME. */
 export interface GarbageCandidate {
   readonly slot: number
   /** A copy. */
@@ -17,11 +17,13 @@ export function garbageCandidateOf(
   before: MaybeEntry,
   after: MaybeEntry,
 ): GarbageCandidate | null {
-  // A script can create a paged collection and delete it again, so that its head never reaches the log.
-  if (before === null)
-    return after !== null && isOwnerKey(key)
+  // A script can create a paged collection and delete it again, so that its head never reaches the log. A restore that gives up
+  // rewrites its owner record to end the grace period.
+  if (isOwnerKey(key))
+    return after !== null && decodeOwnerRecord(after.value.subarray(1))?.isDead === false
       ? { slot, id: Uint8Array.from(collectionIdOf(key)), evictableBytes: 0 }
       : null
+  if (before === null) return null
   const lost = collectionOf(before.value)
   if (lost === null || lost.pageBytes === 0) return null
   const kept = after === null ? null : collectionOf(after.value)

@@ -92,7 +92,8 @@ export class OperationExecutor {
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
     const isLess = maxBytes > 0 && (currentLimit === 0 || maxBytes < currentLimit)
     if (isLess && maxBytes < total.maxBytesLeast) {
-      const reason = 'entries with evict: false may use only 10% of it'
+      const reason =
+        'entries with evict: false may use only 10% of it, and each of the Redis databases 16 to 31 half'
       return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, got ${maxBytes}: ${reason}`)
     }
     return { ...answer, view: { ...answer.view, forecast: total } }

@@ -1,6 +1,13 @@
 // Samples the entries of the shards that this node leads, starting at a random slot. Keys are assigned to slots by hash, so the first few
 // thousand entries are representative.
-import { type Answer, type GroupId, limits, type ScannedEntry, type ScanCursor } from '@quorate/protocol'
+import {
+  type Answer,
+  decodeCollectionHeader,
+  type GroupId,
+  limits,
+  type ScannedEntry,
+  type ScanCursor,
+} from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import type { NodeContext } from '../../base/context.ts'
@@ -41,6 +48,7 @@ export class SizeSample {
   #largest: WeightedItem[] = []
   #entries = 0
   #bytes = 0
+  #readBytes = 0
   #pauseTimer: Timer | null = null
   #hasEnded = false
 
@@ -83,10 +91,10 @@ export class SizeSample {
   #next(): void {
     const range = this.#left.shift()
     if (range === undefined || this.#hasEnded) return
-    const bytesBefore = this.#bytes
+    const bytesBefore = this.#readBytes
     const ended = (): void => {
       if (this.#hasEnded) return
-      const pauseMs = PAUSE_MS + (this.#bytes - bytesBefore) / BYTES_PER_MS
+      const pauseMs = PAUSE_MS + (this.#readBytes - bytesBefore) / BYTES_PER_MS
       this.#pauseTimer = this.#deps.timers.after(pauseMs, () => this.#next())
     }
     range.shard.read({
@@ -111,7 +119,10 @@ export class SizeSample {
 
   #add({ key, value }: ScannedEntry): void {
     const valueBytes = value.type === 'bytes' ? value.bytes.length : INTEGER_BYTES
-    const bytes = key.length + valueBytes + ENTRY_OVERHEAD_BYTES
+    // A scan skips the pages of a collection, so its head stands for them.
+    const pageBytes = value.type === 'bytes' ? (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0) : 0
+    const bytes = key.length + valueBytes + ENTRY_OVERHEAD_BYTES + pageBytes
+    this.#readBytes += bytes - pageBytes
     const name = nameOf(key)
     this.#entries += 1
     this.#bytes += bytes

@@ -1,6 +1,11 @@
 // Checks a caller's permissions. Every server port uses these checks before admitting a request, and no other code makes that decision.
 import {
+  type Change,
+  collectionIdOf,
   CommandCursor,
+  decodeSection,
+  isCollectionKey,
+  isOwnerKey,
   mainKeyOf,
   mainPrefixOf,
   type Right,
@@ -23,6 +28,7 @@ const cursor = new CommandCursor()
 /** Returns true if the caller may read all of these keys. */
 export function mayRead({ rights, prefixes }: Caller, keys: readonly Uint8Array[]): boolean {
   if (!rights.has('read')) return false
+  for (const key of keys) if (isCollectionKey(key)) return false
   return prefixes === null || keys.every((key) => isWithin(key, prefixes))
 }
 
@@ -33,7 +39,7 @@ export function mayReadPrefix({ rights, prefixes }: Caller, prefix: Uint8Array):
 }
 
 export function mayWrite({ rights, prefixes }: Caller, key: Uint8Array): boolean {
-  return rights.has('write') && (prefixes === null || isWithin(key, prefixes))
+  return rights.has('write') && !isCollectionKey(key) && (prefixes === null || isWithin(key, prefixes))
 }
 
 /** Returns true if both callers may read the same keys. */
@@ -60,6 +66,28 @@ export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): b
   }
   cursor.attach()
   return isAllowed
+}
+
+/**
+ * Returns false if the section changes pages or owner records of collections other than as a restore does (rule 38). A restore sends
+ * transactions that depend on the owner record, and its token has the admin right for all keys. Without tokens, that right depends on the
+ * address that a client dials, so it is not demanded.
+ */
+export function mayChangePages({ name, rights, prefixes }: Caller, bytes: Uint8Array): boolean {
+  const { section } = decodeSection(bytes)
+  if (section.kind !== 'commands') return true
+  const mayRestore = prefixes === null && (name === null || rights.has('admin'))
+  return section.commands.every((command) => {
+    if (command.op !== 'transact') return !isCollectionKey(command.key)
+    const changes = command.changes.filter(({ key }) => isCollectionKey(key))
+    return changes.length === 0 || (mayRestore && dependsOnOwner(changes))
+  })
+}
+
+/** The changes are sorted by key, so an owner record comes before its pages. */
+function dependsOnOwner([owner, ...pages]: readonly Change[]): boolean {
+  if (owner === undefined || !isOwnerKey(owner.key) || owner.condition.type === 'always') return false
+  return pages.every(({ key }) => Buffer.compare(collectionIdOf(key), collectionIdOf(owner.key)) === 0)
 }
 
 /** Permission for a key also covers the auxiliary keys that features store on its behalf. */

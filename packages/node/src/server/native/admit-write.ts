@@ -1,6 +1,13 @@
 // Validates a write before it reaches its shard: it must be well-formed, authorized, and have an acceptable deadline.
-import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
-import { type Caller, mayPropose } from '../access/caller.ts'
+import {
+  BadFrameError,
+  type GroupId,
+  levels,
+  limits,
+  type SectionHeader,
+  validateSection,
+} from '@quorate/protocol'
+import { type Caller, mayChangePages, mayPropose } from '../access/caller.ts'
 import type { Service } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
@@ -24,6 +31,8 @@ export function admitWrite(section: Uint8Array, context: WriteContext): Admissio
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }
+  // The header's level spares ordinary writes a second pass over their keys.
+  if (header.level >= levels.programs && !mayChangePages(context.caller, section)) return { type: 'denied' }
   const levelRefusal = header.level === 0 ? null : context.service.levelRefusal(header.level)
   if (levelRefusal !== null) return { type: 'refused', code: levelRefusal }
   const { leaderTime } = context

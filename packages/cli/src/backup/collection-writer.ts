@@ -1,0 +1,133 @@
+// Writes one saved collection into a cluster (docs/correctness.md, rule 38).
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import type { Change, Transacted } from '@quorate/client'
+import {
+  COLLECTION_ID_BYTES,
+  collectionIdOf,
+  type CopiedEntry,
+  encodeOwnerRecord,
+  limits,
+  ownerKey,
+  QuorateError,
+  slotOf,
+  writeCollectionHeader,
+} from '@quorate/protocol'
+import type { Cache, CallOptions } from '../context.ts'
+import { headerOf } from './saved-collections.ts'
+
+/** The collector spares pages without a head for this long. It is how long a killed restore occupies space. */
+const GRACE_MS = 120_000
+/** Bounds the delay after Ctrl-C or a failure. If the release fails too, the grace period ends by itself. */
+const RELEASE_TIMEOUT_MS = 2_000
+
+export interface CollectionWriterDeps {
+  readonly cache: Pick<Cache, 'transact'>
+  readonly call: CallOptions
+  readonly replaces: boolean
+  /** Returns the cluster's current log clock in ms. */
+  readonly clock: () => number
+}
+
+export type CollectionOutcome = 'written' | 'present' | 'expired'
+
+/**
+ * The owner record comes first and the head last, so clients see all of the collection or nothing. Every write is conditional on the owner
+ * record's version, so no page and no head is added after the collector has marked the collection as dead.
+ */
+export class CollectionWriter {
+  readonly #deps: CollectionWriterDeps
+  /** The saved id may still be in use, even under another key after RENAME. Two collections with one id would share their pages. */
+  readonly #id: Uint8Array
+  readonly #head: CopiedEntry
+  readonly #ownerKey: Uint8Array
+  /** Null unless the cluster holds pages of this writer that have no head. */
+  #owner: { readonly version: number; readonly keepUntil: number } | null = null
+
+  constructor(deps: CollectionWriterDeps, head: CopiedEntry) {
+    this.#deps = deps
+    const header = headerOf(head) ?? assert.fail('the entry is not the head of a collection')
+    this.#id = randomBytes(COLLECTION_ID_BYTES)
+    this.#head = { ...head, value: Buffer.from(head.value) }
+    writeCollectionHeader(this.#head.value.subarray(1), { ...header, id: this.#id })
+    this.#ownerKey = ownerKey(slotOf(head.key), this.#id)
+  }
+
+  /** Writes some of the pages. Resolves with null if the caller should go on, and otherwise with the reason to skip the collection. */
+  async add(pages: readonly CopiedEntry[]): Promise<CollectionOutcome | null> {
+    if (this.#ttl() === 0) return 'expired'
+    const now = this.#deps.clock()
+    if (this.#owner === null || this.#owner.keepUntil - now < GRACE_MS / 2) {
+      const keepUntil = now + GRACE_MS
+      // The owner record is the only write, so the transaction's version is the record's.
+      const { applied, version } = await this.#transact([this.#setOwner(keepUntil), ...this.#checkHead()])
+      if (!applied) return this.#explainConflict()
+      this.#owner = { version, keepUntil }
+    }
+    const check: Change = { op: 'check', key: this.#ownerKey, ifVersion: this.#owner.version }
+    const { applied } = await this.#transact([check, ...this.#setPages(pages)])
+    return applied ? null : this.#explainConflict()
+  }
+
+  /** Writes the last pages and the head. A small collection needs only this one transaction. */
+  async finish(pages: readonly CopiedEntry[]): Promise<CollectionOutcome> {
+    const ttl = this.#ttl()
+    if (ttl === 0) return 'expired'
+    const { key, value, pinned } = this.#head
+    const condition = this.#deps.replaces ? {} : { ifAbsent: true }
+    const head: Change = { op: 'set', key, value: value.subarray(1), ttl, evict: !pinned, ...condition }
+    const { applied } = await this.#transact([this.#setOwner(0), ...this.#setPages(pages), head])
+    if (!applied) return this.#explainConflict()
+    this.#owner = null
+    return 'written'
+  }
+
+  /** Ends the grace period of an unfinished collection, so that its pages are freed now. It also runs after Ctrl-C, and never rejects. */
+  async release(): Promise<void> {
+    if (this.#owner === null) return
+    await this.#deps.cache.transact([this.#setOwner(0)], { timeout: RELEASE_TIMEOUT_MS }).catch(() => null)
+  }
+
+  /** A failed transaction does not say which of its conditions failed. */
+  async #explainConflict(): Promise<'present'> {
+    if (this.#owner === null) return 'present'
+    const { applied } = await this.#transact([
+      { op: 'check', key: this.#ownerKey, ifVersion: this.#owner.version },
+    ])
+    if (applied) return 'present'
+    throw new QuorateError(
+      'TIMEOUT',
+      'not-done',
+      'the restore stalled for so long that the cluster discarded an unfinished collection',
+    )
+  }
+
+  #checkHead(): Change[] {
+    return this.#deps.replaces ? [] : [{ op: 'check', key: this.#head.key, ifAbsent: true }]
+  }
+
+  #setOwner(keepUntil: number): Change {
+    const { key, pinned } = this.#head
+    const value = encodeOwnerRecord({ key, isDead: false, keepUntil })
+    const condition = this.#owner === null ? { ifAbsent: true } : { ifVersion: this.#owner.version }
+    return { op: 'set', key: this.#ownerKey, value, evict: !pinned, ...condition }
+  }
+
+  #setPages(pages: readonly CopiedEntry[]): Change[] {
+    return pages.map((page) => {
+      const key = Buffer.from(page.key)
+      collectionIdOf(key).set(this.#id)
+      return { op: 'set', key, value: page.value.subarray(1), evict: !page.pinned }
+    })
+  }
+
+  /** Returns 0 if the collection has expired, and undefined if it has no deadline. */
+  #ttl(): number | undefined {
+    const { expiresAt } = this.#head
+    return expiresAt === 0 ? undefined : Math.max(0, Math.min(expiresAt - this.#deps.clock(), limits.ttlMs))
+  }
+
+  #transact(changes: readonly Change[]): Promise<Transacted> {
+    return this.#deps.cache.transact(changes, this.#deps.call)
+  }
+}

@@ -1,0 +1,110 @@
+// Checks, before a restore writes anything, whether the cluster can take the backup's collections and pinned databases
+// (docs/operations/backup.md, "Collections and queues").
+import {
+  type CopiedEntry,
+  levels,
+  limits,
+  PINNED_DATABASE_FRACTION,
+  type PinnedDatabase,
+  pinnedDatabaseOf,
+  QuorateError,
+  type ShardMap,
+  slotOf,
+} from '@quorate/protocol'
+import { listNodes } from '../cluster-status.ts'
+import type { Cache, CallOptions } from '../context.ts'
+import { HintedError } from '../exit-code.ts'
+import { featureLevelsOf } from '../operator/feature-level.ts'
+import { humanBytes } from '../operator/sizes.ts'
+import { sizeOf } from './format.ts'
+import { needsPrograms, pageBytesOf } from './saved-collections.ts'
+import type { KeySelection } from './selection.ts'
+
+/** Summarizes the selected collections and pinned databases of a backup, or of one of its parts. */
+export class RedisContent {
+  needsPrograms = false
+  hasPages = false
+  readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
+
+  /** `entry` must not be a page or an owner record, because a head accounts for those. */
+  add(entry: CopiedEntry): void {
+    if (!needsPrograms(entry)) return
+    this.needsPrograms = true
+    this.hasPages ||= pageBytesOf(entry) > 0
+    const database = pinnedDatabaseOf(entry.key)
+    if (database !== undefined)
+      this.databaseBytes.set(
+        database,
+        (this.databaseBytes.get(database) ?? 0) + sizeOf(entry) + pageBytesOf(entry),
+      )
+  }
+
+  /** A database is one slot, so it is in only one complete part. */
+  addPart(part: RedisContent): void {
+    this.needsPrograms ||= part.needsPrograms
+    this.hasPages ||= part.hasPages
+    for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
+  }
+}
+
+export interface RestoreTarget {
+  /** The pinned databases that hold selected keys already. A queue's keys refer to each other, so old and new ones must not be mixed. */
+  readonly occupied: ReadonlySet<PinnedDatabase>
+  /** Returns false for a collection that would evict most of its shard, and could then not be changed any more. */
+  readonly hasRoomFor: (head: CopiedEntry) => boolean
+}
+
+export interface TargetDeps {
+  readonly cache: Pick<Cache, 'status' | 'scan' | 'shardMap'>
+  readonly call: CallOptions
+  readonly select: KeySelection
+  /** The cluster's size limit; 0 means no limit. */
+  readonly bytesMax: number
+}
+
+/** @throws if the cluster's level is too low, or a database would not fit. */
+export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
+  const { cache, call, bytesMax } = deps
+  if (content.needsPrograms && featureLevelsOf(listNodes(await cache.status(call))).current < levels.programs)
+    throw new QuorateError(
+      'MIXED_VERSIONS',
+      'not-done',
+      `the backup has Redis collections or databases 16 to 31, which need level ${levels.programs}: nothing was restored`,
+      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
+    )
+  const quota = bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION
+  const occupied = new Set<PinnedDatabase>()
+  for (const [database, bytes] of content.databaseBytes) {
+    if (await hasSelectedKey(deps, database)) occupied.add(database)
+    else if (bytes > quota)
+      throw new HintedError(
+        `database ${database.number} has ${humanBytes(bytes)} in the backup, but may have only ${humanBytes(quota)} here: nothing was restored`,
+        'a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes',
+      )
+  }
+  return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
+}
+
+async function hasSelectedKey(
+  { cache, call, select }: TargetDeps,
+  { prefix, slot }: PinnedDatabase,
+): Promise<boolean> {
+  try {
+    for await (const entry of cache.scan(prefix, { ...call, slots: [slot, slot] }))
+      if (select(entry) === null) return true
+    return false
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+    const hint = 'a restore of databases 16 to 31 also needs the read right, to check that they are empty'
+    throw new QuorateError(error.code, error.outcome, error.message, { hint })
+  }
+}
+
+/** An evictable collection may take half of its shard's limit, as when a command makes it grow. */
+function roomCheckOf({ slots }: ShardMap, bytesMax: number): RestoreTarget['hasRoomFor'] {
+  const shares = new Map<number | undefined, number>()
+  for (const group of slots) shares.set(group, (shares.get(group) ?? 0) + bytesMax / limits.slots)
+  return (head) =>
+    head.pinned ||
+    pageBytesOf(head) <= Math.max(limits.shardBytesMin, shares.get(slots[slotOf(head.key)]) ?? 0) / 2
+}

@@ -1,0 +1,15 @@
+// Reports the sizes of the pinned databases that a replica holds.
+import { PINNED_DATABASE_FRACTION, pinnedDatabases } from '@quorate/protocol'
+import { isServed } from '@quorate/state-machine'
+import type { HostedReplica } from '../control/hosting/host-replica.ts'
+import type { DatabaseStatus } from '../status.ts'
+
+/** Omits empty databases. While a slot moves, two shards have its entries, so only the shard that serves it reports them. */
+export function databaseStatus({ shard }: HostedReplica, clusterBytesMax: number): DatabaseStatus[] {
+  if (shard === null) return []
+  const { state } = shard
+  const bytesMax = Math.floor(clusterBytesMax * PINNED_DATABASE_FRACTION)
+  return pinnedDatabases
+    .filter(({ slot }) => state.pinnedBytesIn(slot) > 0 && isServed(state.slotOwner(slot).state))
+    .map(({ number, slot }) => ({ database: number, bytes: state.pinnedBytesIn(slot), bytesMax }))
+}

@@ -7,6 +7,8 @@ import {
   type ProgramResult,
   type RawClient,
   QuorateError,
+  type PageRequest,
+  type PageScanner,
   type Result,
   type ShardMap,
   type Value,
@@ -66,7 +68,7 @@ import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import { ReadThrough } from './read-through.ts'
-import { scanEntries } from './scan/scan.ts'
+import { scanEntries, scanPage } from './scan/scan.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import { TagScope } from './tags/tag-scope.ts'
@@ -82,7 +84,7 @@ import { isBuiltIn, resolveCodec } from './values/value.ts'
 const none = {} as const
 const linearizableRead: ReadBody = { op: 'get', how: null, isNear: false }
 
-export class QuorateCache extends CountingCache implements Cache, RawClient {
+export class QuorateCache extends CountingCache implements Cache, RawClient, PageScanner {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -299,6 +301,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
         }
       },
     })
+  }
+
+  scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {
+    return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
   }
 
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>

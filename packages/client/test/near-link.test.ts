@@ -1,5 +1,12 @@
 // The near cache answers a lease read only while a leader's grant holds (rule 28).
-import { type ClientFrame, decodeClientFrame, limits, type NearNotice } from '@quorate/protocol'
+import {
+  type ClientFrame,
+  decodeClientFrame,
+  FEATURE_NEAR_READ_COUNTS,
+  NODE_FEATURES,
+  limits,
+  type NearNotice,
+} from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import type { Request } from '../src/calls/call.ts'
@@ -185,4 +192,16 @@ test('a node without the feature is asked for every lease read, in the frames th
   for (let read = 0; read < 3; read += 1) expect(await time.until(cache.get('k'))).toHaveLength(1_000)
   expect(events.map(({ attempts }) => attempts)).toEqual([1, 1, 1, 1])
   await time.until(cache.close())
+})
+
+test('the hits of an ended lease are reported once, and never to a node that would refuse the count', () => {
+  const near = new Near()
+  near.grant('k')
+  near.read('k')
+  near.read('k')
+  expect(near.link.takeUnreportedReads(NODE_FEATURES)).toBe(0)
+  near.link.close()
+  const link = near.connect()
+  const nodes = [NODE_FEATURES & ~FEATURE_NEAR_READ_COUNTS, NODE_FEATURES, NODE_FEATURES]
+  expect(nodes.map((features) => link.takeUnreportedReads(features))).toEqual([0, 2, 0])
 })

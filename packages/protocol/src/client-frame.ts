@@ -20,7 +20,13 @@ export type ClientFrame =
       readonly features: number
     }
   /** The requests of one event loop turn, for any groups of this node. */
-  | { readonly type: 'requests'; readonly mapEpoch: number; readonly requests: readonly ClientRequest[] }
+  | {
+      readonly type: 'requests'
+      readonly mapEpoch: number
+      readonly requests: readonly ClientRequest[]
+      /** Near cache hits that no `renew` reports, at least 1. Used only for metrics. */
+      readonly nearReads?: number
+    }
   | { readonly type: 'status'; readonly requestId: number }
   /** A membership change. A node executes it only if started with `--allow-test-admin`. */
   | { readonly type: 'admin'; readonly requestId: number; readonly request: AdminRequest }

@@ -7,7 +7,7 @@
 export const clientFrameTypes = {
   /** MessagePack `[protocolMin >= 1, protocolMax, clusterId or nil, features]` */
   hello: 0x01,
-  /** `mapEpoch nat` (of the client's map), `count u32`, requests */
+  /** `mapEpoch nat` (of the client's map), `count u32`, requests, optionally `nearReads nat` (at least 1) */
   requests: 0x02,
   /** MessagePack `[requestId]` */
   status: 0x03,

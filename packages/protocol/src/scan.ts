@@ -45,3 +45,17 @@ export interface ScanCursor {
   readonly slot: number
   readonly after: Uint8Array
 }
+
+/** Asks the shard that owns the first of `slots` for one page. Slots of other shards are left out. */
+export interface PageRequest extends Pick<ScanSection, 'prefix' | 'after' | 'limit'> {
+  readonly slots: readonly [first: number, last: number]
+}
+
+/** The low-level client method behind the key browser, which needs stored values, and a cursor that outlives its HTTP request. */
+export interface PageScanner {
+  /** `t` is the time of the read on the log clock. */
+  scanPage(
+    request: PageRequest,
+    options: { readonly timeout: number; readonly signal: AbortSignal },
+  ): Promise<Page & { readonly t: number }>
+}

@@ -81,6 +81,11 @@ export const FEATURE_OVERLOAD_REASONS = 1_048_576
  * @sender node
  */
 export const FEATURE_PROGRAMS = 2_097_152
+/**
+ * The node accepts `nearReads` at the end of a `requests` frame.
+ * @sender node
+ */
+export const FEATURE_NEAR_READ_COUNTS = 4_194_304
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -92,6 +97,7 @@ export const NODE_FEATURES: number =
   FEATURE_TRANSACTIONS |
   FEATURE_COPIES |
   FEATURE_NEAR_CACHES |
+  FEATURE_NEAR_READ_COUNTS |
   FEATURE_WATCHES |
   FEATURE_LOCKS |
   FEATURE_PINNED_IN_PAGES |

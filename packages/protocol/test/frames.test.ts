@@ -252,3 +252,11 @@ test('the checksum of a row depends on kind, slot, key, value and where the key 
   expect(rowChecksum({ ...row })).toBe(sums[0])
   expect(sums[0]).toBe(538_946_401)
 })
+
+test('a count of near reads only adds to the end of a requests frame', () => {
+  const frame = { type: 'requests', mapEpoch: 3, requests: [] } as const
+  const counted = encodeClientFrame({ ...frame, nearReads: 7 })
+  expect(decodeClientFrame(counted)).toEqual({ ...frame, nearReads: 7 })
+  expect([...counted.subarray(0, -8)]).toEqual([...encodeClientFrame(frame)])
+  expect(() => decodeClientFrame(counted.subarray(0, -1))).toThrow(BadFrameError)
+})

@@ -62,6 +62,7 @@ export class NearCacheReader {
     // Check the wall clock too, because the monotonic clock stops while the machine sleeps.
     const age = Math.max(now - cached.currentAt, clock.wallMs() - cached.currentAtWall)
     if (age > maxAge) return null
+    this.cache.unreportedReads += 1
     this.#used(cached, now)
     return { answer: copyOf(cached.answer), cached, age }
   }

@@ -401,7 +401,8 @@ export class NodeLink implements Destination {
         request.markSent(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)
       }
-      this.#connection.send(frameOf(requests, mapEpoch, this.#topology))
+      const nearReads = this.#near?.takeUnreportedReads(this.#features)
+      this.#connection.send(frameOf(requests, mapEpoch, this.#topology, nearReads))
     }
   }
 

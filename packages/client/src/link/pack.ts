@@ -34,12 +34,17 @@ export function packFrames(requests: readonly Request[]): Request[][] {
 }
 
 /** Encodes the requests as one frame. */
-export function frameOf(requests: readonly Request[], mapEpoch: number, topology: Topology): Uint8Array {
+export function frameOf(
+  requests: readonly Request[],
+  mapEpoch: number,
+  topology: Topology,
+  nearReads = 0,
+): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
   for (const request of requests) writeRequest(frame, request, topology)
-  return frame.finish()
+  return frame.finish(nearReads)
 }
 
 function bytesMaxOf({ calls, draftBytes, near }: Request): number {

@@ -102,6 +102,8 @@ export class NearCacheEntry extends CachedValue {
 }
 
 export class NearCache {
+  /** Hits that no renewal will report: stale reads, and the last reads under a lease that has ended. The next request carries them. */
+  unreportedReads = 0
   /** Keyed by `nearName`, in eviction order: the first entries are evicted next unless they were recently used. */
   readonly #cached = new Map<string, NearCacheEntry>()
   readonly #clock: ClientRuntime['clock']

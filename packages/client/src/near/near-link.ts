@@ -3,6 +3,7 @@ import {
   type Answer,
   type ClientReply,
   encodeClientFrame,
+  FEATURE_NEAR_READ_COUNTS,
   type GroupId,
   limits,
   type NearFrame,
@@ -127,7 +128,16 @@ export class NearLink {
     if (holders.length > 0) this.#send({ type: 'release', holders: holders.slice(0, limits.releasedHolders) })
   }
 
+  /** Returns the hits to report in a `requests` frame. A node without the feature would refuse that frame, so it gets none. */
+  takeUnreportedReads(nodeFeatures: number): number {
+    if ((nodeFeatures & FEATURE_NEAR_READ_COUNTS) === 0) return 0
+    const reads = this.#cache.unreportedReads
+    this.#cache.unreportedReads = 0
+    return reads
+  }
+
   #end(nearLease: NearLease): void {
+    this.#cache.unreportedReads += nearLease.reads
     nearLease.end()
     this.#nearLeases.delete(nearLease.id)
   }

@@ -1,5 +1,13 @@
 // Iterates page by page over all entries whose keys begin with a prefix.
-import { limits, type Page, type Result, type ScannedEntry, type ScanSection } from '@quorate/protocol'
+import {
+  limits,
+  type Page,
+  type PageRequest,
+  type Result,
+  type ScannedEntry,
+  type ScanSection,
+} from '@quorate/protocol'
+import { prefixBytes } from '../api/key.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ScanPageRequest } from './page-call.ts'
 import { type SlotRange, ScanProgress } from './scan-progress.ts'
@@ -52,6 +60,21 @@ export async function* scanEntries<Item>({
       yield item
     }
   }
+}
+
+/** Fetches a single page of stored entries. */
+export async function scanPage(
+  { prefix, slots, after, limit }: PageRequest,
+  topology: Topology,
+  fetchPage: ScanSpec<unknown>['fetchPage'],
+): Promise<Page & { readonly t: number }> {
+  const progress = new ScanProgress(prefixBytes(prefix), slots)
+  const { page, t } = await fetchPage({
+    prefix,
+    slot: slots[0],
+    sectionFor: (group) => ({ group, slots: progress.of(group, topology), after, prefix, limit }),
+  })
+  return { entries: page.entries, next: page.next, t }
 }
 
 /** Narrows a scan's result to a page. The link has already rejected any other result type. */

@@ -51,7 +51,7 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
       return decodableFrame(packFrame(clientFrameTypes.hello, fields), decodeClientFrame)
     }
     case 'requests':
-      return encodeRequests(frame.mapEpoch, frame.requests)
+      return encodeRequests(frame.mapEpoch, frame.requests, frame.nearReads)
     case 'status':
       return decodableFrame(packFrame(clientFrameTypes.status, [frame.requestId]), decodeClientFrame)
     case 'admin':
@@ -142,13 +142,18 @@ function decodeHello(bytes: Uint8Array): ClientFrame {
   return { type: 'hello', protocolMin, protocolMax, clusterId, features: fields.u32() }
 }
 
-function encodeRequests(mapEpoch: number, requests: readonly ClientRequest[]): Uint8Array {
+function encodeRequests(
+  mapEpoch: number,
+  requests: readonly ClientRequest[],
+  nearReads?: number,
+): Uint8Array {
   const length = requests.reduce((sum, request) => sum + clientRequestBytes(request), REQUESTS_HEADER_BYTES)
   const writer = new ByteWriter(length)
   writer.u8(clientFrameTypes.requests, 'frame type')
   writer.natural(mapEpoch, 'mapEpoch')
   writer.u32(requests.length, 'requests')
   for (const request of requests) writeRequest(writer, request)
+  if (nearReads !== undefined) writer.positive(nearReads, 'nearReads')
   return checkedFrame(writer.finish())
 }
 
@@ -217,8 +222,10 @@ function decodeRequests(bytes: Uint8Array): ClientFrame {
   const mapEpoch = reader.natural()
   const requests: ClientRequest[] = []
   for (let left = reader.u32(); left > 0; left -= 1) requests.push(readRequest(reader))
+  if (reader.remaining === 0) return { type: 'requests', mapEpoch, requests }
+  const nearReads = reader.positive()
   reader.end()
-  return { type: 'requests', mapEpoch, requests }
+  return { type: 'requests', mapEpoch, requests, nearReads }
 }
 
 function readRequest(reader: ByteReader): ClientRequest {

@@ -170,7 +170,8 @@ export class RequestsWriter {
   }
 
   /** Returns the frame. The writer must not be used afterwards. Asserts that the frame is not above `limits.frameBytes`. */
-  finish(): Uint8Array {
+  finish(nearReads = 0): Uint8Array {
+    if (nearReads > 0) this.#writer.positive(nearReads, 'nearReads')
     return checkedFrame(this.#writer.finish())
   }
 

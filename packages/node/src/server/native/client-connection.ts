@@ -176,6 +176,7 @@ export class ClientConnection {
       return this.#nearOf(caller).receive(frame)
         ? undefined
         : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
+    if (frame.nearReads !== undefined) this.#deps.nearClients.counts.reads += frame.nearReads
     this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#lastReceivedAt)
     for (const request of frame.requests) this.#request(request)
   }

@@ -345,6 +345,8 @@ export interface NodeMeasures {
   readonly clockAheadMs: number | null
   /** For each group in the map, how many expected replicas this node cannot reach. Group 0 is the meta group. */
   readonly copiesMissing: readonly { readonly group: number; readonly count: number }[]
+  /** The cluster's size limit; 0 is no limit. */
+  readonly maxBytes: number
   /** An operator has paused moves. */
   readonly movesPaused: boolean
   /** All other nodes in the map. `heardMsAgo` is null before the first contact. */

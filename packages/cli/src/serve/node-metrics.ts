@@ -76,6 +76,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     'Version of the shard map on this node',
     ({ mapEpoch }) => mapEpoch,
   ),
+  nodeMetric('gauge', 'quorate_max_bytes', 'Size limit of the cluster; 0 if none', (node) => node.maxBytes),
   {
     name: 'quorate_certificate_days',
     type: 'gauge',
@@ -260,7 +261,7 @@ const nearDefinitions: readonly MetricDefinition[] = [
   nodeMetric(
     'counter',
     'quorate_near_reads_total',
-    'Lease reads that clients answered from their near caches, as reported by the clients',
+    'Reads that clients answered from their near caches, as reported by the clients',
     ({ near }) => near.reads,
   ),
   nodeMetric(

@@ -52,6 +52,7 @@ export function collectNodeMetrics(
     memory: memoryStatus(deps),
     clockAheadMs: deps.peerHealth.clockAheadMs(),
     copiesMissing: copiesMissing(deps),
+    maxBytes: deps.map.bytesMax,
     movesPaused: deps.plan.record.plan.paused,
     peers: (deps.map.map?.nodes ?? [])
       .filter((node) => node.dirId !== dirId)

@@ -197,6 +197,9 @@ catalogs:
     '@vitest/coverage-v8':
       specifier: 4.1.12
       version: 4.1.12
+    axe-core:
+      specifier: 4.14.1
+      version: 4.14.1
     bentocache:
       specifier: 1.6.1
       version: 1.6.1
@@ -438,6 +441,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/commands':
+        specifier: workspace:*
+        version: link:../commands
       '@quorate/lua':
         specifier: workspace:*
         version: link:../lua
@@ -627,6 +633,9 @@ importers:
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2
+      axe-core:
+        specifier: 'catalog:'
+        version: 4.14.1
       bentocache:
         specifier: 'catalog:'
         version: 1.6.1(ioredis@6.2.0(supports-color@7.2.0))
@@ -2346,6 +2355,10 @@ packages:
   atomic-sleep@1.0.0:
     resolution: {integrity: sha512-kNOjDqAh7px0XWNI+4QbzoiR/nTkHAWNud2uvnJquD1/x5a7EQZMJT0AczqK0Qn67oY/TTQ1LbUKajZpp3I9tQ==}
     engines: {node: '>=8.0.0'}
+
+  axe-core@4.14.1:
+    resolution: {integrity: sha512-FHfa+lmNjQZfJz1q8wKqIDwC6DExcHt/pkjNQb09a3NPjCKg2rhu5qb2S4r76ASyFNNtuFooJpZe37OgudVGtQ==}
+    engines: {node: '>=4'}
 
   balanced-match@1.0.2:
     resolution: {integrity: sha512-3oSeUO0TMV67hN1AmbXsK4yaqU7tjiHlbxRDZOpH0KW9+CeX4bRAaX0Anxt0tx2MrpRpWwQaPwIlISEJhYU5Pw==}
@@ -4655,6 +4668,8 @@ snapshots:
       tslib: 2.9.1
 
   atomic-sleep@1.0.0: {}
+
+  axe-core@4.14.1: {}
 
   balanced-match@1.0.2:
     optional: true

@@ -40,6 +40,7 @@ catalog:
   '@types/ws': ^8.18.1
   '@vitest/coverage-v8': 4.1.12
   level: 10.0.0
+  axe-core: 4.14.1
   bentocache: 1.6.1
   commander: 14.0.3
   connect-redis: 9.0.0

@@ -170,7 +170,10 @@ async function buildPage() {
   await bundle.close()
   for (const { moduleIds } of output) for (const id of moduleIds) checkOrigin(id)
   for (const name of ['index.html', 'icon.svg']) copyFileSync(path.join(from, name), path.join(to, name))
-  const styles = [path.join(included.get('uplot'), 'dist/uPlot.min.css'), path.join(from, 'page.css')]
+  const own = ['base', 'frame', 'overview', 'cluster', 'keys'].map((name) =>
+    path.join(from, `styles/${name}.css`),
+  )
+  const styles = [path.join(included.get('uplot'), 'dist/uPlot.min.css'), ...own]
   writeFileSync(path.join(to, 'page.css'), styles.map((file) => readFileSync(file, 'utf8')).join('\n'))
 }
 

@@ -1,6 +1,8 @@
 // Human-readable tables of nodes and shards, with faults in red.
+import type { CacheTotals } from '@quorate/page'
 import type { ListedNode, ShardSummary } from './cluster-status.ts'
 import type { Screen } from './context.ts'
+import { humanBytes } from './operator/sizes.ts'
 import { type Cell, fitColumns, formatTable } from './table.ts'
 
 export function shardName(group: number): string {
@@ -35,6 +37,22 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
   const isHealthy = shards.every(({ failing }) => failing.length === 0)
   const spare = [...(isHealthy ? ['FAILING'] : []), ...optionalColumns]
   return formatTable(fitColumns([shardHead, ...rows], spare, screen), color)
+}
+
+export function totalsTable(
+  { keys, bytes, maxBytes, hits, misses, evictions }: CacheTotals,
+  color: boolean,
+): string {
+  const size =
+    maxBytes === 0 ? `${humanBytes(bytes)}, no limit` : `${humanBytes(bytes)} of ${humanBytes(maxBytes)}`
+  const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
+  return formatTable(
+    [
+      ['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'],
+      [String(keys), size, hitRate, String(evictions)],
+    ],
+    color,
+  )
 }
 
 const shardHead =

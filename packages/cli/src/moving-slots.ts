@@ -27,7 +27,7 @@ export async function movingSlots(
 }
 
 /** Prefers the report of the meta group's leader, because it learns about moves before the other nodes. */
-function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
+export function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
   const reporting = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
   return (reporting.find(leadsMeta) ?? reporting[0])?.slotMoves ?? []
 }

@@ -45,6 +45,8 @@ test('the page kills a node and starts it again, and no operation of its load fa
       seen.nodes.some(({ name, state }) => name === victim && state === 'stopped'),
     )
     expect(dead.findings[0]).toMatchObject({ level: 'wrong' })
+    const copies = dead.placement.flatMap((shard) => shard.copies.filter(({ node }) => node === victim))
+    expect(copies.map(({ role }) => role)).toEqual(['down', 'down'])
     expect(dead.demo?.processes.find(({ name }) => name === victim)?.order).toBe('start')
     expect(await (await fetch(`${url}/page/events`)).text()).toContain(
       `"node":"${victim}","code":"killed_from_page"`,

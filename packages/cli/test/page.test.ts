@@ -146,6 +146,8 @@ describe('at a node', () => {
     expect(await get('/page/key?key=none')).toBeNull()
     expect((await fetchPath('/page/keys?prefix=&slot=16384', { headers })).status).toBe(400)
     expect((await fetchPath('/page/keys?prefix=user')).status).toBe(401)
+    for (const path of ['/page/entries', '/page/entry?id=61', '/page/clients'])
+      expect((await fetchPath(path)).status, path).toBe(401)
   })
 
   test('the page gets the reports of the node, in an array', async () => {
@@ -251,7 +253,7 @@ describe('at quorate dev', () => {
     stopped = ['n2', 'n3']
     const { nodes, findings } = await fetchOverview()
     expect(nodes.map(({ state }) => state)).toEqual(['serving', 'stopped', 'stopped'])
-    expect(findings[0]).toMatchObject({ what: 'n2, n3 are stopped', do: 'press start below n2 or n3' })
+    expect(findings[0]).toMatchObject({ what: 'n2, n3 are stopped', do: 'press Start on n2 or n3' })
     expect(findings.map(({ what }) => what)).not.toContain('n3 is not responding')
   })
 

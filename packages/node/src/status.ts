@@ -33,6 +33,8 @@ export interface NodeStatus {
   readonly state: 'blank' | 'recovering' | 'serving' | 'halted'
   /** Version of the shard map on this node. */
   readonly mapEpoch: number
+  /** The cluster's size limit; 0 is no limit. */
+  readonly maxBytes?: number
   /** True while the disk is so full that writes are refused. */
   readonly lowOnSpace: boolean
   /** The write-ahead log, counted since the process started. */

@@ -1,6 +1,8 @@
 // HTTP client for the page's server. The token is kept in session storage, so closing the tab discards it.
-import type { FoundKeys, KeyPreview, ClusterOverview } from './overview.ts'
-import type { EventsReport, HotReport } from './reports.ts'
+import type { EntryDetails, EntryPage } from './entries.ts'
+import type { ClusterOverview } from './overview.ts'
+import type { ClientsReport, EventsReport, HotReport } from './reports.ts'
+import type { Query } from './route.ts'
 
 const TOKEN = 'quorate-token'
 const REQUEST_TIMEOUT_MS = 10_000
@@ -23,13 +25,22 @@ export async function fetchOverview(): Promise<Answer> {
   }
 }
 
-/** Searches for keys, starting at `slot`. Rejects with the server's error message. */
-export const searchKeys = (prefix: string, slot: number): Promise<FoundKeys> =>
-  fetchJson(`/page/keys?${new URLSearchParams({ prefix, slot: String(slot) }).toString()}`)
+let lastSearch: Promise<unknown> = Promise.resolve()
 
-/** Resolves with null if there is no such key. */
-export const fetchKey = (key: string): Promise<KeyPreview | null> =>
-  fetchJson(`/page/key?${new URLSearchParams({ key }).toString()}`)
+/** Waits for this tab's previous search, because the server runs only one at a time. Rejects with the server's error message. */
+export function fetchEntries(search: Query): Promise<EntryPage> {
+  const page = lastSearch.then(() =>
+    fetchJson<EntryPage>(`/page/entries?${new URLSearchParams(search).toString()}`),
+  )
+  lastSearch = page.catch(() => undefined)
+  return page
+}
+
+/** Resolves with null if there is no such key. `from` is the cursor in a collection. */
+export const fetchEntry = (id: string, from: string): Promise<EntryDetails | null> =>
+  fetchJson(`/page/entry?${new URLSearchParams({ id, from }).toString()}`)
+
+export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('/page/clients')
 
 /** `since` is an ISO timestamp, or empty to fetch all events that the nodes have retained. */
 export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>

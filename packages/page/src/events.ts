@@ -1,9 +1,8 @@
 // Merges the events of all nodes into one list.
 import type { EventsReport, LoggedEvent } from './reports.ts'
 
-/** The number of events kept, and the number displayed. A list of thousands would be unreadable. */
+/** The number of events that the page keeps. */
 export const EVENTS_MAX = 1000
-export const EVENTS_SHOWN = 20
 /** Long lines are truncated, because some events list every address that was tried. */
 const LINE_LENGTH_MAX = 160
 
@@ -25,7 +24,7 @@ const OVERLAP_MS = 5000
 export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
   newest === undefined ? '' : new Date(Date.parse(newest.time) - OVERLAP_MS).toISOString()
 
-export const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
+const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
 
 /** Returns the events that contain every word of `text`. `problemsOnly` restricts them to warnings and errors. */
 export function filterEvents(
@@ -56,6 +55,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   leads: ({ group }) => `leads ${shard(group)} now`,
   leads_no_more: ({ group }) => `no longer leads ${shard(group)}`,
   stepped_down: ({ group }) => `stepped down as leader of ${shard(group)}`,
+  slots_moved: ({ from, to }) => `has moved slots from ${shard(from)} to ${shard(to)}`,
   replica_created: ({ group }) => `has a copy of ${shard(group)} now`,
   replica_removed: ({ group }) => `no longer has a copy of ${shard(group)}`,
 }

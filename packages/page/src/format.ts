@@ -1,15 +1,22 @@
 // Formats numbers for display, extracts commands from advice text, and builds the page's headlines.
-import type { Sample } from './time-series.ts'
 import type { ClusterOverview } from './overview.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
 export function formatCount(value: number | null): string {
   if (value === null) return '–'
-  if (value === 0) return '0'
-  if (value < 10) return value.toFixed(1)
-  if (value < 10_000) return value.toFixed(0)
-  return value < 1_000_000 ? `${(value / 1000).toFixed(1)}k` : `${(value / 1_000_000).toFixed(1)}M`
+  if (value < 10) return oneDecimal(value)
+  if (value < 10_000) return formatInteger(value)
+  return value < 1_000_000 ? `${oneDecimal(value / 1000)}k` : `${oneDecimal(value / 1_000_000)}M`
 }
+
+const oneDecimal = (value: number): string => String(Number(value.toFixed(1)))
+
+/** Formats a count with all its digits: `1,234,567`. */
+export const formatInteger = (value: number | null): string =>
+  value === null ? '–' : value.toFixed(0).replaceAll(/\B(?=(?:\d{3})+$)/g, ',')
+
+/** Formats Unix time as local time: `14:05:09`. */
+export const timeOfDay = (seconds: number): string => new Date(seconds * 1000).toTimeString().slice(0, 8)
 
 /** Formats a count with its noun: `1 node`, `3 nodes`. */
 export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
@@ -18,7 +25,7 @@ export const milliseconds = (value: number | null): string =>
   value === null ? '–' : `${formatCount(value)} ms`
 
 export const percent = (fraction: number | null): string =>
-  fraction === null ? '–' : `${Math.round(fraction * 100)} %`
+  fraction === null ? '–' : `${oneDecimal(fraction * 100)} %`
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -48,13 +55,19 @@ export function adviceOf(sentence: string): Advice {
   return { before: sentence.slice(0, start), command, after: sentence.slice(start + command.length) }
 }
 
-/** Formats a remaining ttl: `45 s`, `12 min`, `3 h`, `5 d`, or `–` for an entry that never expires. */
-export function formatTtl(leftMs: number | null): string {
-  if (leftMs === null) return '–'
-  const seconds = leftMs / 1000
+/** Formats a duration: `45 s`, `12 min`, `3 h`, `5 d`, or `–` for none. */
+export function formatDuration(ms: number | null): string {
+  if (ms === null) return '–'
+  const seconds = ms / 1000
   if (seconds < 120) return `${Math.ceil(seconds)} s`
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
+}
+
+/** `warn` if something is wrong although all shards are served, and `bad` if clients can notice it. */
+export function severityOf({ findings, shards, servedShards }: ClusterOverview): 'good' | 'warn' | 'bad' {
+  if (findings.every(({ level }) => level !== 'wrong')) return 'good'
+  return shards > 0 && servedShards === shards ? 'warn' : 'bad'
 }
 
 /** Returns the page's headline. If something is wrong, the headline also states whether all shards are still served. */
@@ -69,10 +82,13 @@ export function verdictOf({ findings, checks, shards, servedShards }: ClusterOve
 }
 
 /** Explains why the refresh failed, and warns that the displayed data is outdated. */
-export function describeFetchError(reason: string, last: Sample | undefined): string {
+export function describeFetchError(
+  reason: string,
+  last: { readonly at: number; readonly picture: ClusterOverview } | undefined,
+): string {
   if (last === undefined) return reason
   const { servedBy } = last.picture
-  const old = `${reason.trim()}. The data below is from ${new Date(last.at * 1000).toLocaleTimeString()}.`
+  const old = `${reason.trim()}. The data below is from ${timeOfDay(last.at)}.`
   return servedBy === undefined
     ? old
     : `${old} This page comes from ${servedBy}: try the page of another node.`

@@ -1,5 +1,6 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
 import type { HotReport } from './reports.ts'
+import type { Query } from './route.ts'
 
 const ROWS_MAX = 10
 
@@ -66,3 +67,18 @@ function top(rows: readonly Row[]): Row[] {
     .toSorted((one, other) => other.amount - one.amount)
     .slice(0, ROWS_MAX)
 }
+
+/** Returns the key browser's search for a key or prefix of a report. The keys of other databases than 0 begin with a zero byte. */
+export function searchFor(name: string): Query {
+  const match = isBinaryName(name)
+    ? name.slice(2).replaceAll(/../g, '\\x$&')
+    : name.replaceAll(
+        /[^ -~\P{ASCII}]|[*\\]/gu,
+        (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`,
+      )
+  return { db: match.includes('\\x00') ? 'all' : '', match }
+}
+
+/** Reports write a key that is not UTF-8 in hexadecimal. Such a key has a byte above 127. */
+const isBinaryName = (name: string): boolean =>
+  /^0x(?:[0-7][\da-f])*[89a-f][\da-f](?:[\da-f]{2})*$/.test(name)

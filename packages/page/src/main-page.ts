@@ -3,17 +3,13 @@ import { render } from 'preact'
 import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
-import type { ClusterOverview } from './overview.ts'
 import type { LoggedEvent } from './reports.ts'
 import { fetchEvents, fetchOverview, type Answer, saveToken, postAction } from './api.ts'
-import { Charts, Load } from './views/charts.ts'
-import { Events } from './views/events.ts'
-import { Hot } from './views/hot.ts'
-import { Keys } from './views/keys.ts'
-import { Nodes } from './views/nodes.ts'
+import { describeFetchError, severityOf } from './format.ts'
+import { parseRoute, viewTitles } from './route.ts'
+import { Frame, type FrameProps } from './views/frame.ts'
+import { errorBanner } from './views/parts.ts'
 import { SignIn } from './views/sign-in.ts'
-import { Findings, Verdict } from './views/health.ts'
-import { describeFetchError } from './format.ts'
 
 /** Delay before retrying a failed overview request. */
 const RETRY_MS = 2000
@@ -21,14 +17,14 @@ const RETRY_MS = 2000
 /** Interval between polls for new events. */
 const EVENTS_MS = 5000
 
-let moments: readonly Sample[] = []
+let samples: readonly Sample[] = []
 let answer: Answer | null = null
-/** Null until the server has answered for the first time. */
-let events: readonly LoggedEvent[] | null = null
+let route = parseRoute(location.hash)
+let events: readonly LoggedEvent[] = []
 /** When the last events request completed. Infinity while a request is in flight, which prevents overlapping requests. */
 let eventsAnsweredAt = 0
-/** False for the first paint, which shows only the overview so that it appears quickly. */
-let showsDetails = false
+/** False for the first paint, which shows only the verdict so that it appears quickly. */
+let showsView = false
 /** The reason why the last action was refused. */
 let refusal: string | null = null
 let timer: number | undefined
@@ -40,7 +36,7 @@ async function poll(): Promise<void> {
   await refreshOverview()
   draw()
   if (answer?.kind === 'picture') {
-    if (!showsDetails) requestAnimationFrame(() => setTimeout(showDetails))
+    if (!showsView) requestAnimationFrame(() => setTimeout(showView))
     // Do not await the events, because fetching them from a hung node takes seconds and would delay the overview.
     if (Date.now() - eventsAnsweredAt > EVENTS_MS) void refreshEvents()
   }
@@ -53,65 +49,60 @@ async function poll(): Promise<void> {
 async function refreshOverview(): Promise<void> {
   answer = await fetchOverview()
   if (answer.kind === 'picture')
-    moments = appendSample(moments, { at: Date.now() / 1000, picture: answer.picture })
+    samples = appendSample(samples, { at: Date.now() / 1000, picture: answer.picture })
 }
 
 async function refreshEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
   // Errors can be ignored, because the next overview request reports an unresponsive server.
-  const reports = await fetchEvents(nextQuerySince(events ?? [])).catch(() => [])
-  events = mergeEvents(events ?? [], reports)
+  const reports = await fetchEvents(nextQuerySince(events)).catch(() => [])
+  events = mergeEvents(events, reports)
   eventsAnsweredAt = Date.now()
   draw()
 }
 
-function showDetails(): void {
-  showsDetails = true
+function showView(): void {
+  showsView = true
   draw()
 }
 
 function draw(): void {
-  const root = document.querySelector('main')
-  if (root !== null) render(html`<${Page} />`, root)
+  document.title = `${titlePrefix()}${viewTitles[route.view]} · Quorate`
+  render(page(), document.body)
 }
 
-function Page(): Markup {
+function titlePrefix(): string {
+  if (answer?.kind === 'fault') return 'Not connected · '
+  return answer?.kind === 'picture'
+    ? { good: '', warn: '⚠ Degraded · ', bad: '⚠ Unavailable · ' }[severityOf(answer.picture)]
+    : ''
+}
+
+function page(): Markup {
   if (answer?.kind === 'token') return html`<${SignIn} isWrong=${answer.isWrong} onToken=${signIn} />`
-  const last = moments.at(-1)
-  const fault = answer?.kind === 'fault' ? answer.reason : null
-  return html`
-    ${fault !== null && html`<p class="wrong banner" role="alert">${describeFetchError(fault, last)}</p>`}
-    ${refusal !== null && html`<p class="wrong banner" role="alert">${refusal}</p>`}
-    ${
-      last !== undefined &&
-      html`<div class=${fault === null ? '' : 'outdated'}>
-        <${Overview} picture=${last.picture} />
-        ${showsDetails && html`<${Details} picture=${last.picture} />`}
-      </div>`
-    }
-  `
+  const last = samples.at(-1)
+  const fault = answer?.kind === 'fault' ? describeFetchError(answer.reason, last) : null
+  if (last === undefined) return html`<main>${errorBanner(fault)}</main>`
+  const props: FrameProps = {
+    ...route,
+    picture: last.picture,
+    samples,
+    events,
+    showsView,
+    fault,
+    refusal,
+    onAction: runAction,
+  }
+  return html`<${Frame} ...${props} />`
 }
 
-function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
-  const { servedBy, demo } = picture
-  const findings = html`<${Findings} picture=${picture} />`
-  const nodes = html`<${Nodes} picture=${picture} onOrder=${runAction} />`
-  // In `quorate dev`, the node table has buttons, so it is placed above the health findings. Otherwise a new finding would move a button
-  // just as the user clicks it.
-  return html`
-    ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys cover ${servedBy} only.</p>`}
-    <${Verdict} picture=${picture} />
-    ${demo === undefined ? [findings, nodes] : [nodes, findings]}
-  `
+function navigate(): void {
+  const { view } = route
+  route = parseRoute(location.hash)
+  refusal = null
+  draw()
+  if (route.view !== view) scrollTo(0, 0)
 }
-
-const Details = ({ picture }: { readonly picture: ClusterOverview }): Markup => html`
-  <${Load} moments=${moments} onOrder=${runAction} />
-  <${Charts} moments=${moments} />
-  ${events !== null && html`<${Events} events=${events} />`}
-  <${Hot} />
-  ${picture.showsKeys && html`<${Keys} />`}
-`
 
 function signIn(token: string): void {
   saveToken(token)
@@ -125,5 +116,6 @@ function runAction(path: string): void {
   })
 }
 
+addEventListener('hashchange', navigate)
 document.addEventListener('visibilitychange', () => void poll())
 void poll()

@@ -12,12 +12,84 @@ export interface ClusterOverview {
   readonly servedShards: number
   /** Sorted by name. */
   readonly nodes: readonly NodeOverview[]
+  /** Null if no node could be queried. */
+  readonly totals: CacheTotals | null
+  /** Null in the first overview. */
+  readonly activity: CacheActivity | null
+  /** The shards in the order of their numbers, without the meta group. */
+  readonly placement: readonly ShardOverview[]
+  /** Null unless slots are left to move. */
+  readonly slotMoves: SlotMovesOverview | null
   /** Whether the server shows keys and their values to this viewer. */
   readonly showsKeys: boolean
   /** The name of the node that serves the page; absent from `quorate dev`. */
   readonly servedBy?: string
   /** Present only with `quorate dev`, which lets the page start and kill nodes. */
   readonly demo?: DemoOverview
+}
+
+export interface CacheCounts {
+  /** Includes `nearHits`. */
+  readonly hits: number
+  /** Reads that clients answered from their near caches. */
+  readonly nearHits: number
+  readonly misses: number
+  readonly evictions: number
+  readonly expiries: number
+}
+
+/** The counts are those of the reachable nodes, since each of them started. */
+export interface CacheTotals extends CacheCounts {
+  /** Includes internal keys. */
+  readonly keys: number
+  /** The size that counts against `maxBytes`, which leaves out `databases`. */
+  readonly bytes: number
+  /** 0 is no limit. */
+  readonly maxBytes: number
+  /** The Redis databases from 16 to 31 that are in use. Each has its own limit. */
+  readonly databases: readonly {
+    readonly database: number
+    readonly bytes: number
+    readonly bytesMax: number
+  }[]
+}
+
+/** The counts of the `seconds` since the previous overview. */
+export interface CacheActivity extends CacheCounts {
+  readonly seconds: number
+  /** Keys that nodes read, which leaves out `nearHits`. */
+  readonly reads: number
+  readonly writes: number
+  /** Time from a request's arrival at a node to its reply; null without requests. */
+  readonly p50Ms: number | null
+  readonly p99Ms: number | null
+}
+
+export interface ShardOverview {
+  readonly shard: number
+  readonly leader: string | null
+  readonly term: number
+  readonly slots: number
+  /** The slots that the shard will own when all moves have ended. */
+  readonly slotsPlanned: number
+  readonly keys: number
+  readonly bytes: number
+  readonly copies: readonly CopyOverview[]
+}
+
+export interface CopyOverview {
+  readonly node: string
+  /** `down` if the copy is unreachable, stopped, quarantined or not yet created. */
+  readonly role: 'leader' | 'follower' | 'learner' | 'down'
+  /** Committed log entries that the copy has yet to apply; null if it is down. */
+  readonly lag: number | null
+}
+
+export interface SlotMovesOverview {
+  readonly left: number
+  /** Null if the viewer may not read the plan. `left` then covers only the running moves. */
+  readonly done: number | null
+  readonly moves: readonly { readonly from: number; readonly to: number }[]
 }
 
 export interface FindingOverview {
@@ -32,6 +104,9 @@ export interface FindingOverview {
 /** A number is null if the node did not report it. */
 export interface NodeOverview {
   readonly name: string
+  readonly zone?: string | null
+  /** Null for a node on loopback without the label `host`. */
+  readonly machine?: string | null
   /** `serving` if all is well. */
   readonly state: string
   /** Number of shards that the node leads, excluding the meta group. */

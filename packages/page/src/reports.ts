@@ -1,5 +1,5 @@
-// The fields of the nodes' `/events` and `/hot` reports that the page displays (docs/operations/monitoring.md, "Reports"). The page's
-// server returns an array with one report for each node that it can query.
+// The fields of the nodes' `/events`, `/clients` and `/hot` reports that the page displays (docs/operations/monitoring.md, "Reports").
+// The page's server returns an array with one report for each node that it can query.
 
 export interface EventsReport {
   readonly node: string
@@ -28,4 +28,19 @@ export interface HotReport {
   readonly entriesSeen: number
   readonly largestKeys: readonly { readonly key: string; readonly bytes: number }[]
   readonly largestPrefixes: readonly { readonly prefix: string; readonly bytes: number }[]
+}
+
+export interface ClientsReport {
+  readonly node: string
+  /** All connections; `clients` lists at most 1,000 of them. */
+  readonly connections: number
+  readonly clients: readonly {
+    readonly protocol: string
+    readonly address: string
+    readonly token: string | null
+    readonly connectedMsAgo: number
+    readonly underWay: number
+    readonly done: number
+    readonly heldMs?: number
+  }[]
 }

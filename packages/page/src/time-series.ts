@@ -1,5 +1,6 @@
 // Time series of the last few minutes. The browser stores the history, so it costs the cluster nothing.
-import type { NodeOverview, ClusterOverview } from './overview.ts'
+import { type Annotation, annotationsBetween } from './annotations.ts'
+import type { CacheCounts, NodeOverview, ClusterOverview } from './overview.ts'
 
 /** Five minutes of history at one sample per second. */
 export const SAMPLES_MAX = 300
@@ -10,16 +11,27 @@ export interface Sample {
   /** Unix time in seconds, from the browser's clock. */
   readonly at: number
   readonly picture: ClusterOverview
+  /** What happened since the previous sample. */
+  readonly annotations?: readonly Annotation[]
 }
 
 export interface Line {
   readonly name: string
   /** One value per sample, or null if the value is missing. */
   readonly values: readonly (number | null)[]
+  readonly isLimit?: boolean
 }
 
-export const appendSample = (samples: readonly Sample[], next: Sample): readonly Sample[] =>
-  [...samples, next].slice(-SAMPLES_MAX)
+/** Only the newest sample keeps its shards, because no chart needs them and a large cluster has thousands of copies. */
+export function appendSample(samples: readonly Sample[], next: Sample): readonly Sample[] {
+  const last = samples.at(-1)
+  if (last === undefined) return [next]
+  return [
+    ...samples.slice(1 - SAMPLES_MAX, -1),
+    { ...last, picture: { ...last.picture, placement: [] } },
+    { ...next, annotations: annotationsBetween(last.picture, next.picture) },
+  ]
+}
 
 /** Returns one line per node, or three summary lines if there are more than `LINES_MAX` nodes. All charts use the same rule. */
 export function linesOf(
@@ -54,18 +66,21 @@ function extremesOf(
   ]
 }
 
-/** Returns the demo load's completed and failed operations per second. */
-export function loadLines(samples: readonly Sample[]): readonly Line[] {
-  const rateOf = (count: 'done' | 'failed') =>
-    samples.map(({ at, picture }, index) => {
-      const before = samples[index - 1]
-      const [from, to] = [before?.picture.demo?.load[count], picture.demo?.load[count]]
-      return before === undefined || from === undefined || to === undefined || to < from
-        ? null
-        : (to - from) / Math.max(0.001, at - before.at)
-    })
-  return [
-    { name: 'done', values: rateOf('done') },
-    { name: 'failed', values: rateOf('failed') },
-  ]
+/** Returns a function that gives the sum of these counts per second. */
+export const rateOf =
+  (...kinds: readonly (keyof CacheCounts | 'reads' | 'writes')[]) =>
+  ({ activity }: ClusterOverview): number | null =>
+    activity && kinds.reduce((sum, kind) => sum + activity[kind], 0) / activity.seconds
+
+type Reads = Pick<CacheCounts, 'hits' | 'misses'>
+
+export const hitRateOf = ({ hits, misses }: Reads): number | null =>
+  hits + misses === 0 ? null : hits / (hits + misses)
+
+/** Sums the reads of the last minute. */
+export function recentReads(samples: readonly Sample[]): Reads {
+  const since = (samples.at(-1)?.at ?? 0) - 60
+  const sum = (kind: keyof Reads): number =>
+    samples.reduce((total, { at, picture }) => total + (at > since ? (picture.activity?.[kind] ?? 0) : 0), 0)
+  return { hits: sum('hits'), misses: sum('misses') }
 }

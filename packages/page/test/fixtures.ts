@@ -25,6 +25,10 @@ export const overview = (
   shards: 8,
   servedShards: 8,
   nodes,
+  totals: null,
+  activity: null,
+  placement: [],
+  slotMoves: null,
   showsKeys: true,
   ...fields,
 })

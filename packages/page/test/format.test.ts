@@ -4,7 +4,7 @@ import {
   bytes,
   milliseconds,
   formatCount,
-  formatTtl,
+  formatDuration,
   describeFetchError,
   verdictOf,
 } from '../src/format.ts'
@@ -15,11 +15,11 @@ test('numbers are short, and a number that is not known is a dash', () => {
   expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(formatCount)).toEqual([
     '0',
     '0.5',
-    '10.0',
+    '10',
     '950',
     '12.3k',
     '4.5M',
-    '45.0M',
+    '45M',
   ])
   expect([formatCount(null), milliseconds(null), bytes(null)]).toEqual(['–', '–', '–'])
   expect(milliseconds(1.25)).toBe('1.3 ms')
@@ -49,14 +49,14 @@ test('the command of a sentence is what a person can type, and nothing behind it
 })
 
 test('the time that is left is reported in one unit, and never as nothing', () => {
-  expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(formatTtl)).toEqual([
+  expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(formatDuration)).toEqual([
     '1 s',
     '45 s',
     '10 min',
     '3 h',
     '5 d',
   ])
-  expect(formatTtl(null)).toBe('–')
+  expect(formatDuration(null)).toBe('–')
 })
 
 test('the verdict says whether programs can notice what is wrong', () => {

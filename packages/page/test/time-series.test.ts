@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest'
-import { linesOf, loadLines, type Sample, SAMPLES_MAX, appendSample } from '../src/time-series.ts'
+import {
+  linesOf,
+  hitRateOf,
+  recentReads,
+  type Sample,
+  SAMPLES_MAX,
+  appendSample,
+} from '../src/time-series.ts'
 import type { NodeOverview } from '../src/index.ts'
 import { node, overview } from './fixtures.ts'
 
@@ -35,18 +42,21 @@ test('many nodes have three lines', () => {
   ])
 })
 
-test('the load is reported per second, and failures have a line of their own', () => {
-  const moments = [
-    [0, 10, 0],
-    [2, 210, 1],
-    [3, 5, 0],
-  ].map(([at = 0, done = 0, failed = 0]) => ({
+test('the hit rate weighs every read of the last minute equally', () => {
+  const rest = {
+    seconds: 1,
+    reads: 0,
+    writes: 0,
+    nearHits: 0,
+    evictions: 0,
+    expiries: 0,
+    p50Ms: null,
+    p99Ms: null,
+  }
+  const sample = (at: number, hits: number, misses: number) => ({
     at,
-    picture: overview([], { demo: { processes: [], load: { isOn: true, done, failed, waitingMs: 0 } } }),
-  }))
-  // The counts begin again when `quorate dev` does.
-  expect(loadLines(moments)).toEqual([
-    { name: 'done', values: [null, 100, null] },
-    { name: 'failed', values: [null, 0.5, null] },
-  ])
+    picture: overview([], { activity: { ...rest, hits, misses } }),
+  })
+  expect(hitRateOf(recentReads([sample(0, 0, 500), sample(50, 9, 0), sample(70, 0, 1)]))).toBe(0.9)
+  expect(hitRateOf(recentReads([sample(0, 5, 5), sample(70, 0, 0)]))).toBeNull()
 })

@@ -21,6 +21,7 @@ import {
   startDev,
   text,
 } from '@quorate/harness'
+import { measureSearch } from './page-search.ts'
 
 const VIEWERS = 20
 /** A pause as long as typing the URL would take. It lets the browser finish opening its window, which should not be charged to the page. */
@@ -41,15 +42,17 @@ const nodeUrl = nodeUrlAt(0)
 
 export const pageCost: NamedRun = checkRun({
   name: 'page-cost',
-  about: 'measure the web page: size, load time, node CPU, and health probes with twenty browsers open',
+  about:
+    'measure the web page: size, load time, node CPU, key searches, and health probes with twenty browsers open',
   flags: {
-    only: text('comma-separated measurements to take', 'time,cpu,probes'),
+    only: text('comma-separated measurements to take', 'time,cpu,probes,search'),
     runs: count('runs of each measurement', 10),
+    keys: count('keys in the larger cache that is searched', 1_000_000),
     seconds: amount('how long one run of the load lasts', 5),
   },
   packages: browserPackages,
   network: 'loopback',
-  check: async ({ only, runs, seconds }, directory) => {
+  check: async ({ only, runs, seconds, keys }, directory) => {
     const dev = await startDev(directory, [])
     const wanted = only.split(',')
     if (wanted.includes('cpu')) await measureCpu(dev, runs, seconds)
@@ -57,6 +60,7 @@ export const pageCost: NamedRun = checkRun({
     if (wanted.includes('time')) await measureTime(browser, dev, runs)
     const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
     await browser.close()
+    if (wanted.includes('search')) await measureSearch(dev, runs, keys)
     await dev.stop()
     return isAnswered ? [] : ['probes or scrapes failed while the browsers were open']
   },
@@ -190,11 +194,11 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
     }
   })
   const pages = await Promise.all(Array.from({ length: VIEWERS }, () => browser.page(nodeUrl, desktop)))
-  await Promise.all(pages.map((page) => page.waitForText(/Hot and large keys/)))
-  await Promise.all(pages.map((page) => page.click('section[aria-labelledby=hot] button')))
+  await Promise.all(pages.map((page) => page.waitForText(/Hot keys/)))
+  await Promise.all(pages.map((page) => page.click('nav [href="#/hot"]')))
   await Promise.all(
     pages.map((page) =>
-      page.waitForText(/busiest keys|Nothing was counted|requests are already in progress/),
+      page.waitForText(/operations per second|Nothing was counted|requests are already in progress/),
     ),
   )
   end.abort()

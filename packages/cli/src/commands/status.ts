@@ -1,8 +1,9 @@
 // `quorate status`
 import { unservedGroups } from '@quorate/protocol'
+import { cacheTotals } from '../cache-totals.ts'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
-import { nodeTable, shardTable } from '../cluster-tables.ts'
+import { nodeTable, shardTable, totalsTable } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -11,7 +12,7 @@ import { printList } from '../output.ts'
 
 export const addStatus: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('status'))
-    .description('show nodes, shards and moving slots; exits 5 if a shard has no serving leader')
+    .description('show nodes, shards, totals and moving slots; exits 5 if a shard has no serving leader')
     .addHelpText(
       'after',
       examples(
@@ -32,7 +33,7 @@ export const addStatus: AddCommand = (program, context, finish) => {
             table: () => {
               const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
-              return `${tables}${movingSlotsTable(moving, color)}`
+              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${movingSlotsTable(moving, color)}`
             },
           })
           return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy

@@ -14,15 +14,26 @@ export function withProcesses(
     what: `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped`,
     means:
       'a shard needs a majority of its replicas, such as two of three; without a majority it refuses requests, but loses no data',
-    do: `press start below ${stopped.join(' or ')}`,
+    do: `press Start on ${stopped.join(' or ')}`,
   }
   const isAboutStopped = ({ node }: FindingOverview): boolean =>
     stopped.length === processes.length || (node !== undefined && stopped.includes(node))
   return {
     ...overview,
     findings: [finding, ...overview.findings.filter((other) => !isAboutStopped(other))],
-    nodes: overview.nodes.map((node) => (stopped.includes(node.name) ? stoppedNode(node.name) : node)),
+    nodes: overview.nodes.map((node) => (stopped.includes(node.name) ? stoppedNode(node) : node)),
+    placement: overview.placement.map((shard) => ({
+      ...shard,
+      leader: shard.leader !== null && stopped.includes(shard.leader) ? null : shard.leader,
+      copies: shard.copies.map((copy) =>
+        stopped.includes(copy.node) ? { ...copy, role: 'down', lag: null } : copy,
+      ),
+    })),
   }
 }
 
-const stoppedNode = (name: string): NodeOverview => ({ ...unreachableNode(name), state: 'stopped' })
+const stoppedNode = (node: NodeOverview): NodeOverview => ({
+  ...node,
+  ...unreachableNode(node.name),
+  state: 'stopped',
+})

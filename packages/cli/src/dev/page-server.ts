@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf, OriginGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
-import { pageFile } from '../page/files.ts'
+import { compressed, pageFile } from '../page/files.ts'
 import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
 import { unreachableOverview } from '../page/overview.ts'
 import { PageClusterMonitor } from '../page/cluster-monitor.ts'
@@ -13,6 +13,9 @@ import { type HttpPort, openHttpPort, type Reply } from '../serve/http-port.ts'
 import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'
+
+/** Long enough for an election of the meta group, and shorter than the browser's own timeout. */
+const CHANGE_TIMEOUT_MS = 8000
 
 export interface DevPageDeps {
   /** The address to listen on, `127.0.0.1:port`. */
@@ -66,9 +69,10 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
   if (context.token !== null && !matchesSecret(bearerOf(headers), context.token))
     return textReply(401, 'a token is required')
   if (!isAction) {
-    if (path === '/page/picture') return overview(context)
+    if (path === '/page/picture') return compressed(await overview(context), headers)
     if (path === '/page/events') return events(query, context)
     if (path === '/page/hot') return jsonReply(await context.queryNodes(`/hot?${query}`))
+    if (path === '/page/clients') return jsonReply(await context.queryNodes('/clients'))
     const keys = await handleKeyRequest(path, new URLSearchParams(query), context.monitor)
     return keys ?? textReply(404, 'not found; the status page is at /')
   }
@@ -102,13 +106,19 @@ async function events(query: string, { queryNodes, nodes }: HandlerContext): Pro
 async function executeAction(
   path: string,
   query: URLSearchParams,
-  { nodes, load }: HandlerContext,
+  { nodes, load, monitor }: HandlerContext,
 ): Promise<string | null> {
   switch (path) {
     case '/page/kill':
       return nodes.kill(query.get('node') ?? '')
     case '/page/start':
       return nodes.start(query.get('node') ?? '')
+    case '/page/add-shard':
+      return monitor
+        .withClient(({ admin }, call) =>
+          admin.apply({ shards: { do: 'add' } }, { ...call, timeout: CHANGE_TIMEOUT_MS }),
+        )
+        .then(() => null, messageOf)
     case '/page/load':
       if (query.get('on') === 'true') await load.start()
       else load.stop()

@@ -3,6 +3,7 @@ import type { Cache, CallOptions } from '../context.ts'
 import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import type { Sample } from '../top/sample.ts'
 import { type SharedOverview, buildOverview } from './overview.ts'
+import { locationsOf } from './placement.ts'
 
 /** A node that does not respond within this time is shown as unreachable. */
 const POLL_TIMEOUT_MS = 2000
@@ -20,6 +21,8 @@ export class PageClusterMonitor {
   #pendingPoll: Promise<SharedOverview> | null = null
   #last: { readonly sample: Sample; readonly overview: SharedOverview } | null = null
   #planSeenAt = -Infinity
+  /** Kept while the plan is unreadable, so that the nodes do not change places in the picture during an election. */
+  #locations: ReturnType<typeof locationsOf> = new Map()
   #idleTimer: NodeJS.Timeout | undefined
 
   constructor(connect: () => Promise<Cache>) {
@@ -79,7 +82,12 @@ export class PageClusterMonitor {
     const sample = { atMs: performance.now(), nodes: info.nodes }
     if (typeof info.view !== 'string') this.#planSeenAt = sample.atMs
     const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_GRACE_MS
-    const overview = buildOverview(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
+    if (typeof info.view !== 'string' || this.#planSeenAt === -Infinity) this.#locations = locationsOf(info)
+    const built = buildOverview(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
+    const overview = {
+      ...built,
+      nodes: built.nodes.map((node) => ({ ...node, ...this.#locations.get(node.name) })),
+    }
     this.#last = { sample, overview }
     return overview
   }

@@ -54,6 +54,17 @@ export async function pageFile(path: string, secret: string | null = null): Prom
   return { status: 200, body, type, headers: { ...pageHeaders, 'content-encoding': 'gzip' } }
 }
 
+/** The overview of a small cluster is shorter than this, and not worth compressing. */
+const COMPRESSED_LENGTH_MIN = 16_384
+
+/** Compresses a long reply if the request allows it. */
+export async function compressed(reply: Reply, headers: IncomingHttpHeaders): Promise<Reply> {
+  if (reply.body.length < COMPRESSED_LENGTH_MIN || !/\bgzip\b(?!;)/.test(String(headers['accept-encoding'])))
+    return reply
+  const body = await promisify(gzip)(reply.body, { level: 1 })
+  return { ...reply, body, headers: { ...reply.headers, 'content-encoding': 'gzip' } }
+}
+
 /** Gzipped files by name, so that each file is compressed only once, however many users open the page. */
 const gzipCache = new Map<string, Buffer>()
 

@@ -1,4 +1,4 @@
-// Key lookup and search for the status page. A search is limited in duration and result count, and reports where it stopped.
+// `/page/key` and `/page/keys`, which serve scripts and the pages of earlier releases. The key browser uses `entries.ts`.
 import type { FoundKeys, KeyPreview } from '@quorate/page'
 import { limits } from '@quorate/protocol'
 import type { Cache, CacheEntry, CallOptions } from '../context.ts'

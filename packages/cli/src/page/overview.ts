@@ -2,9 +2,12 @@
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
+import { cacheTotals } from '../cache-totals.ts'
 import { checks, runChecks } from '../doctor/examine.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
+import { activityBetween } from './activity.ts'
+import { placementOf, slotMovesOf } from './placement.ts'
 
 const POLL_INTERVAL_MS = 1000
 /** Each poll queries every node, so the interval grows with the size of the cluster. */
@@ -36,6 +39,10 @@ export function buildOverview(
     checks: Object.keys(checks).length,
     shards: shards.length,
     servedShards: shards.filter(({ leader }) => leader !== null).length,
+    totals: cacheTotals(info.nodes, info.map),
+    activity: before === null ? null : activityBetween(before, now),
+    placement: placementOf(info),
+    slotMoves: slotMovesOf(info),
     nodes: info.nodes.map((node) => {
       if (node.state === 'unreachable') return unreachableNode(node.id)
       const earlier = before?.nodes.find(({ id }) => id === node.id)
@@ -99,7 +106,18 @@ export function unreachableOverview(names: readonly string[], reason: string): S
     do: 'start the nodes; all acknowledged writes are on their disks',
   }
   const nodes = names.map(unreachableNode)
-  return { askAgainMs: POLL_INTERVAL_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }
+  return {
+    askAgainMs: POLL_INTERVAL_MS,
+    findings: [finding],
+    checks: 0,
+    shards: 0,
+    servedShards: 0,
+    nodes,
+    totals: null,
+    activity: null,
+    placement: [],
+    slotMoves: null,
+  }
 }
 
 export const unreachableNode = (name: string): NodeOverview => ({

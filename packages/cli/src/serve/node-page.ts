@@ -4,8 +4,8 @@ import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf } from '@quorate/transport'
 import type { Cache } from '../context.ts'
-import { pageFile, wantsPage } from '../page/files.ts'
-import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
+import { compressed, pageFile, wantsPage } from '../page/files.ts'
+import { jsonReply, handleKeyRequest, keyPaths, textReply } from '../page/key-routes.ts'
 import { PageClusterMonitor } from '../page/cluster-monitor.ts'
 import { isLocalRequest } from './local-request.ts'
 import type { Reply } from './http-port.ts'
@@ -15,7 +15,7 @@ import type { Reply } from './http-port.ts'
  */
 const TOKENS_MAX = 8
 
-const apiPaths: ReadonlySet<string> = new Set(['/page/picture', '/page/keys', '/page/key'])
+const apiPaths: ReadonlySet<string> = new Set(['/page/picture', ...keyPaths])
 
 export class NodePage {
   readonly #name: string
@@ -49,7 +49,7 @@ export class NodePage {
     const showsKeys = !this.#node.admits(undefined) || isLocalRequest(request)
     if (path === '/page/picture')
       return monitor.poll().then(
-        (overview) => jsonReply({ ...overview, showsKeys, servedBy: this.#name }),
+        (overview) => compressed(jsonReply({ ...overview, showsKeys, servedBy: this.#name }), headers),
         (error: unknown) => textReply(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
     return showsKeys ? handleKeyRequest(path, new URLSearchParams(query), monitor) : null

@@ -102,7 +102,7 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
  * reports of all nodes.
  */
 async function reportOfPage(path: string, request: ReportRequest, deps: ReportDeps): Promise<Reply | null> {
-  if (path !== '/page/events' && path !== '/page/hot') return null
+  if (!path.startsWith('/page/')) return null
   const report = await handleReport(path.slice('/page'.length), request, deps)
   if (report === null) return null
   return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }

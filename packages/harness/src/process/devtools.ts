@@ -16,14 +16,7 @@ export interface Screen {
   readonly isPhone?: boolean
 }
 
-export const desktop: Screen = { width: 1200, height: 900, colors: 'light' }
-
-/** The top-left region of a page, in CSS pixels. The screenshot is scaled by `scale`. */
-export interface Clip {
-  readonly width: number
-  readonly height: number
-  readonly scale: number
-}
+export const desktop: Screen = { width: 1440, height: 900, colors: 'light' }
 
 interface Message {
   readonly id?: number
@@ -70,23 +63,15 @@ export class DevTools {
   }
 
   /** Opens a page in an isolated browser context, with its own cache and connections. `script` runs before the page's own scripts. */
-  async page(
-    url: string,
-    { width, height, colors, isPhone = false }: Screen,
-    script = '',
-  ): Promise<BrowserPage> {
+  async page(url: string, screen: Screen, script = ''): Promise<BrowserPage> {
     const { browserContextId } = await this.send('Target.createBrowserContext', {})
     const { targetId } = await this.send('Target.createTarget', { url: 'about:blank', browserContextId })
     const { sessionId } = await this.send('Target.attachToTarget', { targetId, flatten: true })
     const send = (method: string, params: object = {}) => this.send(method, params, String(sessionId))
     for (const domain of ['Page', 'Runtime', 'Log']) await send(`${domain}.enable`)
-    const deviceScaleFactor = isPhone ? 2 : 1
-    await send('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor, mobile: isPhone })
-    await send('Emulation.setEmulatedMedia', {
-      features: [{ name: 'prefers-color-scheme', value: colors }],
-    })
     if (script !== '') await send('Page.addScriptToEvaluateOnNewDocument', { source: script })
     const page = new BrowserPage(send)
+    await page.emulate(screen)
     await page.navigate(url)
     return page
   }
@@ -127,11 +112,35 @@ export class BrowserPage {
     await this.#send('Network.setCacheDisabled', { cacheDisabled: true })
   }
 
-  /** Returns the value of an expression in the page. */
+  /** Resolves once the page has been painted for this screen. Animations are off, so that a picture never catches one halfway. */
+  async emulate({ width, height, colors, isPhone = false }: Screen): Promise<void> {
+    await this.#send('Emulation.setEmulatedMedia', {
+      features: [
+        { name: 'prefers-color-scheme', value: colors },
+        { name: 'prefers-reduced-motion', value: 'reduce' },
+      ],
+    })
+    await this.#send('Emulation.setDeviceMetricsOverride', {
+      width,
+      height,
+      deviceScaleFactor: isPhone ? 2 : 1,
+      mobile: isPhone,
+    })
+    await this.value('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+  }
+
+  /** Goes to an address within the page, and waits for its text. */
+  async follow(hash: string, text: RegExp): Promise<void> {
+    await this.value(`location.assign(${JSON.stringify(hash)})`)
+    await this.waitForText(text)
+  }
+
+  /** Returns the value of an expression in the page, after waiting for it if it is a promise. */
   async value(expression: string): Promise<unknown> {
     const { result, exceptionDetails } = await this.#send('Runtime.evaluate', {
       expression,
       returnByValue: true,
+      awaitPromise: true,
     })
     if (exceptionDetails !== undefined) throw new Error(`${expression}: ${JSON.stringify(exceptionDetails)}`)
     return (result as { readonly value?: unknown }).value
@@ -167,10 +176,9 @@ export class BrowserPage {
     await this.value(`document.querySelector(${JSON.stringify(selector)}).click()`)
   }
 
-  /** Takes a screenshot of the full page, including content below the viewport, or only of the region `part`. */
-  async screenshot(file: string, part?: Clip): Promise<void> {
-    const clip = part === undefined ? {} : { clip: { x: 0, y: 0, ...part } }
-    const { data } = await this.#send('Page.captureScreenshot', { captureBeyondViewport: true, ...clip })
+  /** Takes a screenshot of the full page, including content below the viewport. */
+  async screenshot(file: string): Promise<void> {
+    const { data } = await this.#send('Page.captureScreenshot', { captureBeyondViewport: true })
     writeFileSync(file, Buffer.from(String(data), 'base64'))
   }
 

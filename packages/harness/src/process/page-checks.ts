@@ -6,15 +6,21 @@ import { readFileSync } from 'node:fs'
 import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type DevCluster, nodeUrlAt, fetchOverview } from './dev-cluster.ts'
 import { desktop, type DevTools } from './devtools.ts'
+import type { PageCamera } from './page-camera.ts'
 import { printLine } from './report.ts'
 
 /** The page never uses `<marquee>` itself, so any such element must have been injected. */
 const markup = (name: string): string => `<marquee>${name}</marquee>`
 
-/** Checks that a node's web page escapes HTML in a key, in its value and in an event. */
-export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
+/** Checks that a node's web page escapes HTML and direction marks in a key, in its value and in an event. */
+export async function checkHtmlEscaping(
+  browser: DevTools,
+  { url, pageUrl }: DevCluster,
+  camera: PageCamera,
+): Promise<void> {
   const cache = await connect(url)
   // A node's page only reports keys of the shards that it leads, so pick the node that leads the most shards, and write keys to every
   // shard.
@@ -22,23 +28,38 @@ export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: Dev
   const nodeUrl = nodeUrlAt(
     nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
   )
-  const keys = Array.from({ length: 40 }, (_, index) => `${markup('key')}:${index}`)
-  for (const key of keys) await cache.set(key, markup('value'))
-  await cache.close()
+  const keys = Array.from({ length: 40 }, (_, index) => `${markup('key')}:\u202egpj.exe\n  ${index}`)
+  for (const key of keys) await cache.set(key, `${markup('value')}\u202e`)
+  // The reads make these keys hot.
+  const end = new AbortController()
+  const reads = (async () => {
+    while (!end.signal.aborted) await Promise.all([cache.getMany(keys), sleep(50)])
+  })()
   // The node logs a rejected origin, which puts the markup into an event.
   await once(get(nodeUrl, { agent: false, headers: { origin: markup('event') } }), 'response')
   const page = await browser.page(nodeUrl, desktop)
-  await page.waitForText(/<marquee>event/)
-  await page.click('section[aria-labelledby=hot] button')
-  await page.waitForText(/largest keys\s+<marquee>key[^]*largest prefixes\s+<marquee>key/)
-  await page.type('section[aria-labelledby=keys] input', markup('key'))
-  await page.click('section[aria-labelledby=keys] form button')
-  await page.waitForText(/40 keys[^]*<marquee>key[^]*<marquee>value/)
-  await page.click('table.keys button')
-  await page.waitForText(/<marquee>key.*\s+version \d+, never expires\s+<marquee>value/)
-  assert((await page.value('document.querySelector("marquee")')) === null, 'the page rendered text as HTML')
-  await page.close()
-  printLine('HTML in keys, values and events is escaped')
+  const expectText = async (text: RegExp): Promise<void> => {
+    await page.waitForText(text)
+    assert((await page.value('document.querySelector("marquee")')) === null, 'the page rendered text as HTML')
+    assert(
+      !String(await page.value('document.body.innerText')).includes('\u202e'),
+      'the page obeys a direction mark',
+    )
+  }
+  await expectText(/<marquee>event/)
+  await page.follow('#/events', /origin_refused/)
+  await expectText(/<marquee>event/)
+  await page.follow('#/hot', /operations per second/)
+  await expectText(/Busiest keys[^]*<marquee>key.*\\u202egpj/)
+  await page.click('.ranking a[href*=marquee]')
+  await expectText(/TTL[^]*<marquee>key.*\\u202egpj\.exe\\n {2}\d/)
+  await page.click('.key-list td a')
+  await expectText(/Version[^]*<marquee>value.*\\u202e/)
+  end.abort()
+  await reads
+  await camera.take(page, 'key-markup')
+  await Promise.all([page.close(), cache.close()])
+  printLine('HTML and direction marks in keys, values and events stay text')
 }
 
 /** Runs in a page and in its frames. Each frame that loads sends its title and URL to the parent page. */
@@ -75,7 +96,11 @@ export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster
   printLine('a cross-origin page can neither read the page nor frame it')
 }
 
-export async function checkTokenRequired(browser: DevTools, { pageUrl, data }: DevCluster): Promise<void> {
+export async function checkTokenRequired(
+  browser: DevTools,
+  { pageUrl, data }: DevCluster,
+  camera: PageCamera,
+): Promise<void> {
   const page = await browser.page(pageUrl, desktop)
   const signIn = async (token: string): Promise<void> => {
     assert(
@@ -88,8 +113,11 @@ export async function checkTokenRequired(browser: DevTools, { pageUrl, data }: D
   await page.waitForText(/requires a token/)
   await signIn('a-guess')
   await page.waitForText(/is invalid or has been revoked/)
+  await camera.take(page, 'sign-in')
   await signIn(readFileSync(path.join(data, 'token'), 'utf8'))
-  await page.waitForText(/1 node[^]*Inspect a key/)
+  await page.waitForText(/1 node/)
+  await camera.take(page, 'empty')
+  await page.follow('#/keys', /No keys found/)
   await page.close()
   printLine('with tokens enabled, the page shows nothing before sign-in')
 }

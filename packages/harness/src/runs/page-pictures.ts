@@ -1,9 +1,10 @@
-// Takes screenshots of the `quorate dev` page in Chromium, and checks the page's text in these states:
-// - with real nodes: healthy, killed and restarted from the page, and drained
+// Takes pictures of every view of the `quorate dev` page in Chromium, and checks their text and accessibility in these states:
+// - with real nodes: healthy under load, killed and restarted from the page, moving slots, and drained
 // - with mocked data: a full disk, and a cluster of 300 nodes
 //
 // It then runs the checks in `page-checks.ts`.
-import type { NodeOverview, ClusterOverview } from '@quorate/page'
+import { type Cache, connect } from '@quorate/client'
+import type { ClusterOverview } from '@quorate/page'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,150 +13,173 @@ import { text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages } from '../process/browser.ts'
 import { fetchOverview, startDev } from '../process/dev-cluster.ts'
-import { desktop, DevTools, type BrowserPage, type Screen } from '../process/devtools.ts'
+import { type BrowserPage, desktop, DevTools } from '../process/devtools.ts'
+import { PageCamera } from '../process/page-camera.ts'
 import { checkCrossOriginBlocked, checkHtmlEscaping, checkTokenRequired } from '../process/page-checks.ts'
+import { mockScript, withFullDisk, withManyNodes } from '../process/page-mocks.ts'
+import { fillShop, runShopLoad } from '../process/page-shop.ts'
 import { printLine } from '../process/report.ts'
-import { runQuorate } from '../store/quorate-serve.ts'
 
-/** Long enough for the charts to show visible curves. */
-const CURVE_MS = 12_000
-/** The region of the page that is shown in docs/operations/page.png. */
-const guide = { width: 800, height: 960, scale: 0.75 }
-const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
+/** Long enough for the curves to fill their charts. */
+const CURVE_MS = 30_000
 
 export const pageScreenshots: NamedRun = checkRun({
   name: 'page-pictures',
-  about: 'take screenshots of the `quorate dev` page in Chromium, and check its content',
-  flags: { out: text('output directory for the screenshots', 'page-pictures') },
-  packages: browserPackages,
+  about: 'take screenshots of the `quorate dev` page in Chromium, and check its content and accessibility',
+  flags: {
+    out: text('output directory for the screenshots', 'page-pictures'),
+    only: text('comma-separated parts to run', 'keys,events,load,faults,mocks,checks'),
+  },
+  packages: { ...browserPackages, 'fonts-inter': '/usr/share/fonts/opentype/inter' },
   network: 'loopback',
-  check: async ({ out }, directory) => {
-    const dev = await startDev(directory, ['--nodes', '4', '--shards', '8'])
+  check: async ({ out, only }, directory) => {
+    const dev = await startDev(directory, ['--nodes', '4', '--shards', '6', '--max-bytes', '96MiB'])
     mkdirSync(out, { recursive: true })
+    const camera = new PageCamera(out)
     const browser = await DevTools.open(directory)
-    await screenshotRealNodes(browser, dev.pageUrl, out)
-    await screenshotMockStates(browser, dev.pageUrl, out)
-    await checkHtmlEscaping(browser, dev)
+    const wanted = new Set(only.split(','))
+    const open = (view: string): Promise<BrowserPage> => browser.page(`${dev.pageUrl}#/${view}`, desktop)
+    const cache = await openShop(dev.url)
+    if (wanted.has('keys')) await showKeys(await open('keys'), camera)
+    if (wanted.has('events')) await showEvents(await open('events'), camera)
+    if (wanted.has('load') || wanted.has('faults'))
+      await showLoad(await open('overview'), cache, camera, wanted.has('faults'))
+    await cache.close()
+    if (wanted.has('mocks'))
+      await showMockStates(browser, dev.pageUrl, camera, await fetchOverview(dev.pageUrl))
+    if (wanted.has('checks')) await checkHtmlEscaping(browser, dev, camera)
     // Collect the browser errors now, because the checks below make forbidden requests and so cause expected errors.
-    const complaints = [...browser.errors]
-    await checkCrossOriginBlocked(browser, dev)
+    const complaints = browser.errors.map((complaint) => `browser error: ${complaint}`)
+    if (wanted.has('checks')) await checkCrossOriginBlocked(browser, dev)
     await dev.stop()
-    const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
-    await checkTokenRequired(browser, secured)
-    await secured.stop()
+    if (wanted.has('checks')) {
+      const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
+      await checkTokenRequired(browser, secured, camera)
+      await secured.stop()
+    }
     await browser.close()
     printLine(`screenshots saved in ${path.resolve(out)}`)
-    return complaints.map((complaint) => `browser error: ${complaint}`)
+    return [...complaints, ...camera.violations]
   },
 })
 
-async function screenshotRealNodes(browser: DevTools, url: string, out: string): Promise<void> {
-  const page = await browser.page(url, desktop)
+/** Shows the cluster under load. The faults are skipped unless `withFaults` is set. */
+async function showLoad(
+  page: BrowserPage,
+  cache: Cache,
+  camera: PageCamera,
+  withFaults: boolean,
+): Promise<void> {
+  const end = new AbortController()
+  const load = runShopLoad(cache, end.signal)
   await page.waitForText(/All is well/)
-  await page.waitForText(/Demo load/)
   await page.click('[role=switch]')
   await sleep(CURVE_MS)
-  await page.click('section[aria-labelledby=hot] button')
-  await page.waitForText(/busiest prefixes[^]*page-load:/)
-  await page.type('section[aria-labelledby=keys] input', 'page-load:')
-  await page.click('section[aria-labelledby=keys] form button')
-  await page.waitForText(/\d keys?, /)
-  await take(page, out, 'well')
-
-  const { nodes } = await fetchOverview(url)
-  const victim = nodes.toSorted((one, other) => other.leads - one.leads)[0]?.name ?? ''
-  await page.click(`[aria-label="kill -9 ${victim}"]`)
-  await page.waitForText(new RegExp(`every shard is served[^]*${victim} is stopped`))
-  await sleep(CURVE_MS / 2)
-  await page.waitForText(/\b0 failed/)
-  await take(page, out, 'killed')
-  await page.screenshot(path.join(out, 'guide.png'), guide)
-  const small = await browser.page(url, phone)
-  await small.waitForText(/wrong/)
-  await sleep(CURVE_MS / 2)
-  await take(small, out, 'phone')
-  await small.close()
-  await page.click(`[aria-label="start ${victim}"]`)
   await page.waitForText(/All is well/)
-
-  await runQuorate(['node', 'drain', 'n4', '--yes'], ['127.0.0.1:7400'])
-  await page.waitForText(/n4 is drained/)
-  await page.waitForText(/\b0 failed/)
-  await take(page, out, 'drained')
+  await camera.takeAll(page, 'well')
+  if (withFaults) {
+    await showSlotMove(page, camera)
+    await showFailover(page, camera)
+    await cache.admin.drain('n2')
+    await page.waitForText(/\b0 failed[^]*n2 is drained/)
+    await camera.take(page, 'drained')
+  }
+  await page.follow('#/hot', /Busiest prefixes\s+product:/)
+  end.abort()
+  await load
+  await page.click('[role=switch]')
+  await camera.takeAll(page, 'hot')
+  await page.follow('#/clients', /connections to all nodes[^]*127\.0\.0\.1/)
+  await camera.takeAll(page, 'clients')
   await page.close()
 }
 
-/** Captures states that are hard to produce on one machine, by feeding mocked responses to the real page. */
-async function screenshotMockStates(browser: DevTools, url: string, out: string): Promise<void> {
-  const real = await fetchOverview(url)
-  const [first] = real.nodes
-  if (first === undefined) throw new Error('the page lists no nodes')
-  const full: ClusterOverview = {
-    ...real,
-    nodes: real.nodes.map((node, index) => ({ ...node, isDiskFull: index === 1 })),
-    findings: [
-      {
-        level: 'wrong',
-        what: 'the disk of n2 is full',
-        means: 'the shards it leads refuse writes, and it accepts no new replicas',
-        do: 'free up disk space; writes resume automatically',
-      },
-    ],
-  }
-  await screenshotMock(browser, url, out, 'full-disk', [full], /the disk of n2 is full/)
-  const turns = Array.from({ length: 60 }, (_, turn) => ({
-    askAgainMs: 100,
-    findings: [
-      {
-        level: 'wrong' as const,
-        what: '<i>n5</i> is recovering',
-        means: 'it is not serving requests yet',
-        do: 'wait a moment',
-      },
-    ],
-    checks: real.checks,
-    shards: 1024,
-    servedShards: 1024,
-    showsKeys: false,
-    nodes: manyNodes(first, turn),
-  }))
-  await screenshotMock(browser, url, out, 'many', turns, /<i>n5<\/i>/)
+async function showEvents(page: BrowserPage, camera: PageCamera): Promise<void> {
+  await page.waitForText(/events on all nodes[^]*leads shard/)
+  await camera.takeAll(page, 'events')
+  await page.type('[type=search]', 'n3 HTTP port')
+  await page.waitForText(/\b1 event on all nodes/)
+  await page.close()
 }
 
-const manyNodes = (like: NodeOverview, turn: number): NodeOverview[] =>
-  Array.from({ length: 300 }, (_, index) => ({
-    ...like,
-    // A name that contains HTML must be rendered as plain text.
-    name: index === 4 ? '<i>n5</i>' : `n${index + 1}`,
-    state: index === 4 ? 'recovering' : 'serving',
-    readsPerSecond: 1000 + ((index * 37) % 400) + 100 * Math.sin(turn / 3 + index),
-    writesPerSecond: 200 + ((index * 17) % 90) + 30 * Math.sin(turn / 2 + index),
-    requestMs: 2 + (index % 9) / 4,
-    diskMs: 1 + (index % 7) / 5,
-  }))
+async function openShop(url: string): Promise<Cache> {
+  const cache = await connect(url, { timeout: 30_000, nearCacheBytes: 2 ** 20 })
+  const labels = { n1: { zone: 'a' }, n2: { zone: 'a' }, n3: { zone: 'b' }, n4: { zone: 'c' } }
+  await cache.admin.apply({ leaders: 'even', labels })
+  await cache.admin.settled()
+  await fillShop(cache)
+  return cache
+}
 
-async function screenshotMock(
+async function showFailover(page: BrowserPage, camera: PageCamera): Promise<void> {
+  await page.follow('#/overview', /All is well[^]*Hit rate/)
+  const victim = String(await page.value('document.querySelector(".node:has(.leader) b").textContent'))
+  await page.click(`[aria-label="kill -9 ${victim}"]`)
+  await page.waitForText(
+    new RegExp(`every shard is served[^]*${victim} is stopped[^]*${victim} down[^]*election`),
+  )
+  await page.waitForCondition('document.title.includes("Degraded")')
+  await sleep(CURVE_MS / 6)
+  await camera.takeAll(page, 'killed')
+  await page.click(`[aria-label="Start ${victim}"]`)
+  await page.waitForText(/All is well[^]*\b0 failed/)
+}
+
+async function showSlotMove(page: BrowserPage, camera: PageCamera): Promise<void> {
+  await page.follow('#/cluster', /Lag \(entries\)/)
+  await page.click('#add-shard')
+  await page.waitForText(/7 shards[^]*[1-9][\d,]* of [\d,]+ slots moved/)
+  await camera.takeAll(page, 'moving')
+  await page.waitForCondition('document.querySelector(".moving") === null')
+}
+
+async function showKeys(page: BrowserPage, camera: PageCamera): Promise<void> {
+  const open = async (name: string, expected: RegExp): Promise<void> => {
+    await page.click(`.key-list td a[href*="${Buffer.from(name).toString('hex')}"]`)
+    await page.waitForText(expected)
+  }
+  await page.waitForText(/\d+ keys.*slots searched/)
+  await page.click('[rel=next]')
+  await page.waitForText(/Previous/)
+  await camera.takeAll(page, 'keys')
+  await page.type('.search input', 'shop:')
+  await page.click('.search button')
+  await page.waitForText(/shop:order:3[^]*search complete/)
+  await open('shop:order:3', /customer:3[^]*"status": "paid"/)
+  await camera.takeAll(page, 'key-row')
+  await open('shop:digest:', /\\xff\\xfe\\x00\\x9c\s+binary key[^]*0007 0e15/)
+  await camera.take(page, 'key-binary')
+  await page.value('history.back()')
+  await page.waitForText(/customer:3/)
+  await open('shop:bestsellers', /Rank\s+Score\s+Member[^]*50 of 500/)
+  await page.click('.entry [rel=next]')
+  await page.waitForText(/Member\s+50\s+125\s/)
+  await camera.take(page, 'key-sorted-set')
+  await page.follow('#/keys?db=16', /list\s+mails/)
+  await page.close()
+}
+
+async function showMockStates(
   browser: DevTools,
   url: string,
-  out: string,
-  name: string,
-  pictures: readonly ClusterOverview[],
-  expected: RegExp,
+  camera: PageCamera,
+  healthy: ClusterOverview,
 ): Promise<void> {
-  const script = `{
-    const pictures = ${JSON.stringify(pictures)}
-    let turn = 0
-    window.fetch = async (path) =>
-      Response.json(path.startsWith('/page/picture') ? pictures[turn++ % pictures.length] : [])
-  }`
-  const page = await browser.page(url, desktop, script)
-  await page.waitForText(expected)
-  await sleep(CURVE_MS / 2)
-  await take(page, out, name)
-  await page.close()
-}
-
-async function take(page: BrowserPage, out: string, name: string): Promise<void> {
-  await page.screenshot(path.join(out, `${name}.png`))
-  printLine(`${name}.png`)
+  const full = await browser.page(url, desktop, mockScript([withFullDisk(healthy)]))
+  await full.waitForText(/the disk of n2 is full/)
+  await camera.take(full, 'full-disk')
+  await full.close()
+  const many = await browser.page(
+    url,
+    desktop,
+    mockScript([0, 1, 2, 3].map((turn) => withManyNodes(healthy, turn))),
+  )
+  await many.waitForText(/300 nodes[^]*<i>n5<\/i>/)
+  await many.waitForCondition('polls > 8')
+  await camera.take(many, '300-nodes')
+  await many.follow('#/cluster', /Show all 1024/)
+  await camera.takeAll(many, '300-nodes-cluster')
+  await many.click('.squares .trouble')
+  await many.waitForText(/Matching nodes\s+<i>n5/)
+  await many.close()
 }

@@ -143,6 +143,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     httpAddress: deps.options.httpAddress?.() ?? null,
     state: info.state,
     mapEpoch: deps.map.epoch,
+    maxBytes: deps.map.bytesMax,
     lowOnSpace: storage.lowOnSpace,
     log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),

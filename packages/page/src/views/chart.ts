@@ -1,87 +1,155 @@
 // A chart of the last few minutes, drawn with uPlot.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
-import type { Line } from '../time-series.ts'
+import { bytes, percent, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
+import type { Line, Sample } from '../time-series.ts'
+import { literal, Panel } from './parts.ts'
 
-const HEIGHT = 110
-/** A colour-blind-safe palette (Okabe and Ito) that is visible on both light and dark backgrounds. */
-const COLORS = ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9', '#d55e00', '#8f8f00', '#888888']
-/** Allowed intervals between ticks on the time axis, in seconds. */
-const STEPS = [1, 5, 10, 30, 60, 300]
-const FAILED = '#d4351c'
+/** The time axis spans at least this long, so that the first samples do not stretch across the chart. */
+const SPAN_SECONDS_MIN = 30
+const TIME_STEPS = [10, 15, 30, 60, 120, 300, 900, 3600, 21_600, 86_400]
+/** Powers of two give round labels in KiB and MiB. */
+const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export interface ChartProps {
   readonly title: string
-  /** Seconds since 1970. */
-  readonly times: readonly number[]
+  readonly samples: readonly Sample[]
   readonly lines: readonly Line[]
   readonly textOf: (value: number | null) => string
 }
 
-export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
+export function Chart(props: ChartProps): Markup {
+  const { title, samples, lines, textOf } = props
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
+  const latest = useRef(samples)
+  latest.current = samples
+  const [hovered, setHovered] = useState<number | null>(null)
   const names = lines.map(({ name }) => name).join('\n')
-  // uPlot is more than half of the page's code, so it is loaded after the first paint to avoid delaying the health summary.
+  // uPlot is half of the page's code, so it loads after the verdict is painted.
   const [library, setLibrary] = useState<{ readonly default: typeof uPlot } | null>(null)
   useEffect(() => void import('uplot').then(setLibrary), [])
   useEffect(() => {
     const element = container.current
     if (element === null || library === null) return undefined
-    const chart = new library.default(
-      optionsOf(names.split('\n'), element.clientWidth, textOf),
-      [[], ...lines.map(() => [])],
-      element,
-    )
+    const size = (): Pick<uPlot.Options, 'width' | 'height'> => ({
+      width: element.clientWidth,
+      height: element.clientHeight,
+    })
+    const hooks: uPlot.Hooks.Arrays = {
+      draw: [(chart) => drawAnnotations(chart, latest.current)],
+      setCursor: [({ cursor }) => setHovered(cursor.idx ?? null)],
+    }
+    const chart = new library.default({ ...size(), ...optionsOf(props), hooks }, dataOf(props), element)
     plot.current = chart
-    const observer = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT }))
+    const observer = new ResizeObserver(() => chart.setSize(size()))
     observer.observe(element)
+    const theme = matchMedia('(prefers-color-scheme: dark)')
+    const redraw = (): void => chart.redraw()
+    theme.addEventListener('change', redraw)
     return () => {
+      theme.removeEventListener('change', redraw)
       observer.disconnect()
       chart.destroy()
     }
   }, [names, library])
-  useEffect(() => {
-    const chart = plot.current
-    chart?.setData([[...times], ...lines.map(({ values }) => [...values])])
-    // The legend shows the latest values, unless the user is hovering over the chart.
-    if (chart?.cursor.idx == null) chart?.setLegend({ idx: times.length - 1 })
-  })
-  const now = lines.map(({ name, values }) => `${name} ${textOf(values.at(-1) ?? null)}`).join(', ')
-  return html`<figure>
-    <figcaption>${title}</figcaption>
-    <div ref=${container} role="img" aria-label=${`${title} now: ${now}`}></div>
-  </figure>`
+  useEffect(() => plot.current?.setData(dataOf(props)), [samples])
+  const legend = html`<ul class="legend">
+    ${lines.map(({ name, values }, index) => html`<li><i style=${{ background: `var(--series-${index})` }}></i>${literal(name)}<b>${textOf(values.at(hovered ?? -1) ?? null)}</b></li>`)}
+  </ul>`
+  const pointed = hovered === null ? undefined : samples[hovered]
+  const tip =
+    pointed && [timeOfDay(pointed.at), ...(pointed.annotations ?? []).map(({ text }) => text)].join(' · ')
+  return html`<${Panel} title=${title} aside=${legend} kind="chart">
+    <div class="plot" ref=${container} role="img" aria-label=${`${title} over the last minutes`}></div>
+    ${tip !== undefined && html`<span class="tip">${literal(tip)}</span>`}
+  <//>`
 }
 
-function optionsOf(names: readonly string[], width: number, textOf: ChartProps['textOf']): uPlot.Options {
-  const style = getComputedStyle(document.documentElement)
-  // The colours are functions that run on every draw, because the theme may switch between light and dark.
-  const stroke = (): string => style.getPropertyValue('--muted')
-  const grid = { stroke: () => style.getPropertyValue('--line'), width: 1 }
-  const font = '11px system-ui, sans-serif'
+const dataOf = ({ samples, lines }: ChartProps): uPlot.AlignedData => [
+  samples.map(({ at }) => at),
+  ...lines.map(({ values }) => [...values]),
+]
+
+/** Colours are read at every draw, because the theme may switch between light and dark. */
+const color = (name: string): string =>
+  getComputedStyle(document.documentElement).getPropertyValue(`--${name}`)
+
+function optionsOf({ lines, textOf }: ChartProps): Omit<uPlot.Options, 'width' | 'height'> {
+  const axis: uPlot.Axis = {
+    stroke: () => color('muted'),
+    grid: { stroke: () => color('grid'), width: 1 },
+    ticks: { show: false },
+    // uPlot scales only whole pixel sizes for high-density screens.
+    font: `11px ${getComputedStyle(document.body).fontFamily}`,
+  }
   return {
-    width,
-    height: HEIGHT,
-    cursor: { y: false, drag: { setScale: false } },
-    legend: { live: true },
-    scales: { y: { range: (_, __, highest) => [0, Math.max(1, (highest ?? 0) * 1.1)] } },
+    padding: [8, 22, 0, 0],
+    cursor: { y: false, drag: { x: false, setScale: false }, sync: { key: 'page' } },
+    legend: { show: false },
+    scales: {
+      x: {
+        time: false,
+        range: ({ data: [times] }) => {
+          const last = times[times.length - 1] ?? 0
+          return [Math.min(times[0] ?? 0, last - SPAN_SECONDS_MIN), last]
+        },
+      },
+      y: { range: (_, __, highest) => [0, textOf === percent ? 1 : Math.max(4, (highest ?? 0) * 1.15)] },
+    },
     axes: [
-      { stroke, grid, font, size: 24, space: 90, incrs: STEPS, values: (_, times) => times.map(timeOfDay) },
-      { stroke, grid, font, size: 56, space: 28, values: (_, values) => values.map(textOf) },
+      { ...axis, size: 24, space: 70, incrs: TIME_STEPS, values: (_, times) => times.map(timeOfDay) },
+      {
+        ...axis,
+        size: 64,
+        space: 26,
+        values: (_, values) => values.map(textOf),
+        ...(textOf === bytes && { incrs: BYTE_STEPS }),
+      },
     ],
     series: [
-      { label: 'at', value: (_, time) => (time == null ? '' : timeOfDay(time)) },
-      ...names.map((label, index) => ({
-        label,
-        stroke: label === 'failed' ? FAILED : (COLORS[index % COLORS.length] ?? FAILED),
+      {},
+      ...lines.map(({ isLimit = false }, index) => ({
+        stroke: () => color(`series-${index}`),
         width: 1.5,
         points: { show: false },
-        value: (_: uPlot, value: number | null) => textOf(value),
+        ...(isLimit
+          ? { dash: [5, 4] }
+          : { fill: () => `${color(`series-${index}`)}${lines.length > 3 ? '08' : '16'}` }),
       })),
     ],
   }
 }
 
-const timeOfDay = (seconds: number): string => new Date(seconds * 1000).toLocaleTimeString()
+function drawAnnotations(chart: uPlot, samples: readonly Sample[]): void {
+  const { ctx, bbox } = chart
+  const unit = devicePixelRatio
+  ctx.save()
+  ctx.lineWidth = unit
+  ctx.setLineDash([3 * unit, 3 * unit])
+  for (const [index, { at, annotations = [], picture }] of samples.entries()) {
+    const x = Math.round(chart.valToPos(at, 'x', true))
+    if (picture.slotMoves !== null) {
+      ctx.fillStyle = `${color('move')}20`
+      ctx.fillRect(
+        x,
+        bbox.top,
+        Math.round(chart.valToPos(samples[index + 1]?.at ?? at, 'x', true)) - x,
+        bbox.height,
+      )
+    }
+    for (const [row, { kind }] of annotations.entries()) {
+      ctx.fillStyle = color(kind)
+      ctx.strokeStyle = color(kind)
+      if (row === 0) ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`))
+      const tip = bbox.top + row * 8 * unit
+      ctx.beginPath()
+      ctx.moveTo(x, tip)
+      ctx.lineTo(x - 4 * unit, tip - 7 * unit)
+      ctx.lineTo(x + 4 * unit, tip - 7 * unit)
+      ctx.fill()
+    }
+  }
+  ctx.restore()
+}

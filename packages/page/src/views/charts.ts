@@ -1,83 +1,81 @@
-// The charts of each node's load, and the demo load panel.
-import { linesOf, loadLines, type Sample } from '../time-series.ts'
+// The charts of the whole cache, and those of each node.
+import { bytes, formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import type { NodeOverview } from '../overview.ts'
-import { bytes, milliseconds, percent, formatCount } from '../format.ts'
-import { Chart } from './chart.ts'
+import type { ClusterOverview, NodeOverview } from '../overview.ts'
+import { hitRateOf, type Line, linesOf, rateOf, type Sample } from '../time-series.ts'
+import { Chart, type ChartProps } from './chart.ts'
+import { literal } from './parts.ts'
 
-interface Metric {
-  readonly title: string
-  readonly valueOf: (node: NodeOverview) => number | null
-  readonly textOf: (value: number | null) => string
+const ANNOTATIONS_SHOWN = 5
+
+export function cacheCharts(samples: readonly Sample[]): Markup {
+  const line = (name: string, valueOf: (picture: ClusterOverview) => number | null | undefined): Line => ({
+    name,
+    values: samples.map(({ picture }) => valueOf(picture) ?? null),
+  })
+  const { bytes: used = 0, maxBytes = 0 } = samples.at(-1)?.picture.totals ?? {}
+  // A distant limit would flatten the curve of the size.
+  const limit =
+    maxBytes > 0 && used > maxBytes / 4
+      ? [{ ...line('limit', ({ totals }) => totals?.maxBytes), isLimit: true }]
+      : []
+  return chartGrid('All nodes', samples, [
+    {
+      title: 'Ops/s',
+      textOf: formatCount,
+      lines: [
+        line('reads', rateOf('reads')),
+        line('writes', rateOf('writes')),
+        line('near', rateOf('nearHits')),
+      ],
+    },
+    {
+      title: 'Hit rate',
+      textOf: percent,
+      lines: [line('hits', ({ activity }) => activity && hitRateOf(activity))],
+    },
+    {
+      title: 'Latency',
+      textOf: milliseconds,
+      lines: [line('p50', ({ activity }) => activity?.p50Ms), line('p99', ({ activity }) => activity?.p99Ms)],
+    },
+    { title: 'Keys', textOf: formatCount, lines: [line('keys', ({ totals }) => totals?.keys)] },
+    { title: 'Size', textOf: bytes, lines: [line('used', ({ totals }) => totals?.bytes), ...limit] },
+    {
+      title: 'Removals/s',
+      textOf: formatCount,
+      lines: [line('expired', rateOf('expiries')), line('evicted', rateOf('evictions'))],
+    },
+  ])
 }
 
-const metrics: readonly Metric[] = [
-  { title: 'reads per second', valueOf: ({ readsPerSecond }) => readsPerSecond, textOf: formatCount },
-  { title: 'writes per second', valueOf: ({ writesPerSecond }) => writesPerSecond, textOf: formatCount },
-  { title: 'request latency', valueOf: ({ requestMs }) => requestMs, textOf: milliseconds },
-  { title: 'event loop utilization', valueOf: ({ busy }) => busy, textOf: percent },
-  { title: 'disk write latency', valueOf: ({ diskMs }) => diskMs, textOf: milliseconds },
-  { title: 'memory', valueOf: ({ memoryBytes }) => memoryBytes, textOf: bytes },
-]
-
-export function Charts({ moments }: { readonly moments: readonly Sample[] }): Markup {
-  const times = moments.map(({ at }) => at)
-  return html`<section aria-label="the last five minutes" class="charts">
-    ${metrics.map(
-      ({ title, valueOf, textOf }) =>
-        html`<${Chart}
-          key=${title}
-          title=${title}
-          times=${times}
-          lines=${linesOf(moments, valueOf)}
-          textOf=${textOf}
-        />`,
-    )}
-  </section>`
+export function nodeCharts(samples: readonly Sample[]): Markup {
+  const lines = (valueOf: (node: NodeOverview) => number | null): readonly Line[] => linesOf(samples, valueOf)
+  return chartGrid('By node', samples, [
+    { title: 'Reads/s', textOf: formatCount, lines: lines((node) => node.readsPerSecond) },
+    { title: 'Writes/s', textOf: formatCount, lines: lines((node) => node.writesPerSecond) },
+    { title: 'Mean latency', textOf: milliseconds, lines: lines((node) => node.requestMs) },
+    { title: 'Event loop utilization', textOf: percent, lines: lines((node) => node.busy) },
+    { title: 'Disk write latency', textOf: milliseconds, lines: lines((node) => node.diskMs) },
+    { title: 'Memory', textOf: bytes, lines: lines((node) => node.memoryBytes) },
+  ])
 }
 
-/**
- * The demo load's waiting time is shown only if it is at least this long. Short waits are normal, because an operation is always in flight.
- */
-const WAITING_SHOWN_MS = 1000
-
-export interface LoadProps {
-  readonly moments: readonly Sample[]
-  readonly onOrder: (path: string) => void
-}
-
-/** The demo load panel, which lets users kill a node and see that no operation fails. */
-export function Load({ moments, onOrder }: LoadProps): Markup | null {
-  const load = moments.at(-1)?.picture.demo?.load
-  if (load === undefined) return null
-  const { isOn, done, failed, waitingMs } = load
-  const times = moments.map(({ at }) => at)
-  return html`<section aria-labelledby="load">
-    <h2 id="load">Demo load</h2>
-    <p class="note">
-      Switch the load on, then kill one node, even the one that leads the shards. Operations wait for a
-      moment, and none fails. They fail only when a shard loses most of its copies.
-    </p>
-    <p class="search">
-      <label>
-        <input
-          type="checkbox"
-          role="switch"
-          checked=${isOn}
-          onClick=${() => onOrder(`load?on=${String(!isOn)}`)}
-        />
-        write and read a few keys continuously
-      </label>
-      <output>
-        ${formatCount(done)} succeeded, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b>
-        ${waitingMs >= WAITING_SHOWN_MS && `; one has been waiting for ${Math.floor(waitingMs / 1000)} s`}
-      </output>
-    </p>
-    <${Chart}
-      title="operations per second"
-      times=${times}
-      lines=${loadLines(moments)}
-      textOf=${formatCount}
-    />
-  </section>`
+function chartGrid(
+  title: string,
+  samples: readonly Sample[],
+  charts: readonly Omit<ChartProps, 'samples'>[],
+): Markup {
+  const marks = samples
+    .flatMap(({ at, annotations = [] }) => annotations.map((one) => ({ at, ...one })))
+    .slice(-ANNOTATIONS_SHOWN)
+  return html`<div class="caption">
+      <h2>${`${title}, since ${timeOfDay(samples[0]?.at ?? 0)}`}</h2>
+      <ul class="legend annotations" aria-label="Marks in the charts">
+        ${marks.map(({ at, kind, text }) => html`<li><i style=${{ background: `var(--${kind})` }}></i>${timeOfDay(at)}<b>${literal(text)}</b></li>`)}
+      </ul>
+    </div>
+    <div class="charts">
+      ${charts.map((chart) => html`<${Chart} key=${chart.title} samples=${samples} ...${chart} />`)}
+    </div>`
 }

@@ -1,32 +1,35 @@
-// The health view: the cluster's health, and warnings about what may fail next.
+// The verdict, and the findings of `quorate doctor` behind it.
+import { adviceOf, severityOf, verdictOf } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import type { FindingOverview, ClusterOverview } from '../overview.ts'
-import { adviceOf, verdictOf } from '../format.ts'
+import type { ClusterOverview, FindingOverview } from '../overview.ts'
+import { linkTo } from '../route.ts'
+import { badge, icon, literal } from './parts.ts'
 
-export function Verdict({ picture }: { readonly picture: ClusterOverview }): Markup {
-  const isWrong = picture.findings.some(({ level }) => level === 'wrong')
-  return html`<div role="status">
-    <h2 id="well" class=${isWrong ? 'wrong' : 'right'}>${verdictOf(picture)}</h2>
+export function verdict(picture: ClusterOverview): Markup {
+  const severity = severityOf(picture)
+  return html`<div role="status" class=${`verdict ${severity}`}>
+    ${icon(severity === 'good' ? 'good' : 'bad')}<a id="well" href=${linkTo('overview')}
+      >${verdictOf(picture)}</a
+    >
   </div>`
 }
 
-export const Findings = ({ picture }: { readonly picture: ClusterOverview }): Markup =>
-  html`<ul class="findings" aria-labelledby="well">
-    ${picture.findings.map((finding) => html`<${Finding} key=${finding.what} finding=${finding} />`)}
-  </ul>`
-
-function Finding({ finding }: { readonly finding: FindingOverview }): Markup {
-  const { level, what, means } = finding
-  const { before, command, after } = adviceOf(finding.do)
-  return html`<li class=${level}>
-    <p><b class="level">${level}</b> <strong>${what}</strong></p>
-    <p>${means}</p>
-    <p>${before}${command === '' ? '' : html`<${Command} text=${command} />`}${after}</p>
+export function findingItem({ level, what, means, do: remedy }: FindingOverview): Markup {
+  const { before, command, after } = adviceOf(remedy)
+  return html`<li key=${what} class="finding">
+    <details open=${level === 'wrong'}>
+      <summary>
+        ${level === 'wrong' ? badge('Problem', 'bad') : badge('Advice', 'info')}<b>${literal(what)}</b>
+      </summary>
+      <p class="note">${literal(means)}</p>
+      <p><b>${'Fix: '}</b>${literal(before)}${command !== '' && commandLine(command)}${literal(after)}</p>
+    </details>
   </li>`
 }
 
-function Command({ text }: { readonly text: string }): Markup {
-  const copy = (): void => void navigator.clipboard?.writeText(text)
-  return html`<code>${text}</code>
-    <button type="button" aria-label=${`copy ${text}`} onClick=${copy}>copy</button>`
+function commandLine(text: string): Markup {
+  const copy = (): void => void navigator.clipboard.writeText(text)
+  // Browsers offer the clipboard only to pages on loopback or with TLS.
+  return html`<code>${literal(text)}</code>
+    ${isSecureContext && html`<button type="button" class="small" aria-label=${`Copy ${text}`} onClick=${copy}>Copy</button>`}`
 }

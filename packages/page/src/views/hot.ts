@@ -1,84 +1,63 @@
-// The hot keys view: the busiest and largest keys. Nodes measure them only on request.
+// The hot keys view: the busiest and largest keys. Nodes count them only on request.
 import { useState } from 'preact/hooks'
-import { summarizeHot, type HotSummary, type Row } from '../hot.ts'
-import { html, type Markup } from '../html.ts'
 import { fetchHot } from '../api.ts'
-import { bytes, pluralize, formatCount } from '../format.ts'
+import { bytes, formatCount, percent, pluralize } from '../format.ts'
+import { type HotSummary, type Row, searchFor, summarizeHot } from '../hot.ts'
+import { html, type Markup } from '../html.ts'
+import { linkTo } from '../route.ts'
+import { bar, emptyState, errorBanner, literal, Panel } from './parts.ts'
+import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
 
 export function Hot(): Markup {
-  const [isCounting, setIsCounting] = useState(false)
-  const [seen, setSeen] = useState<HotSummary | null>(null)
-  const [fault, setFault] = useState<string | null>(null)
-  const count = async (): Promise<void> => {
-    setIsCounting(true)
-    setFault(null)
-    try {
-      setSeen(summarizeHot(await fetchHot(SECONDS)))
-    } catch (error) {
-      setFault(error instanceof Error ? error.message : String(error))
-    }
-    setIsCounting(false)
-  }
-  return html`<section aria-labelledby="hot">
-    <h2 id="hot">Hot and large keys</h2>
-    <p>
-      <button type="button" disabled=${isCounting} onClick=${() => void count()}>
-        ${isCounting ? 'counting…' : `count for ${SECONDS} seconds`}
+  const [round, setRound] = useState(0)
+  const { data, error, isLoading } = useRequest(() => fetchHot(SECONDS).then(summarizeHot), [round])
+  return html`<div class="caption">
+      <p class="note" role="status">
+        ${isLoading ? `Counting for ${SECONDS} seconds…` : data && describeCount(data)}
+      </p>
+      <button type="button" class="primary" disabled=${isLoading} onClick=${() => setRound(round + 1)}>
+        Count again
       </button>
-    </p>
-    ${fault !== null && html`<p class="wrong" role="alert">${fault}</p>`}
-    ${seen !== null && html`<${Counted} seen=${seen} />`}
-  </section>`
+    </div>
+    ${errorBanner(error)}
+    <div class="rankings" aria-busy=${isLoading}>
+      ${ranking('Busiest keys', data?.busiestKeys, perSecond)}
+      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond)}
+      ${ranking('Largest keys', data?.largestKeys, bytes)}
+      ${ranking('Largest prefixes', data?.largestPrefixes, bytes)}
+    </div>`
 }
 
 const perSecond = (amount: number): string => `${formatCount(amount)}/s`
 
-function Counted({ seen }: { readonly seen: HotSummary }): Markup {
-  const { nodes, shards } = seen
+function describeCount({ nodes, shards, operationsPerSecond, seen }: HotSummary): string {
   if (shards === 0)
-    return html`<p role="status">
-      Nothing was counted: only the leader of a shard counts its keys, and no leader was asked. The table
-      above shows which nodes lead. The command <code>quorate hot</code> asks all nodes.
-    </p>`
-  const where = `${pluralize(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
-  const rate = `${formatCount(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
-  return html`<p role="status">
-      ${`${rate}, in the ${where}. ${Math.floor(seen.seen * 100)} % of their entries were measured; the size of an entry is its key and value plus 64 bytes.`}
-    </p>
-    <div class="lists">
-      <${List} title="busiest keys" rows=${seen.busiestKeys} textOf=${perSecond} />
-      <${List} title="busiest prefixes" rows=${seen.busiestPrefixes} textOf=${perSecond} />
-      <${List} title="largest keys" rows=${seen.largestKeys} textOf=${bytes} />
-      <${List} title="largest prefixes" rows=${seen.largestPrefixes} textOf=${bytes} />
-    </div>`
+    return 'Nothing was counted, because only the leader of a shard counts its keys. "quorate hot" asks all nodes.'
+  return (
+    `${formatCount(operationsPerSecond)} operations per second in ${pluralize(shards, 'shard')} led by ${nodes.join(', ')}. ` +
+    `Sizes come from ${percent(seen)} of the entries, and include the key and 64 bytes.`
+  )
 }
 
-interface ListProps {
-  readonly title: string
-  readonly rows: readonly Row[]
-  readonly textOf: (amount: number) => string
+function ranking(
+  title: string,
+  rows: readonly Row[] | undefined,
+  textOf: (amount: number) => string,
+): Markup {
+  const item = ({ name, amount }: Row): Markup =>
+    html`<li key=${name}>
+      <a href=${linkTo('keys', searchFor(name))}>${literal(name)}</a
+      >${bar(amount / (rows?.[0]?.amount ?? amount))}<span>${textOf(amount)}</span>
+    </li>`
+  return html`<${Panel} title=${title}>
+    ${
+      rows?.length === 0
+        ? emptyState('None', 'The count found no keys.')
+        : html`<ol class="ranking">
+            ${rows?.map(item)}
+          </ol>`
+    }
+  <//>`
 }
-
-const List = ({ title, rows, textOf }: ListProps): Markup =>
-  html`<table>
-    <caption>
-      ${title}
-    </caption>
-    <tbody>
-      ${rows.map(
-        ({ name, amount }) =>
-          html`<tr key=${name}>
-            <th scope="row">${name}</th>
-            <td>${textOf(amount)}</td>
-          </tr>`,
-      )}
-      ${
-        rows.length === 0 &&
-        html`<tr>
-          <td>none</td>
-        </tr>`
-      }
-    </tbody>
-  </table>`

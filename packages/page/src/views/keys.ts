@@ -1,115 +1,107 @@
-// The keys view: searches for keys by prefix and displays their values.
-import { useState } from 'preact/hooks'
+// The key browser: a search, a page of keys, and the chosen entry beside them.
+import { useEffect, useState } from 'preact/hooks'
+import { fetchEntries } from '../api.ts'
+import type { EntryPage, EntryRow } from '../entries.ts'
+import { bytes, formatDuration, formatInteger, percent, pluralize } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import type { FoundKeys, KeyPreview } from '../overview.ts'
-import { fetchKey, searchKeys } from '../api.ts'
-import { formatTtl } from '../format.ts'
+import { linkTo, type Query } from '../route.ts'
+import { Entry, typeBadge } from './entry.ts'
+import { Pager } from './pager.ts'
+import {
+  badge,
+  type Column,
+  emptyState,
+  errorBanner,
+  type FieldEvent,
+  literal,
+  table,
+  type ViewProps,
+} from './parts.ts'
+import { useRequest } from './use-request.ts'
 
-const SLOTS = 16_384
+const DATABASES = 32
 
-interface Search {
-  readonly prefix: string
-  readonly found: FoundKeys
-}
-
-export function Keys(): Markup {
-  const [typed, setTyped] = useState('')
-  const [search, setSearch] = useState<Search | null>(null)
-  const [key, setKey] = useState<KeyPreview | null>(null)
-  const [fault, setFault] = useState<string | null>(null)
-  const attempt = async (request: () => Promise<void>): Promise<void> => {
-    setFault(null)
-    await request().catch((error: unknown) =>
-      setFault(error instanceof Error ? error.message : String(error)),
-    )
-  }
-  const begin = (event: Event): void => {
-    event.preventDefault()
-    setKey(null)
-    void attempt(async () => setSearch({ prefix: typed, found: await searchKeys(typed, 0) }))
-  }
-  const continueSearch = ({ prefix, found }: Search): void =>
-    void attempt(async () => {
-      const more = await searchKeys(prefix, found.nextSlot ?? 0)
-      setSearch({ prefix, found: { ...more, keys: [...found.keys, ...more.keys] } })
-    })
-  const open = (name: string): void =>
-    void attempt(async () => {
-      const seen = await fetchKey(name)
-      if (seen === null) throw new Error(`${name} no longer exists`)
-      setKey(seen)
-    })
-  return html`<section aria-labelledby="keys">
-    <h2 id="keys">Inspect a key</h2>
-    <form class="search" onSubmit=${begin}>
-      <label>
-        begins with ${' '}
-        <input
-          type="search"
-          value=${typed}
-          onInput=${({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => setTyped(currentTarget.value)}
-        />
-      </label>
-      <button>search</button>
-    </form>
-    ${fault !== null && html`<p class="wrong" role="alert">${fault}</p>`}
-    ${key !== null && html`<${Value} of=${key} />`}
-    ${search !== null && html`<${Found} search=${search} onOpen=${open} onMore=${() => continueSearch(search)} />`}
-  </section>`
-}
-
-interface FoundProps {
-  readonly search: Search
-  readonly onOpen: (key: string) => void
-  readonly onMore: () => void
-}
-
-function Found({ search, onOpen, onMore }: FoundProps): Markup {
-  const { keys, hasMore, nextSlot } = search.found
-  const rest =
-    nextSlot !== null
-      ? `in ${Math.floor((nextSlot / SLOTS) * 100)} % of the cluster`
-      : hasMore
-        ? 'and there are more: type more of the name'
-        : 'in the whole cluster'
-  return html`<p role="status">
-      ${keys.length} ${keys.length === 1 ? 'key' : 'keys'}, ${rest}
-      ${' '}${nextSlot !== null && html`<button type="button" onClick=${onMore}>continue search</button>`}
-    </p>
-    ${keys.length === 0 && search.prefix.endsWith('*') && html`<p>Wildcards are not supported. Enter a key prefix without the star.</p>`}
-    ${
-      keys.length > 0 &&
-      html`<div class="scroll" tabindex="0" role="region" aria-label="keys">
-        <table class="keys">
-          <thead>
-            <tr>
-              <th>key</th>
-              <th>version</th>
-              <th>time left</th>
-              <th>value</th>
-            </tr>
-          </thead>
-          <tbody>
-            ${keys.map(
-              ({ key, version, leftMs, value, isCut }) =>
-                html`<tr key=${key}>
-                  <th scope="row"><button type="button" onClick=${() => onOpen(key)}>${key}</button></th>
-                  <td>${version}</td>
-                  <td>${formatTtl(leftMs)}</td>
-                  <td>${value}${isCut && '…'}</td>
-                </tr>`,
-            )}
-          </tbody>
-        </table>
+export const Keys = ({ picture, query }: ViewProps): Markup =>
+  picture.showsKeys
+    ? html`<${KeyBrowser} query=${query} />`
+    : html`<div class="panel">
+        ${emptyState('Keys are hidden', 'Without tokens, a node shows keys only on its own machine, or through ssh -L.')}
       </div>`
-    }`
+
+function KeyBrowser({ query }: { readonly query: Query }): Markup {
+  const { db = '', match = '', cursor = '', key = '' } = query
+  const [typed, setTyped] = useState(match)
+  const [round, setRound] = useState(0)
+  useEffect(() => setTyped(match), [match])
+  const { data, error, isLoading } = useRequest(
+    () => fetchEntries({ db, match, cursor }),
+    [db, match, cursor, round],
+  )
+  const search = (event: Event): void => {
+    event.preventDefault()
+    if (typed === match && cursor === '') setRound(round + 1)
+    else location.assign(linkTo('keys', { db, match: typed }))
+  }
+  const chooseDatabase = ({ currentTarget }: FieldEvent): void =>
+    location.assign(linkTo('keys', { db: currentTarget.value, match: typed }))
+  return html`<form class="search" role="search" onSubmit=${search}>
+      <select aria-label="Database" value=${db || '0'} onChange=${chooseDatabase}>
+        ${Array.from({ length: DATABASES }, (_, number) => html`<option value=${String(number)}>${`db ${number}`}</option>`)}
+        <option value="all">All keys</option>
+      </select>
+      <input
+        type="search"
+        aria-label="Prefix or pattern"
+        placeholder="Prefix, or a pattern such as user:*:cart"
+        autocapitalize="off"
+        value=${typed}
+        onInput=${({ currentTarget }: FieldEvent) => setTyped(currentTarget.value)}
+      />
+      <button class="primary">Search</button>
+    </form>
+    ${errorBanner(error)}
+    <div class=${key === '' ? 'browser' : 'browser open'}>
+      <section class="panel key-list" aria-busy=${isLoading}>
+        ${data && html`<${KeyTable} key=${data.rows[0]?.id} page=${data} query=${query} />`}
+        ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
+      </section>
+      ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${Entry} key=${key} query=${query} />`}
+    </div>`
 }
 
-function Value({ of: { key, version, leftMs, value, isCut } }: { readonly of: KeyPreview }): Markup {
-  return html`<article>
-    <h3>${key}</h3>
-    <p>version ${version}, ${leftMs === null ? 'never expires' : `expires in ${formatTtl(leftMs)}`}</p>
-    <pre tabindex="0">${value}</pre>
-    ${isCut && html`<p>Only the first 16 KiB are shown. <code>quorate get</code> prints the whole value.</p>`}
-  </article>`
+function KeyTable({
+  page: { rows, next },
+  query,
+}: {
+  readonly page: EntryPage
+  readonly query: Query
+}): Markup {
+  if (rows.length === 0)
+    return next === null
+      ? emptyState(
+          query['cursor'] === undefined ? 'No keys found' : 'No more keys',
+          'A search matches the beginning of a key. To match anywhere, type *text*.',
+        )
+      : emptyState(
+          'No match so far',
+          'A search pauses after a moment, to spare the cluster. Next continues it.',
+        )
+  const link = ({ id, name, database }: EntryRow): Markup =>
+    html`<a href=${linkTo('keys', { ...query, key: id, from: '' })} aria-current=${id === query['key']}>
+      ${query['db'] === 'all' && database > 0 && badge(`db ${database}`)}${name === '' ? badge('empty name') : literal(name)}
+    </a>`
+  const columns: readonly Column<EntryRow>[] = [
+    { title: 'Type', cell: typeBadge },
+    { title: 'Key', kind: 'wide', cell: link },
+    { title: 'TTL', kind: 'number', cell: ({ leftMs }) => formatDuration(leftMs) },
+    { title: 'Size', kind: 'number', cell: (row) => bytes(row.bytes) },
+  ]
+  return table('Keys', columns, rows)
+}
+
+function describePage({ rows, scanned, progress }: EntryPage): string {
+  const found =
+    pluralize(rows.length, 'key') + (scanned > rows.length ? ` of ${formatInteger(scanned)} scanned` : '')
+  if (progress === null) return found
+  return `${found} · ${progress === 1 ? 'search complete' : `${percent(progress)} of the slots searched`}`
 }

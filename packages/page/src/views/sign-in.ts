@@ -15,14 +15,24 @@ export function SignIn({ isWrong, onToken }: SignInProps): Markup {
   }
   const take = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void =>
     setToken(currentTarget.value)
-  return html`<form onSubmit=${submit}>
-    <p role="status">
-      ${isWrong ? 'This token is invalid or has been revoked.' : 'This cluster requires a token.'}
-    </p>
-    <label
-      >token <input type="password" autocomplete="off" autofocus required value=${token} onInput=${take}
-    /></label>
-    <button>show the cluster</button>
-    <p>The token is kept until you close this tab. <code>quorate token create</code> creates one.</p>
-  </form>`
+  return html`<main class="sign-in">
+    <form class="panel" onSubmit=${submit}>
+      <h1 class="brand"><img src="/page/icon.svg" alt="" />Quorate</h1>
+      <p role="status" class=${isWrong ? 'banner' : ''}>
+        ${isWrong ? 'This token is invalid or has been revoked.' : 'This cluster requires a token.'}
+      </p>
+      <input
+        type="password"
+        aria-label="Token"
+        placeholder="Token"
+        autocomplete="off"
+        autofocus
+        required
+        value=${token}
+        onInput=${take}
+      />
+      <button class="primary">Sign in</button>
+      <p class="note">${'The token is kept until you close this tab. "quorate token create" creates one.'}</p>
+    </form>
+  </main>`
 }

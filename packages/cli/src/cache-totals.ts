@@ -1,0 +1,38 @@
+// Sums the nodes' reports into the figures of the whole cache, for `quorate status` and the page (docs/operations/monitoring.md, "The four
+// numbers").
+import type { ShardMap } from '@quorate/client'
+import type { ShardStatus } from '@quorate/node'
+import type { CacheTotals } from '@quorate/page'
+import { assessGroups, META_GROUP } from '@quorate/protocol'
+import type { ListedNode } from './cluster-status.ts'
+
+export const sum = (numbers: readonly (number | undefined)[]): number =>
+  numbers.reduce<number>((total, one = 0) => total + one, 0)
+
+export function cacheTotals(
+  nodes: readonly ListedNode[],
+  map: Pick<ShardMap, 'groups' | 'bytesMax'>,
+): CacheTotals {
+  const shards = assessGroups<ShardStatus>(nodes, map).filter(({ group }) => group !== META_GROUP)
+  const contents = shards.flatMap(({ leader, replicas }) => leader ?? replicas[0] ?? [])
+  const copies = shards.flatMap(({ replicas }) => replicas)
+  const reports = nodes.filter((node) => node.state !== 'unreachable')
+  const [newest] = reports.toSorted((one, other) => other.mapEpoch - one.mapEpoch)
+  const nearHits = sum(reports.map(({ near }) => near?.reads))
+  // Every replica counts a removal, but only since its own start, so the highest count is the most complete.
+  const removals = (kind: 'evictions' | 'expiries'): number =>
+    sum(shards.map(({ replicas }) => Math.max(0, ...replicas.map((replica) => replica[kind] ?? 0))))
+  return {
+    keys: sum(contents.map(({ keys }) => keys)),
+    bytes: sum(contents.map(({ bytes }) => bytes)),
+    // A client gets no new map when only the limit changes, so its map is just the fallback for older nodes.
+    maxBytes: newest?.maxBytes ?? map.bytesMax,
+    // Only the replica that answers a read counts it. That may be a follower or a former leader.
+    hits: sum(copies.map(({ hits }) => hits)) + nearHits,
+    nearHits,
+    misses: sum(copies.map(({ misses }) => misses)),
+    evictions: removals('evictions'),
+    expiries: removals('expiries'),
+    databases: [],
+  }
+}

@@ -1,0 +1,98 @@
+// Turns a stored entry into what the key browser shows, without knowing which codec wrote it.
+import { isUtf8 } from 'node:buffer'
+import type { EntryRow, ShownValue } from '@quorate/page'
+import {
+  decodeCollectionHeader,
+  decodeLimitValue,
+  decodeLockValue,
+  decodeTaggedValue,
+  isPlaceholder,
+  type ScannedEntry,
+  type Value,
+} from '@quorate/protocol'
+import { anyCodec } from '../any-codec.ts'
+import { formatValue } from '../output.ts'
+import { databaseOf, databasePrefixes } from './databases.ts'
+
+/** The characters of a value that the page gets. */
+const VALUE_MAX = 16_384
+const INTEGER_BYTES = 8
+
+/** `t` is the time of the read on the log clock. */
+export function entryRow({ key, value, expiresAt }: ScannedEntry, t: number): EntryRow {
+  const database = databaseOf(key)
+  const name = key.subarray(databasePrefixes[database]?.length)
+  return {
+    id: Buffer.from(key).toString('hex'),
+    name: bytesText(name),
+    isBinary: !isUtf8(name),
+    database,
+    type: decode(value).type,
+    bytes:
+      value.type === 'integer'
+        ? INTEGER_BYTES
+        : value.bytes.length + (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0),
+    leftMs: expiresAt === 0 ? null : Math.max(0, expiresAt - t),
+  }
+}
+
+export const tagsOf = (value: Value): readonly string[] =>
+  value.type === 'bytes' ? (decodeTaggedValue(value.bytes)?.tags ?? []) : []
+
+/** Returns null for a collection, and for a value that is still being loaded. */
+export function shownValue(stored: Value): ShownValue | null {
+  const { value } = decode(stored)
+  if (value === undefined) return null
+  if (value instanceof Uint8Array)
+    return cut('hex', Buffer.from(value.subarray(0, VALUE_MAX)).toString('hex'))
+  if (typeof value !== 'string') return cut('json', formatValue(value))
+  return cut(isJsonDocument(value) ? 'json' : 'text', value)
+}
+
+/** Returns UTF-8 as it is. In other bytes, everything but printable ASCII becomes `\xff`, as in `redis-cli`. */
+export function bytesText(bytes: Uint8Array): string {
+  const buffer = Buffer.from(bytes)
+  if (isUtf8(buffer)) return buffer.toString()
+  return buffer
+    .toString('latin1')
+    .replaceAll(/[^ -~]|\\/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
+}
+
+const cut = (format: ShownValue['format'], text: string): ShownValue => ({
+  format,
+  text: text.slice(0, VALUE_MAX),
+  isCut: text.length > VALUE_MAX,
+})
+
+function decode(outer: Value): { readonly type: string; readonly value?: unknown } {
+  const stored = (outer.type === 'bytes' ? decodeTaggedValue(outer.bytes)?.value : undefined) ?? outer
+  if (stored.type === 'integer') return { type: 'number', value: stored.integer }
+  const { bytes } = stored
+  if (isPlaceholder(bytes)) return { type: 'loading' }
+  const header = decodeCollectionHeader(bytes)
+  if (header !== null) return { type: header.type }
+  const lock = decodeLockValue(bytes)
+  if (lock !== null) return { type: 'lock', value: lock }
+  const buckets = decodeLimitValue(bytes)
+  if (buckets !== null) return { type: 'limit', value: buckets }
+  const value = anyCodec.decode(bytes)
+  return { type: typeOf(value), value }
+}
+
+function typeOf(value: unknown): string {
+  if (value === null) return 'null'
+  if (value instanceof Uint8Array) return 'bytes'
+  if (value instanceof Date) return 'date'
+  return Array.isArray(value) ? 'array' : typeof value
+}
+
+/** Redis clients store their objects as JSON in strings. */
+function isJsonDocument(text: string): boolean {
+  if (!/^[[{]/.test(text)) return false
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}

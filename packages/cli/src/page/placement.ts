@@ -1,0 +1,83 @@
+// Describes where each shard's copies are, and which slots are moving.
+import type { ShardStatus } from '@quorate/node'
+import type { CopyOverview, ShardOverview, SlotMovesOverview } from '@quorate/page'
+import { META_GROUP } from '@quorate/protocol'
+import { sum } from '../cache-totals.ts'
+import type { ShardSummary } from '../cluster-status.ts'
+import type { ClusterInfo } from '../doctor/finding.ts'
+import { movesOf } from '../moving-slots.ts'
+
+const byName = new Intl.Collator('en', { numeric: true })
+
+export function placementOf({ map, nodes, shards, view }: ClusterInfo): ShardOverview[] {
+  const names = new Map(map.nodes.map(({ dirId, name }) => [dirId, name]))
+  // The map names the copies of unreachable nodes, and the reports name copies that are newer than the map.
+  const copies = new Map<number, Map<string, ShardStatus | null>>(
+    map.groups.map(({ group, replicas }) => [
+      group,
+      new Map(replicas.map(({ node }) => [names.get(node) ?? node, null])),
+    ]),
+  )
+  for (const node of nodes)
+    for (const replica of node.shards)
+      copies.set(
+        replica.group,
+        (copies.get(replica.group) ?? new Map<string, ShardStatus>()).set(node.id, replica),
+      )
+  const allocations = typeof view === 'string' ? [] : (view.slots?.shards ?? [])
+  const planned = new Map(allocations.map(({ shard, slotsPlanned }) => [shard, slotsPlanned]))
+  return shards
+    .filter(({ group }) => group !== META_GROUP)
+    .map((summary) => {
+      const { group, leader, term, slots, keys, bytes } = summary
+      return {
+        shard: group,
+        leader,
+        term,
+        slots,
+        slotsPlanned: planned.get(group) ?? slots,
+        keys,
+        bytes,
+        copies: [...(copies.get(group) ?? [])]
+          .map(([node, replica]) => copyOf(node, replica, summary))
+          .toSorted((one, other) => byName.compare(one.node, other.node)),
+      }
+    })
+}
+
+function copyOf(
+  node: string,
+  replica: ShardStatus | null,
+  { leader, commitIndex }: ShardSummary,
+): CopyOverview {
+  if (replica?.state !== 'live') return { node, role: 'down', lag: null }
+  const role = node === leader ? 'leader' : replica.learners.includes(node) ? 'learner' : 'follower'
+  return { node, role, lag: Math.max(0, commitIndex - replica.appliedIndex) }
+}
+
+/** Returns null if no slots are left to move. */
+export function slotMovesOf({ nodes, view }: ClusterInfo): SlotMovesOverview | null {
+  const moves = movesOf(nodes).filter(({ left }) => left > 0)
+  const plan = typeof view === 'string' ? undefined : view.slots
+  const left = plan?.left ?? sum(moves.map((move) => move.left))
+  return left === 0
+    ? null
+    : { left, done: plan?.done ?? null, moves: moves.map(({ from, to }) => ({ from, to })) }
+}
+
+/** Returns the zone and machine of each node that has one. Without the plan, only the host of a node's peer address is known. */
+export function locationsOf({
+  map,
+  view,
+}: ClusterInfo): Map<string, { zone: string | null; machine: string | null }> {
+  if (typeof view !== 'string')
+    return new Map(
+      view.nodes.map(({ name, labels, machine = null }) => [name, { zone: labels['zone'] ?? null, machine }]),
+    )
+  return new Map(
+    map.nodes.map(({ name, peerAddress }) => [
+      name,
+      { zone: null, machine: peerAddress.replace(/:\d+$/, '') },
+    ]),
+  )
+}

@@ -1,0 +1,39 @@
+// Finds the events that charts mark, by comparing consecutive overviews. Log events would not do, because a node's page has only its own.
+import { pluralize } from './format.ts'
+import type { ClusterOverview, ShardOverview } from './overview.ts'
+
+export interface Annotation {
+  readonly kind: 'down' | 'up' | 'election' | 'move'
+  readonly text: string
+}
+
+export function annotationsBetween(before: ClusterOverview, now: ClusterOverview): Annotation[] {
+  const wasServing = new Set(before.nodes.filter(({ state }) => state === 'serving').map(({ name }) => name))
+  const down = now.nodes.filter(({ name, state }) => state !== 'serving' && wasServing.has(name))
+  const up = now.nodes.filter(({ name, state }) => state === 'serving' && !wasServing.has(name))
+  const earlier = new Map(before.placement.map((shard) => [shard.shard, shard]))
+  const countShards = (hasChanged: (from: ShardOverview, to: ShardOverview) => boolean): number =>
+    now.placement.filter((shard) => hasChanged(earlier.get(shard.shard) ?? shard, shard)).length
+  const elected = countShards(
+    (from, to) => to.leader !== null && (to.leader !== from.leader || to.term > from.term),
+  )
+  const copied = countShards((from, to) =>
+    to.copies.some(({ node }) => from.copies.every((copy) => copy.node !== node)),
+  )
+  // A short move can begin and end between two overviews. The slots of a shard without a leader may be unknown.
+  const resized = countShards(
+    (from, to) => from.leader !== null && to.leader !== null && from.slots !== to.slots,
+  )
+
+  const found: Annotation[] = []
+  if (down.length > 0) found.push({ kind: 'down', text: `${namesOf(down)} down` })
+  if (up.length > 0) found.push({ kind: 'up', text: `${namesOf(up)} up` })
+  if (elected > 0) found.push({ kind: 'election', text: pluralize(elected, 'election') })
+  if (copied > 0) found.push({ kind: 'move', text: 'replica move' })
+  if (before.slotMoves === null && (now.slotMoves !== null || resized > 0))
+    found.push({ kind: 'move', text: 'slot move' })
+  return found
+}
+
+const namesOf = (nodes: ClusterOverview['nodes']): string =>
+  nodes.length > 2 ? pluralize(nodes.length, 'node') : nodes.map(({ name }) => name).join(', ')

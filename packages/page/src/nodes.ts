@@ -1,0 +1,55 @@
+// Chooses and groups the nodes of the cluster's picture.
+import type { CopyOverview, NodeOverview, ShardOverview } from './overview.ts'
+
+/** A larger cluster is drawn as one square for each node, with details for this many. */
+export const NODES_MAX = 12
+/** Nodes report at slightly different moments, so a healthy follower under load appears to be a few log entries behind. */
+const LAG_NORMAL_MAX = 100
+
+export const isTroubled = ({ state, isDiskFull }: NodeOverview): boolean => state !== 'serving' || isDiskFull
+
+export const stateOf = ({ state, isDiskFull }: NodeOverview): string =>
+  state === 'serving' && isDiskFull ? 'disk full' : state
+
+export type CopyState = 'leader' | 'follower' | 'behind' | 'down'
+
+export const copyStateOf = ({ role, lag }: CopyOverview): CopyState =>
+  role === 'learner' || (role === 'follower' && (lag ?? 0) > LAG_NORMAL_MAX) ? 'behind' : role
+
+export const isSettled = ({ leader, slots, slotsPlanned, copies }: ShardOverview): boolean =>
+  leader !== null &&
+  slots === slotsPlanned &&
+  copies.every((copy) => ['leader', 'follower'].includes(copyStateOf(copy)))
+
+export const operationsOf = ({ readsPerSecond, writesPerSecond }: NodeOverview): number | null =>
+  readsPerSecond === null ? null : readsPerSecond + (writesPerSecond ?? 0)
+
+/** Returns the node of that name, or else nodes whose names contain it: those in trouble, then the busiest. They keep their order. */
+export function chooseNodes(nodes: readonly NodeOverview[], name: string): readonly NodeOverview[] {
+  const exact = nodes.filter((node) => node.name === name)
+  if (exact.length > 0) return exact
+  const named = nodes.filter((node) => node.name.toLowerCase().includes(name.trim().toLowerCase()))
+  const chosen = new Set(
+    named.toSorted((one, other) => urgencyOf(other) - urgencyOf(one)).slice(0, NODES_MAX),
+  )
+  return named.filter((node) => chosen.has(node))
+}
+
+const urgencyOf = (node: NodeOverview): number =>
+  isTroubled(node) ? Number.MAX_VALUE : (operationsOf(node) ?? 0)
+
+export interface NodeGroup {
+  /** Empty if all nodes form one group. */
+  readonly title: string
+  readonly nodes: readonly NodeOverview[]
+}
+
+/** Groups by zone if there are zones, and otherwise by machine if nodes share machines. */
+export function groupNodes(nodes: readonly NodeOverview[]): NodeGroup[] {
+  const by = nodes.some(({ zone }) => typeof zone === 'string') ? 'zone' : 'machine'
+  const titleOf = (node: NodeOverview): string => `${by} ${node[by] ?? 'unknown'}`
+  const titles = [...new Set(nodes.map(titleOf))].toSorted()
+  if (by === 'machine' && (titles.length === 1 || titles.length === nodes.length))
+    return [{ title: '', nodes }]
+  return titles.map((title) => ({ title, nodes: nodes.filter((node) => titleOf(node) === title) }))
+}

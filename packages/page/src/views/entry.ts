@@ -1,0 +1,107 @@
+// One entry of the key browser: its facts, and its value or a page of its members.
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { fetchEntry } from '../api.ts'
+import type { EntryDetails, EntryRow, MemberPage, ShownValue } from '../entries.ts'
+import { bytes, formatDuration, formatInteger } from '../format.ts'
+import { html, type Markup } from '../html.ts'
+import { linkTo, type Query } from '../route.ts'
+import { formatJson, hexDump } from '../text.ts'
+import { Pager } from './pager.ts'
+import { badge, type Column, emptyState, errorBanner, literal, table } from './parts.ts'
+import { useRequest } from './use-request.ts'
+
+const tones: Readonly<Record<string, string>> = {
+  string: 'good',
+  number: 'warn',
+  object: 'info',
+  array: 'info',
+  hash: 'violet',
+  set: 'violet',
+  zset: 'violet',
+  list: 'violet',
+  stream: 'violet',
+}
+
+export const typeBadge = ({ type }: EntryRow): Markup => badge(type, tones[type])
+
+export function Entry({ query }: { readonly query: Query }): Markup {
+  const { key = '', from = '' } = query
+  const [round, setRound] = useState(0)
+  const { data, error, isLoading } = useRequest(() => fetchEntry(key, from), [key, from, round])
+  // Without the focus, a keyboard or screen reader would have to pass the rest of the list to reach the value.
+  const panel = useRef<HTMLElement>(null)
+  useEffect(() => panel.current?.focus({ preventScroll: true }), [])
+  return html`<section
+    class="panel entry"
+    ref=${panel}
+    tabindex="-1"
+    aria-label="Entry"
+    aria-busy=${isLoading}
+  >
+    <header>
+      <h2>${data ? [typeBadge(data), literal(data.name), data.isBinary && badge('binary key')] : 'Entry'}</h2>
+      <button type="button" class="small" onClick=${() => setRound(round + 1)}>Refresh</button>
+      <a class="button small" href=${linkTo('keys', { ...query, key: '', from: '' })}>Close</a>
+    </header>
+    ${errorBanner(error)}
+    ${data === null && emptyState('This key does not exist', 'It may have expired, or been deleted or evicted.')}
+    ${data && facts(data)} ${data?.value && valueBlock(data.value)}
+    ${data?.members && memberTable(data.members, query)}
+    ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
+  </section>`
+}
+
+function facts(entry: EntryDetails): Markup {
+  const { leftMs, version, shard, slot, isPinned, tags } = entry
+  const pairs = {
+    Size: bytes(entry.bytes),
+    TTL: leftMs === null ? 'none' : formatDuration(leftMs),
+    Version: version,
+    Shard: shard,
+    Slot: slot,
+    Evictable: isPinned ? 'no' : 'yes',
+    ...(tags.length > 0 && {
+      'Tags (shown even if invalidated)': tags.map((tag) => html`<span class="badge">${literal(tag)}</span>`),
+    }),
+  }
+  return html`<dl class="facts">
+    ${Object.entries(pairs).map(
+      ([name, value]) =>
+        html`<div>
+          <dt>${name}</dt>
+          <dd>${value}</dd>
+        </div>`,
+    )}
+  </dl>`
+}
+
+function valueBlock({ format, text, isCut }: ShownValue): Markup {
+  const content =
+    format === 'json'
+      ? formatJson(text).map((token) =>
+          token.kind === 'plain'
+            ? token.text
+            : html`<span class=${token.kind}>${literal(token.text, true)}</span>`,
+        )
+      : format === 'hex'
+        ? hexDump(text)
+        : literal(text, true)
+  return html`<pre class=${format} tabindex="0" role="region" aria-label="Value">${content}</pre>
+    ${isCut && html`<footer class="note">${'This is only the beginning. "quorate get" prints the whole value.'}</footer>`}`
+}
+
+function memberTable({ length, columns: titles, rows, next }: MemberPage, query: Query): Markup {
+  const columns = titles.map((title, at): Column<readonly string[]> => ({
+    title,
+    cell: (row) => literal(row[at] ?? ''),
+    ...(at === titles.length - 1 && { kind: 'wide' }),
+  }))
+  return html`<div class="members" key=${rows[0]?.[0]}>${table('Members', columns, rows)}</div>
+    <${Pager}
+      key="pager"
+      cursor=${query['from'] ?? ''}
+      next=${next}
+      status=${`${rows.length} of ${formatInteger(length)}`}
+      linkOf=${(from: string) => linkTo('keys', { ...query, from })}
+    />`
+}

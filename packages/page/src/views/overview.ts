@@ -1,0 +1,29 @@
+// The overview: the cache's numbers, the cluster with its findings, and the charts.
+import { describeEvent } from '../events.ts'
+import { html, type Markup } from '../html.ts'
+import { linkTo } from '../route.ts'
+import { cacheCharts } from './charts.ts'
+import { eventTime } from './events.ts'
+import { findingItem } from './health.ts'
+import { literal, Panel, type ViewProps } from './parts.ts'
+import { Tiles } from './tiles.ts'
+import { Topology } from './topology.ts'
+
+const EVENTS_SHOWN = 10
+
+export function Overview(props: ViewProps): Markup {
+  const { picture, samples, events } = props
+  const title = picture.findings.length > 0 ? 'Findings and events' : 'Recent events'
+  // The findings stand beside the nodes, because above them a new finding would move a button just as the user clicks it.
+  return html`<${Tiles} ...${props} />
+    <div class="health">
+      <${Topology} ...${props} />
+      <${Panel} title=${title} aside=${html`<a href=${linkTo('events')}>All events</a>`}>
+        <ul class="feed" tabindex="0" aria-label=${title}>
+          ${picture.findings.map(findingItem)}
+          ${events.slice(0, EVENTS_SHOWN).map((event) => html`<li class="event">${eventTime(event)}<b>${literal(event.node)}</b>${literal(describeEvent(event))}</li>`)}
+        </ul>
+      <//>
+    </div>
+    ${cacheCharts(samples)}`
+}

@@ -1,0 +1,97 @@
+// The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
+import { bytes, formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import { html, type Markup } from '../html.ts'
+import type { CacheTotals, ClusterOverview } from '../overview.ts'
+import { linkTo } from '../route.ts'
+import { hitRateOf, rateOf, recentReads, type Sample } from '../time-series.ts'
+import { bar, type ViewProps } from './parts.ts'
+
+const SPARKLINE_SAMPLES = 60
+/** A database that is this full is shown as a warning, because it refuses writes at its limit instead of evicting. */
+const NEARLY_FULL = 0.9
+
+type Measure = (picture: ClusterOverview) => number | null | undefined
+
+export function Tiles({ picture, samples }: ViewProps): Markup {
+  const { totals, activity } = picture
+  const trend = (measure: Measure): Markup => sparkline(samples, measure)
+  const rate = (kind: 'writes' | 'evictions'): string => formatCount(rateOf(kind)(picture))
+  const operations = rateOf('reads', 'writes', 'nearHits')
+  const recent = hitRateOf(recentReads(samples))
+  const hitRate = recent ?? (totals && hitRateOf(totals))
+  const period = recent === null ? 'since the nodes started' : 'in the last minute'
+  return html`<dl class="tiles">
+      ${tile(
+        'Keys',
+        formatInteger(totals?.keys ?? null),
+        'internal keys included',
+        trend((one) => one.totals?.keys),
+      )}
+      ${
+        totals === null || totals.maxBytes === 0
+          ? tile(
+              'Size',
+              bytes(totals?.bytes ?? null),
+              totals === null ? '' : 'no limit',
+              trend((one) => one.totals?.bytes),
+            )
+          : tile(
+              'Size',
+              bytes(totals.bytes),
+              `${percent(totals.bytes / totals.maxBytes)} of ${bytes(totals.maxBytes)}`,
+              bar(totals.bytes / totals.maxBytes),
+            )
+      }
+      ${tile(
+        'Hit rate',
+        percent(hitRate),
+        hitRate === null ? 'no reads yet' : period,
+        trend((one) => one.activity && hitRateOf(one.activity)),
+      )}
+      ${tile('Operations/s', formatCount(operations(picture)), `${rate('writes')} writes/s`, trend(operations))}
+      ${tile(
+        'Latency, p99',
+        milliseconds(activity?.p99Ms ?? null),
+        `median ${milliseconds(activity?.p50Ms ?? null)}`,
+        trend((one) => one.activity?.p99Ms),
+      )}
+      ${tile('Evictions', formatInteger(totals?.evictions ?? null), `${rate('evictions')} per second`, trend(rateOf('evictions')))}
+    </dl>
+    ${
+      totals !== null &&
+      totals.databases.length > 0 &&
+      html`<ul class="panel databases">
+        ${totals.databases.map(databaseUsage)}
+      </ul>`
+    }`
+}
+
+function tile(title: string, value: string, note: string, figure: Markup): Markup {
+  const [number, unit] = value.split(' ')
+  return html`<div class="panel tile">
+    <dt>${title}</dt>
+    <dd class="value">${number}${unit !== undefined && html`<small>${` ${unit}`}</small>`}</dd>
+    <dd class="note">${note}</dd>
+    <dd class="figure" aria-hidden="true">${figure}</dd>
+  </div>`
+}
+
+function sparkline(samples: readonly Sample[], measure: Measure): Markup {
+  const values = samples.slice(-SPARKLINE_SAMPLES).flatMap(({ picture }) => measure(picture) ?? [])
+  const highest = Math.max(1, ...values)
+  const points = values.map((value, at) => `${at},${(19 - (17 * value) / highest).toFixed(1)}`).join(' ')
+  const width = Math.max(0, values.length - 1)
+  return html`<svg viewBox=${`0 0 ${width} 20`} preserveAspectRatio="none">
+    <polygon points=${`0,20 ${points} ${width},20`} />
+    <polyline points=${points} />
+  </svg>`
+}
+
+const databaseUsage = ({ database, bytes: used, bytesMax }: CacheTotals['databases'][number]): Markup =>
+  html`<li class=${bytesMax > 0 && used > bytesMax * NEARLY_FULL ? 'warn' : ''}>
+    <a href=${linkTo('keys', { db: String(database) })}>${`Database ${database}`}</a>
+    ${bytesMax > 0 && bar(used / bytesMax)}
+    <span class="note"
+      >${`${bytes(used)}${bytesMax > 0 ? ` of ${bytes(bytesMax)}` : ''}, never evicted`}</span
+    >
+  </li>`

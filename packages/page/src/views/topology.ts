@@ -1,0 +1,109 @@
+// The picture of the cluster: nodes by zone or machine, each with its copies of shards.
+import { bytes, formatCount, formatInteger, pluralize } from '../format.ts'
+import { html, type Markup } from '../html.ts'
+import {
+  type CopyState,
+  copyStateOf,
+  groupNodes,
+  isTroubled,
+  NODES_MAX,
+  operationsOf,
+  stateOf,
+} from '../nodes.ts'
+import type { CopyOverview, NodeOverview, SlotMovesOverview } from '../overview.ts'
+import { linkTo } from '../route.ts'
+import { bar, literal, Panel, type ViewProps } from './parts.ts'
+
+const COPIES_SHOWN = 32
+const copyLabels: Readonly<Record<CopyState, string>> = {
+  leader: 'leader',
+  follower: 'follower',
+  behind: 'catching up',
+  down: 'down',
+}
+
+export function Topology(props: ViewProps): Markup {
+  const { nodes, shards, slotMoves, demo } = props.picture
+  const isLarge = nodes.length > NODES_MAX
+  const busiest = Math.max(1, ...nodes.map((node) => operationsOf(node) ?? 0))
+  const labels = isLarge ? { follower: 'idle', leader: 'busy', trouble: 'in trouble' } : copyLabels
+  const aside = html`<ul class="legend">
+      ${Object.entries(labels).map(([state, label]) => html`<li><span class=${`copy ${state}`}></span>${label}</li>`)}
+    </ul>
+    ${demo !== undefined && html`<button type="button" id="add-shard" class="small" disabled=${slotMoves !== null} onClick=${() => props.onAction('add-shard')}>Add shard</button>`}`
+  return html`<${Panel}
+    title=${`${pluralize(nodes.length, 'node')}, ${pluralize(shards, 'shard')}`}
+    aside=${aside}
+  >
+    <div class="groups">
+      ${groupNodes(nodes).map(
+        ({ title, nodes: members }) =>
+          html`<div key=${title} style=${{ '--nodes': String(Math.min(members.length, isLarge ? 1 : 4)) }}>
+            ${title !== '' && html`<h3>${literal(title)}</h3>`}
+            <ul class=${isLarge ? 'squares' : 'nodes'}>
+              ${members.map((node) => (isLarge ? nodeSquare(node, busiest) : nodeCard(node, props)))}
+            </ul>
+          </div>`,
+      )}
+    </div>
+    ${slotMoves !== null && slotProgress(slotMoves)}
+  <//>`
+}
+
+export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): Markup {
+  const { name, machine, memoryBytes } = node
+  const copies = picture.placement.flatMap(({ shard, copies: all }) =>
+    all.filter((copy) => copy.node === name).map((copy) => copyChip(shard, copy, String(shard))),
+  )
+  const order = picture.demo?.processes.find((process) => process.name === name)?.order ?? null
+  const action = order === 'kill' ? 'kill -9' : 'Start'
+  const act = (): void => onAction(`${order}?node=${encodeURIComponent(name)}`)
+  const facts = isTroubled(node)
+    ? [stateOf(node)]
+    : [`${formatCount(operationsOf(node))} ops/s`, bytes(memoryBytes)]
+  return html`<li key=${name} class=${`node ${isTroubled(node) ? 'bad' : 'good'}`}>
+    <header>
+      <i class="dot"></i><b>${literal(name)}</b>
+      ${order !== null && html`<button type="button" class=${`small ${order}`} aria-label=${`${action} ${name}`} onClick=${act}>${action}</button>`}
+    </header>
+    <p class="copies">
+      ${copies.slice(0, COPIES_SHOWN)}
+      ${copies.length > COPIES_SHOWN && html`<a href=${linkTo('cluster', { node: name })}>${`+${copies.length - COPIES_SHOWN}`}</a>`}
+    </p>
+    <p class="note">${literal(facts.concat(machine ?? []).join(' · '))}</p>
+  </li>`
+}
+
+export function copyChip(shard: number, copy: CopyOverview, text: string): Markup {
+  const state = copyStateOf(copy)
+  const label = `shard ${shard} on ${copy.node}: ${copyLabels[state]}${copy.lag === null ? '' : `, lag ${copy.lag}`}`
+  return html`<span key=${text} class=${`copy ${state}`} role="img" aria-label=${label} title=${label}>
+    ${literal(text)}${state === 'behind' && html`<small>${`lag ${formatCount(copy.lag)}`}</small>`}
+  </span>`
+}
+
+/** Only nodes in trouble are tab stops, or a keyboard would have to pass hundreds. The cluster view finds the others by name. */
+function nodeSquare(node: NodeOverview, busiest: number): Markup {
+  const label = `${node.name}: ${stateOf(node)}, ${formatCount(operationsOf(node))} ops/s`
+  return html`<li key=${node.name}>
+    <a
+      href=${linkTo('cluster', { node: node.name })}
+      class=${isTroubled(node) ? 'trouble' : ''}
+      tabindex=${isTroubled(node) ? 0 : -1}
+      style=${{ '--load': `${15 + (85 * (operationsOf(node) ?? 0)) / busiest}%` }}
+      aria-label=${label}
+      title=${label}
+    ></a>
+  </li>`
+}
+
+function slotProgress({ left, done, moves }: SlotMovesOverview): Markup {
+  const progress =
+    done === null
+      ? `${formatInteger(left)} slots are moving`
+      : `${formatInteger(done)} of ${formatInteger(done + left)} slots moved`
+  return html`<footer class="moving">
+    <b>${progress}</b>${done !== null && bar(done / (done + left))}
+    <span class="note">${moves.map(({ from, to }) => `shard ${from} → ${to}`).join(', ')}</span>
+  </footer>`
+}

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest'
+import { annotationsBetween } from '../src/annotations.ts'
+import type { ClusterOverview, ShardOverview } from '../src/index.ts'
+import { node, overview } from './fixtures.ts'
+
+const cluster = (state: string, fields: Partial<ShardOverview> = {}): ClusterOverview =>
+  overview([node('n1', { state }), node('n2')], {
+    placement: [
+      {
+        shard: 1,
+        leader: 'n1',
+        term: 1,
+        slots: 9,
+        slotsPlanned: 9,
+        keys: 0,
+        bytes: 0,
+        copies: [],
+        ...fields,
+      },
+    ],
+  })
+const marks = (before: ClusterOverview, now: ClusterOverview) =>
+  annotationsBetween(before, now).map(({ text }) => text)
+const well = cluster('serving')
+
+test('a failover is marked as a node that goes down, an election, and a node that comes up', () => {
+  const killed = cluster('stopped', { leader: null, slots: 0 })
+  const elected = cluster('stopped', { leader: 'n2', term: 2 })
+  const back = cluster('serving', { leader: 'n2', term: 2 })
+  expect([marks(well, well), marks(well, killed), marks(killed, elected), marks(elected, back)]).toEqual([
+    [],
+    ['n1 down'],
+    ['1 election'],
+    ['n1 up'],
+  ])
+})
+
+test('a move is marked once, also if it ends between two overviews', () => {
+  const moving = { ...well, slotMoves: { left: 4, done: 0, moves: [] } }
+  const moved = cluster('serving', { slots: 5 })
+  expect([marks(well, moving), marks(moving, moved), marks(well, moved)]).toEqual([
+    ['slot move'],
+    [],
+    ['slot move'],
+  ])
+  expect(marks(well, cluster('serving', { copies: [{ node: 'n2', role: 'learner', lag: 5 }] }))).toEqual([
+    'replica move',
+  ])
+})

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import type { NodeOverview } from '../src/index.ts'
+import { chooseNodes, groupNodes, NODES_MAX } from '../src/nodes.ts'
+import { node } from './fixtures.ts'
+
+const nodes = Array.from({ length: 300 }, (_, index) =>
+  node(`n${index + 1}`, {
+    readsPerSecond: index,
+    state: index === 7 ? 'unreachable' : 'serving',
+    isDiskFull: index === 9,
+  }),
+)
+const chosen = (text: string) => chooseNodes(nodes, text).map(({ name }) => name)
+
+test('of many nodes those in trouble and the busiest are shown, in the order of their names', () => {
+  expect(chosen('').slice(0, 4)).toEqual(['n8', 'n10', 'n291', 'n292'])
+  expect(chosen('')).toHaveLength(NODES_MAX)
+})
+
+test('a whole name finds one node, and a part finds several', () => {
+  expect([chosen('n1'), chosen('99')]).toEqual([['n1'], ['n99', 'n199', 'n299']])
+})
+
+test('nodes are grouped by zone, or else by the machines that they share', () => {
+  const titles = (...places: Partial<NodeOverview>[]) =>
+    groupNodes(places.map((place) => node('n', place))).map(({ title }) => title)
+  expect(titles({ zone: 'b', machine: 'x' }, { zone: 'a' }, {})).toEqual(['zone a', 'zone b', 'zone unknown'])
+  expect(titles({ machine: 'x' }, { machine: 'x' }, { machine: 'y' })).toEqual(['machine x', 'machine y'])
+  expect([titles({ machine: 'x' }, { machine: 'y' }), titles({}, {})]).toEqual([[''], ['']])
+})

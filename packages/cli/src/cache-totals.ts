@@ -5,6 +5,7 @@ import type { ShardStatus } from '@quorate/node'
 import type { CacheTotals } from '@quorate/page'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import type { ListedNode } from './cluster-status.ts'
+import { databaseBytes, listDatabases } from './pinned-databases.ts'
 
 export const sum = (numbers: readonly (number | undefined)[]): number =>
   numbers.reduce<number>((total, one = 0) => total + one, 0)
@@ -24,7 +25,7 @@ export function cacheTotals(
     sum(shards.map(({ replicas }) => Math.max(0, ...replicas.map((replica) => replica[kind] ?? 0))))
   return {
     keys: sum(contents.map(({ keys }) => keys)),
-    bytes: sum(contents.map(({ bytes }) => bytes)),
+    bytes: sum(contents.map((shard) => (shard.bytes ?? 0) - databaseBytes(shard))),
     // A client gets no new map when only the limit changes, so its map is just the fallback for older nodes.
     maxBytes: newest?.maxBytes ?? map.bytesMax,
     // Only the replica that answers a read counts it. That may be a follower or a former leader.
@@ -33,6 +34,6 @@ export function cacheTotals(
     misses: sum(copies.map(({ misses }) => misses)),
     evictions: removals('evictions'),
     expiries: removals('expiries'),
-    databases: [],
+    databases: listDatabases(nodes),
   }
 }

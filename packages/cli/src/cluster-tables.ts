@@ -39,21 +39,16 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
   return formatTable(fitColumns([shardHead, ...rows], spare, screen), color)
 }
 
-export function totalsTable(
-  { keys, bytes, maxBytes, hits, misses, evictions }: CacheTotals,
-  color: boolean,
-): string {
-  const size =
-    maxBytes === 0 ? `${humanBytes(bytes)}, no limit` : `${humanBytes(bytes)} of ${humanBytes(maxBytes)}`
+export function totalsTable(totals: CacheTotals, color: boolean): string {
+  const { keys, bytes, maxBytes, hits, misses, evictions, databases } = totals
   const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
-  return formatTable(
-    [
-      ['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'],
-      [String(keys), size, hitRate, String(evictions)],
-    ],
-    color,
-  )
+  const row = [String(keys), usage(bytes, maxBytes), hitRate, String(evictions)]
+  const lines = databases.map((one) => `Redis database ${one.database}: ${usage(one.bytes, one.bytesMax)}\n`)
+  return formatTable([['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'], row], color) + lines.join('')
 }
+
+const usage = (bytes: number, limit: number): string =>
+  `${humanBytes(bytes)}${limit === 0 ? ', no limit' : ` of ${humanBytes(limit)}`}`
 
 const shardHead =
   'SHARD LEADER TERM COMMIT LAG KEYS BYTES HITS MISSES EVICTED EXPIRED REPLICAS FAILING'.split(' ')

@@ -43,3 +43,9 @@ test('the size limit comes from the node with the newest map', () => {
   const nodes = [5, 7].map((mapEpoch) => ({ ...node('n1', 'leader', {}), mapEpoch, maxBytes: mapEpoch }))
   expect(cacheTotals(nodes, { groups: [], bytesMax: 1 }).maxBytes).toBe(7)
 })
+
+test('the databases 16 to 31 count against their own limits only', () => {
+  const databases = [{ database: 16, bytes: 300, bytesMax: 500 }]
+  const totals = cacheTotals([node('n1', 'leader', { bytes: 400, databases })], { groups: [], bytesMax: 1000 })
+  expect(totals).toMatchObject({ bytes: 100, maxBytes: 1000, databases })
+})

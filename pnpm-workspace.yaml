@@ -42,6 +42,7 @@ catalog:
   level: 10.0.0
   axe-core: 4.14.1
   bentocache: 1.6.1
+  bullmq: 6.9.0
   commander: 14.0.3
   connect-redis: 9.0.0
   csv-parse: 7.0.3

@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { addFlags, amount, count, optional, text, type Values } from './command/flags.ts'
 import { checkout } from './install/package.ts'
-import { allJobs, REDIS_SUITE, plannedJobs } from './nightly/jobs.ts'
+import { allJobs, foreignSuites, plannedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, type JobResult, summarize } from './nightly/summary.ts'
 import { EXIT_USAGE, HarnessUsageError } from './process/errors.ts'
@@ -53,7 +53,8 @@ await runMain(async () => {
     printLine(`${outcome.padEnd(11)} ${seconds.padStart(5)} s  ${commandOf(job)}`)
   }
 
-  if (only === undefined) printLine(`LEFT OUT: the run ${REDIS_SUITE}, which needs the source of Redis`)
+  if (only === undefined)
+    printLine(`LEFT OUT: the runs ${foreignSuites.join(' and ')}, which need foreign source code`)
   const { lines, isOk } = summarize(results, only ?? names)
   for (const line of lines) printLine(line)
   return isOk ? 0 : 1

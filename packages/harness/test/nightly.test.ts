@@ -20,7 +20,10 @@ describe('the jobs', () => {
   it('are all mutants, every named run but the foreign suite, and seeds that never repeat', () => {
     const jobs = firstJobs(100)
     const names = new Set(jobs.map(({ name }) => name))
-    expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual(['redis-suite'])
+    expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual([
+      'redis-suite',
+      'bullmq-suite',
+    ])
     expect(names).toContain('mutants')
     const ranges = jobs.filter(({ name }) => name === 'seeds').map(({ args }) => args[1])
     expect(ranges).toEqual(ranges.map((_, number) => `${500 + 20 * number}..${519 + 20 * number}`))

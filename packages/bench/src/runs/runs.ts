@@ -8,6 +8,7 @@ import { lockBenchmark } from './locks.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
+import { programBenchmark } from './programs.ts'
 import { tagBenchmark } from './tags/tags.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
@@ -19,6 +20,7 @@ export const namedRuns: readonly NamedRun[] = [
   near,
   inProcessClients,
   pageCost,
+  programBenchmark,
   fairnessBenchmark,
   tagBenchmark,
   watchBenchmark,

@@ -13,7 +13,7 @@ export const redisPackages: Readonly<Record<string, string>> = {
   ...redisBenchmarkPackages,
 }
 
-const syncedRedis = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
+export const syncedRedis: Server = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
 
 /**
  * Starts the server and picks its load generator by the system's name:

@@ -10,8 +10,8 @@ export interface Job {
   readonly environment?: Readonly<Record<string, number>>
 }
 
-/** This harness run needs the Redis source code, which the user has to supply. */
-export const REDIS_SUITE = 'redis-suite'
+/** These harness runs need the source code of Redis or BullMQ, which the user has to supply. */
+export const foreignSuites: readonly string[] = ['redis-suite', 'bullmq-suite']
 
 const SEEDS_PER_JOB = 20
 const FUZZ_SECONDS = 1_200
@@ -65,7 +65,7 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
     },
     ...repetitions(seed),
     { name: 'mutants', script: 'mutants', args: ['--jobs', '2'] },
-    ...runs.filter(({ name }) => name !== REDIS_SUITE).map((run) => namedRunJob(run, seed)),
+    ...runs.filter(({ name }) => !foreignSuites.includes(name)).map((run) => namedRunJob(run, seed)),
   ]
   const first = seed % jobs.length
   return [...jobs.slice(first), ...jobs.slice(0, first)]

@@ -21,6 +21,9 @@ import { openRace } from './open-race.ts'
 import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
+import { bullmqSuite } from './queues/bullmq-suite.ts'
+import { confirmedJobs } from './queues/confirmed-jobs.ts'
+import { redisLibraries } from './redis-libraries.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
@@ -44,6 +47,9 @@ const checks = [
   redisAnswers,
   redisSuite,
   redisPackages,
+  redisLibraries,
+  bullmqSuite,
+  confirmedJobs,
   luaAnswers,
   luaRunaways,
   simulatedDrain,

@@ -9,7 +9,7 @@ import type { GroupLeader, Store } from './store.ts'
 
 const SENTINEL_TIMEOUT_MS = 500
 
-const portOf = (machine: Machine, port: string): { host: string; port: number } => {
+export const portOf = (machine: Machine, port: string): { host: string; port: number } => {
   const { hostname, port: number } = new URL(`redis://${machine.address(port).listen}`)
   return { host: hostname, port: Number(number) }
 }
